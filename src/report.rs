@@ -3,6 +3,7 @@
 
 mod findings;
 pub mod fsync_history;
+pub mod keys;
 mod members;
 pub mod membership;
 pub mod merge;

@@ -61,16 +61,26 @@ pub(super) fn choose_moment(
     position: Option<i64>,
     now: Timestamp,
 ) -> Result<Moment, Failure> {
-    let time = match time {
-        None => return Ok(position.map_or(Moment::Newest, |position| Moment::Position(position, None))),
-        Some(GivenTime::At(time)) => time,
-        Some(GivenTime::Ago(span)) => now.to_zoned(TimeZone::UTC).saturating_add(span).timestamp(),
-    };
-    if time > now {
-        let message = format!("that time is in the future: it is {} now", crate::value::format_rfc3339(now));
-        return Err(Failure::usage(message).hint("check its offset from UTC"));
+    let time = time.map(|time| time.resolve(now)).transpose()?;
+    Ok(match position {
+        Some(position) => Moment::Position(position, time),
+        None => time.map_or(Moment::Newest, Moment::Time),
+    })
+}
+
+impl GivenTime {
+    pub(super) fn resolve(self, now: Timestamp) -> Result<Timestamp, Failure> {
+        let time = match self {
+            GivenTime::At(time) => time,
+            GivenTime::Ago(span) => now.to_zoned(TimeZone::UTC).saturating_add(span).timestamp(),
+        };
+        if time > now {
+            let message =
+                format!("that time is in the future: it is {} now", crate::value::format_rfc3339(now));
+            return Err(Failure::usage(message).hint("check its offset from UTC"));
+        }
+        Ok(time)
     }
-    Ok(position.map_or(Moment::Time(time), |position| Moment::Position(position, Some(time))))
 }
 
 impl MomentArgs {
@@ -168,6 +178,15 @@ impl<'c> BackupReader<'c> {
     }
 
     pub(super) fn fetch(&self, given: &Path, moment: Moment) -> Result<FetchedBackup, Failure> {
+        self.with_request(given, |request| open_backup(given, &BackupRequest { moment, ..request }))
+    }
+
+    /// The request is for the newest moment.
+    pub(super) fn with_request<T>(
+        &self,
+        given: &Path,
+        read: impl FnOnce(BackupRequest<'_>) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
         let context = self.context;
         if given == Path::new("-") && context.stdin_terminal {
             return Err(Failure::usage("standard input is a terminal")
@@ -176,14 +195,14 @@ impl<'c> BackupReader<'c> {
         let request = BackupRequest {
             access: &context.repository_access(),
             identities: &self.identities,
-            moment,
+            moment: Moment::Newest,
             cluster: self.cluster,
             tolerance: self.tolerance,
             now: context.now(),
             scratch: self.scratch,
             notify: &|line| context.notify(line),
         };
-        open_backup(given, &request)
+        read(request)
     }
 
     /// Of a repository, the newest moment.

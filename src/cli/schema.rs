@@ -139,6 +139,21 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(snapshot::DiffReport),
     },
     KnownSchema {
+        name: "snapshot-get",
+        about: "quorate snapshot get -o json",
+        make: || schema_for!(crate::report::keys::GetReport),
+    },
+    KnownSchema {
+        name: "snapshot-history",
+        about: "quorate snapshot get --history -o json",
+        make: || schema_for!(crate::report::keys::HistoryReport),
+    },
+    KnownSchema {
+        name: "snapshot-restore",
+        about: "quorate snapshot restore -o json",
+        make: || schema_for!(crate::report::keys::RestoreReport),
+    },
+    KnownSchema {
         name: "snapshot-list",
         about: "quorate snapshot list -o json",
         make: || schema_for!(snapshot::ListReport),

@@ -9,6 +9,7 @@ pub mod html;
 mod json;
 mod junit;
 pub mod drill;
+pub mod keys;
 pub mod lab;
 mod latency;
 mod layout;

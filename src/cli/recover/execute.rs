@@ -68,7 +68,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)
         .inspect_err(|_| copies.warn_about_sudo(context))?;
     let plan = found.plan.clone();
-    if !plan.purpose.is_recovery() && journal::is_over(found.lines()) {
+    let undoes_keys =
+        plan.purpose == Purpose::Keys && way == RunMode::Rollback && !journal::is_rolled_back(found.lines());
+    if !plan.purpose.is_recovery() && journal::is_over(found.lines()) && !undoes_keys {
         let state = crate::report::upkeep::name_run_state(found.lines());
         return Err(Failure::refused(format!("run {} has ended: it is {state}", plan.run_id)));
     }
@@ -288,7 +290,11 @@ fn ask_consent_to_upkeep(
 ) -> Result<Consent, Failure> {
     let plan = &found.plan;
     let run = format!("the {} {} of {}", plan.purpose.noun(), plan.run_id, plan.cluster);
-    let what = if way == RunMode::Rollback {
+    let what = if way == RunMode::Rollback && plan.purpose == Purpose::Keys {
+        format!(
+            "This deletes the keys that {run} has created, and writes back the values that it has replaced. Keys that a client has written since stay."
+        )
+    } else if way == RunMode::Rollback {
         format!("This starts stopped members again, and ends {run}.")
     } else {
         let open = plan
@@ -341,6 +347,9 @@ impl RunSession<'_> {
         if !purpose.is_recovery() {
             let noun = purpose.noun();
             return match self.way {
+                RunMode::Rollback if *purpose == Purpose::Keys => {
+                    format!("The {noun} of {cluster} is rolled back.\n")
+                }
                 RunMode::Rollback => {
                     format!("The {noun} of {cluster} has ended. Members that it had stopped run again.\n")
                 }

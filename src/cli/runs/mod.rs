@@ -1,5 +1,6 @@
 //! What all commands share that carry out a plan.
 
+mod key_progress;
 mod session;
 mod supervisor;
 pub(super) mod takeover;
@@ -16,7 +17,7 @@ use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
 use crate::plan::list_held_members;
 use crate::plan::refusal::Refusal;
 use crate::plan::runs::RunDirs;
-use crate::plan::{Plan, Undo};
+use crate::plan::{Plan, Purpose, Undo};
 use crate::quote;
 use crate::recover::planning;
 use crate::suggest::suggest_command;
@@ -54,7 +55,7 @@ pub(super) fn open_driver(
     look.timeout = target.raise_timeout(look.timeout);
     if !is_recovery {
         look = observe_options(target, context);
-        look.for_checks = plan.purpose == crate::plan::Purpose::Restart;
+        look.for_checks = plan.purpose == Purpose::Restart;
     }
     let driver =
         LiveDriver::new(plan, target, look, limits).map_err(|error| Failure::failed(error.to_string()))?;
@@ -117,6 +118,12 @@ fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_roll
         if offers_rollback && !held.is_empty() && !plan.steps.iter().any(is_final) {
             ways.push(format!("or start it again as it is now, and end the run: {}", command("rollback")));
             return ways;
+        }
+        if offers_rollback
+            && plan.purpose == Purpose::Keys
+            && plan.steps.iter().any(|step| matches!(step.undo, Undo::By { .. }))
+        {
+            ways.push(format!("or take back what it has written: {}", command("rollback")));
         }
     }
     ways.push(format!("or end the run, and leave everything as it is: {}", command("abandon")));

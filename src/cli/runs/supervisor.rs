@@ -1,5 +1,6 @@
 //! The checks and the terminal, for the steps of a plan.
 
+use super::key_progress::KeyProgress;
 use crate::cli::Context;
 use crate::cli::settings::load_config;
 use crate::config::Config;
@@ -14,16 +15,23 @@ use crate::survey::Survey;
 use crate::target::Target;
 use crate::{guards, interrupt};
 use jiff::Timestamp;
+use std::cell::RefCell;
 
 pub(super) struct Checks {
     target: Target,
     config: Config,
     context: Context,
+    progress: RefCell<KeyProgress>,
 }
 
 impl Checks {
     pub(super) fn new(target: &Target, context: &Context) -> Result<Checks, Failure> {
-        Ok(Checks { target: target.clone(), config: load_config(context)?, context: context.clone() })
+        Ok(Checks {
+            target: target.clone(),
+            config: load_config(context)?,
+            context: context.clone(),
+            progress: RefCell::default(),
+        })
     }
 
     pub(super) fn find_restart_obstacle(
@@ -50,6 +58,10 @@ impl Supervisor for Checks {
 
     fn notify(&self, line: &str) {
         self.context.notify(&escape(line));
+    }
+
+    fn show_progress(&self, done: usize, total: usize) {
+        self.progress.borrow_mut().show(done, total, &self.context);
     }
 
     fn judge_restart(&self, facts: Facts, member: &str, skipped: &[String]) -> CheckResult {

@@ -31,7 +31,7 @@ use std::time::Duration;
 /// How long the checks before the confirmation wait for a cluster that is not as they need it.
 const REHEARSAL_PATIENCE: Duration = Duration::from_millis(1500);
 
-/// Options of `defrag` and `restart`.
+/// Options of `defrag`, `restart` and `snapshot restore`.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct UpkeepArgs {
     /// Show the plan and check it; change nothing
@@ -108,7 +108,7 @@ pub(in crate::cli) struct UpkeepRun<'a> {
 }
 
 impl<'a> UpkeepRun<'a> {
-    /// Refuses beside an unfinished recovery, and beside an unfinished run of the same kind that has stopped a server or may.
+    /// Refuses beside an unfinished recovery, and beside an unfinished run of the same kind that a new run would not complete.
     pub(in crate::cli) fn begin(
         subject: &'a ObservedCluster,
         purpose: Purpose,
@@ -122,8 +122,8 @@ impl<'a> UpkeepRun<'a> {
         let copies = SharedRuns::at_a_glance(target);
         copies.learn_of_ends(&run_dirs, context);
         refuse_unfinished_recovery(&run_dirs, target, Some(&cluster_id), is_dry_run)?;
-        // The hold of a recovery in containers shows by itself. A defragmentation uses no machine.
-        if purpose != Purpose::Defrag && target.containers.is_none() {
+        // The hold of a recovery in containers shows by itself.
+        if purpose.uses_machines() && target.containers.is_none() {
             let runs = copies.list(None)?;
             copies.refuse_open_recovery(&runs)?;
             // A replacement may be the repair that such a run is waiting for.
@@ -134,18 +134,16 @@ impl<'a> UpkeepRun<'a> {
             }
         }
         let lock = (!is_dry_run).then(|| run_dirs.lock_cluster(&cluster_id)).transpose()?;
-        let works_on_servers =
-            |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().starts_server());
+        let must_end =
+            |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().completes_earlier_step());
         let open = find_open_upkeep(&run_dirs, target);
-        if let Some(open) =
-            open.iter().find(|open| open.plan.purpose == purpose && works_on_servers(&open.plan))
-        {
+        if let Some(open) = open.iter().find(|open| open.plan.purpose == purpose && must_end(&open.plan)) {
             return Err(Failure { hints: open.ways_on.clone(), ..Failure::refused(&open.state) });
         }
-        if open.iter().any(|open| open.plan.purpose != purpose) {
+        if open.iter().any(|open| open.plan.purpose != purpose || purpose == Purpose::Keys) {
             warn_about_open_upkeep(target, context);
         }
-        if purpose != Purpose::Defrag && crate::maintain::defrag::has_nospace_alarm(facts) {
+        if purpose.uses_machines() && crate::maintain::defrag::has_nospace_alarm(facts) {
             let defrag = crate::suggest::suggest_command("defrag", target, &[]);
             context.notify(&format!("warning: the alarm NOSPACE is raised: clients cannot write, also after this run, until `{defrag}`"));
         }
@@ -267,18 +265,20 @@ impl<'a> UpkeepRun<'a> {
         ended.map(|()| 0)
     }
 
-    fn confirm_and_run(
+    pub(in crate::cli) fn confirm(&self, what: &str, args: &UpkeepArgs) -> Result<Consent, Failure> {
+        let question = ConsentRequest { what, word: &self.subject.target.name, yes: args.yes };
+        Ok(Consent::obtain(question, |prompt| self.context.prompt(prompt))?)
+    }
+
+    /// As [`UpkeepRun::execute`], with a line for each step.
+    pub(in crate::cli) fn execute_new(
         &self,
         plan: &Plan,
         args: &UpkeepArgs,
-        words: &UpkeepWords<'_>,
-        report: &mut UpkeepReport,
-    ) -> Result<(), Failure> {
-        let UpkeepRun { subject, context, .. } = self;
-        let target = &subject.target;
-        let question = ConsentRequest { what: &words.question, word: &target.name, yes: args.yes };
-        let consent = Consent::obtain(question, |prompt| context.prompt(prompt))?;
-        let driver = &open_driver(plan, target, self.limits, context)?;
+        consent: &Consent,
+    ) -> Result<(Journal, Result<String, Failure>), Failure> {
+        let target = &self.subject.target;
+        let driver = &open_driver(plan, target, self.limits, self.context)?;
         let session = RunSession {
             plan,
             driver,
@@ -288,7 +288,18 @@ impl<'a> UpkeepRun<'a> {
             shows_steps: true,
             shared: None,
         };
-        let (journal, ended) = self.execute(&session, &consent)?;
+        self.execute(&session, consent)
+    }
+
+    fn confirm_and_run(
+        &self,
+        plan: &Plan,
+        args: &UpkeepArgs,
+        words: &UpkeepWords<'_>,
+        report: &mut UpkeepReport,
+    ) -> Result<(), Failure> {
+        let UpkeepRun { subject, context, .. } = self;
+        let (journal, ended) = self.execute_new(plan, args, &self.confirm(&words.question, args)?)?;
         let after = block_on(subject.backend.observe(&observe_options(&subject.target, context)))?;
         report.add_result(&after, plan, journal.lines());
         ended.and_then(|_| check_still_listed(plan, &after))

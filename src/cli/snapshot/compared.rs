@@ -22,7 +22,7 @@ pub(super) struct ComparedFile {
     pub(super) content: ComparedContent,
     rebuilt: Option<RebuiltMoment>,
     /// Keeps the unpacked files that `content` reads.
-    _backup: OpenedBackup,
+    pub(super) backup: OpenedBackup,
 }
 
 /// Position, number of keys, and the keys.
@@ -69,7 +69,7 @@ impl ComparedFile {
             Failure::failed(format!("{name} is damaged or incomplete"))
                 .hint(format!("see details with `{details}`"))
         })?;
-        Ok(ComparedFile { path: name, position, keys, content, rebuilt, _backup: backup })
+        Ok(ComparedFile { path: name, position, keys, content, rebuilt, backup })
     }
 
     pub(super) fn backend(&self) -> BackendKind {

@@ -1,6 +1,7 @@
 //! `quorate snapshot diff`: a file against another, or against a running cluster.
 
 use super::compared::{ComparedContent, ComparedDatabase, ComparedFile};
+use super::since::SinceReport;
 use crate::backend::etcd::EtcdError;
 use crate::backend::snapshots::{StoreHash, StoreHashes};
 use crate::backend::{self, ObserveOptions};
@@ -15,12 +16,12 @@ use crate::facts::{EtcdAuth, EtcdDatabase, Role, Trouble};
 use crate::failure::{Failure, FailureKind};
 use crate::format::bbolt::Database;
 use crate::format::etcd::compute_hash_kv;
-use crate::offline::ClusterOrigin;
+use crate::maintain::keys::LiveCluster;
+use crate::offline::{ClusterOrigin, detect_backend, format_position};
 use crate::render::{self, Page};
-use crate::repository::{Moment, RebuiltMoment, needs_fetching};
+use crate::repository::{FetchedBackup, Moment, RebuiltMoment, needs_fetching};
 use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::snapshot::{KeyDifferences, compare_keys, is_snapshot_directory};
-use crate::suggest::suggest_command;
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::value::format_count;
@@ -33,9 +34,11 @@ use std::time::Duration;
 /// Compare a snapshot with another one or with a cluster
 ///
 /// Two snapshots: compares keys, values, leases and history; shows the number of differences by prefix and some keys,
-/// never values. Of Consul, the key-value store is compared; of ZooKeeper, all nodes that are not ephemeral. An etcd
-/// cluster: compares the hash of all data of each member at the revision of the snapshot. The member must not have
-/// compacted that revision.
+/// never values. Of Consul, the key-value store is compared; of ZooKeeper, all nodes that are not ephemeral.
+///
+/// A cluster: shows which keys of the snapshot have been deleted or changed since. For ZooKeeper and Consul, that is the result. For
+/// etcd, the result and the exit code say whether each member had the same data at the revision of the snapshot. The member must not
+/// have compacted that revision.
 ///
 /// With --from-time or --from-revision, it compares two moments of one repository; the second is that of
 /// --to-time or --to-revision, or the newest.
@@ -95,6 +98,8 @@ pub(crate) struct DiffReport {
     pub(crate) besides: Vec<&'static str>,
     /// What each member of a cluster answered.
     pub(crate) members: Vec<MemberDiff>,
+    /// What a cluster has deleted and changed since; `null` for two files.
+    pub(crate) since: Option<SinceReport>,
 }
 
 /// Whether both are the same.
@@ -171,7 +176,7 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
             if !place.is_cluster() {
                 reader.cluster = own.to_preference();
             }
-            compare_with_cluster(&read(&reader, &place.path, from)?, target, args, context)?
+            compare_with_cluster(reader.fetch(&place.path, from)?, target, args, context)?
         }
     };
     context.answer(args.output, &report, |page| write_report(&report, page))?;
@@ -209,6 +214,7 @@ fn compare_files(a: &ComparedFile, b: &ComparedFile, args: &DiffArgs) -> Result<
         keys: Some(keys),
         besides,
         members: Vec::new(),
+        since: None,
     })
 }
 
@@ -229,17 +235,21 @@ fn find_other_differences(a: &ComparedDatabase, b: &ComparedDatabase) -> Vec<&'s
 }
 
 fn compare_with_cluster(
-    file: &ComparedFile,
+    fetched: FetchedBackup,
     target: &Target,
     args: &DiffArgs,
     context: &Context,
 ) -> Result<DiffReport, Failure> {
     let backend = backend::open_backend(target)?;
-    let (Some(api), ComparedContent::Etcd(database)) = (backend.store_hashes(), &file.content) else {
-        let save = suggest_command("snapshot save", target, &["NEW"]);
-        return Err(Failure::usage("only an etcd snapshot can be compared with a running cluster")
-            .hint(format!("save a second snapshot and compare the two: `{save}`")));
-    };
+    if let Some(other) = detect_backend(fetched.backup.path()).filter(|other| *other != target.backend) {
+        return Err(Failure::usage(format!(
+            "{} is of {}, and {} is {}",
+            fetched.backup.name(),
+            other.name(),
+            target.name,
+            target.backend.name()
+        )));
+    }
     let timeout = args.timeout.min(Duration::from_secs(5));
     let options = ObserveOptions {
         timeout,
@@ -249,16 +259,22 @@ fn compare_with_cluster(
         state_dir: None,
         now: context.now(),
     };
-    let (members, revision) = block_on(async {
-        let cluster_facts = backend.observe(&options).await;
-        let there = rank_candidates(&cluster_facts).map_err(|error| Failure::failed(error.to_string()))?;
-        let revision = there.iter().map(|member| member.revision).max().unwrap_or(0);
-        let mut members = Vec::new();
-        for member in &there {
-            members.push(compare_member(api, member, database, args.timeout).await?);
-        }
-        Ok::<_, Failure>((members, revision))
-    })??;
+    let observe = || {
+        let facts = block_on(backend.observe(&options))?;
+        let there = rank_candidates(&facts).map_err(|error| Failure::failed(error.to_string()))?;
+        Ok::<_, Failure>((facts, there))
+    };
+    let Some(api) = backend.store_hashes() else {
+        let cluster = LiveCluster { backend: backend.as_ref(), facts: &observe()?.0 };
+        return compare_keys_with_cluster(fetched, &cluster, args, context);
+    };
+    let file = ComparedFile::read(fetched, context)?;
+    let ComparedContent::Etcd(database) = &file.content else {
+        return Err(Failure::usage(format!("{} is not a database of {}", file.path, target.backend.name())));
+    };
+    let (facts, there) = observe()?;
+    let compare = |member| block_on(compare_member(api, member, database, args.timeout))?;
+    let members: Vec<MemberDiff> = there.iter().map(compare).collect::<Result<_, _>>()?;
     let verdict = if members.iter().any(|member| member.equal == Some(false)) {
         DiffVerdict::Different
     } else if members.iter().any(|member| member.equal == Some(true)) {
@@ -266,15 +282,58 @@ fn compare_with_cluster(
     } else {
         DiffVerdict::Incomparable
     };
-    let b = ComparedData {
-        name: target.name.clone(),
-        revision: i64::try_from(revision).unwrap_or(i64::MAX),
-        position: revision.to_string(),
-        keys: None,
-        rebuilt: None,
+    let cluster = LiveCluster { backend: backend.as_ref(), facts: &facts };
+    let since = SinceReport::compare(&file.backup, file.keys, &cluster, args.examples, context)
+        .unwrap_or_else(SinceReport::from_failure);
+    Ok(DiffReport { members, ..describe_cluster(verdict, file.describe(), &cluster, since) })
+}
+
+/// For a system whose members keep no earlier states. They have all their data in memory, so it is read in one part.
+fn compare_keys_with_cluster(
+    fetched: FetchedBackup,
+    cluster: &LiveCluster<'_>,
+    args: &DiffArgs,
+    context: &Context,
+) -> Result<DiffReport, Failure> {
+    let since = SinceReport::compare(&fetched.backup, 0, cluster, args.examples, context)?;
+    let (revision, keys) = since.read;
+    let position = format_position(cluster.backend.kind(), revision);
+    let a = ComparedData {
+        name: fetched.backup.name(),
+        revision,
+        position,
+        keys: Some(keys),
+        rebuilt: fetched.rebuilt,
     };
+    let verdict = match (since.has_changes(), &since.unknown) {
+        (true, _) => DiffVerdict::Different,
+        (false, Some(_)) => DiffVerdict::Incomparable,
+        (false, None) => DiffVerdict::Equal,
+    };
+    Ok(describe_cluster(verdict, a, cluster, since))
+}
+
+fn describe_cluster(
+    verdict: DiffVerdict,
+    a: ComparedData,
+    cluster: &LiveCluster<'_>,
+    since: SinceReport,
+) -> DiffReport {
+    let revision = cluster.find_position();
+    let position = format_position(cluster.backend.kind(), revision);
+    let b =
+        ComparedData { name: cluster.facts.cluster.clone(), revision, position, keys: None, rebuilt: None };
     let schema = "quorate.snapshot-diff/v1";
-    Ok(DiffReport { schema, verdict, a: file.describe(), b, keys: None, besides: Vec::new(), members })
+    DiffReport {
+        schema,
+        verdict,
+        a,
+        b,
+        keys: None,
+        besides: Vec::new(),
+        members: Vec::new(),
+        since: Some(since),
+    }
 }
 
 /// Asks one member for its hash at the file's revision, and computes what the file's would be with that member's
@@ -357,6 +416,11 @@ fn write_report(report: &DiffReport, page: &mut Page) {
             None => "DIFFERENT".to_owned(),
         },
     };
+    let verdict = match report.since.as_ref().and_then(SinceReport::summarize) {
+        Some(since) if report.members.is_empty() => format!("{verdict}: {since}"),
+        Some(since) => format!("{verdict} at revision {}; {since}", report.a.position),
+        None => verdict,
+    };
     page.field("result", &verdict);
     if !report.besides.is_empty() {
         page.field("besides", &format!("{} differ", report.besides.join(", ")));
@@ -367,4 +431,5 @@ fn write_report(report: &DiffReport, page: &mut Page) {
     if let Some(keys) = report.keys.as_ref().filter(|keys| !keys.is_empty()) {
         render::write_difference(keys, page);
     }
+    report.since.iter().for_each(|since| since.write_details(page));
 }

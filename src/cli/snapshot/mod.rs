@@ -5,12 +5,16 @@ mod choice_tests;
 mod compared;
 mod diff;
 mod follow;
+mod get;
+mod key_args;
 mod list;
 mod progress;
 mod prune;
 mod rebuild;
+mod restore;
 mod save;
 mod sealed;
+mod since;
 mod split;
 mod verify;
 
@@ -33,6 +37,8 @@ pub(super) enum SnapshotCommand {
     Verify(verify::VerifyArgs),
     Inspect(verify::InspectArgs),
     Diff(diff::DiffArgs),
+    Get(get::GetArgs),
+    Restore(Box<restore::RestoreArgs>),
     List(list::ListArgs),
     Prune(prune::PruneArgs),
 }
@@ -45,6 +51,8 @@ pub(super) fn run_snapshot_command(snapshot: &SnapshotCommand, context: &Context
         SnapshotCommand::Verify(args) => verify::run_verify(args, context),
         SnapshotCommand::Inspect(args) => verify::run_inspect(args, context),
         SnapshotCommand::Diff(args) => diff::run_diff(args, context),
+        SnapshotCommand::Get(args) => get::run_get(args, context),
+        SnapshotCommand::Restore(args) => restore::run_restore(args, context),
         SnapshotCommand::List(args) => list::run_list(args, context),
         SnapshotCommand::Prune(args) => prune::run_prune(args, context),
     }

@@ -1,0 +1,170 @@
+//! Which keys of which moment: the options that `snapshot get` and `snapshot restore` share.
+
+use crate::cli::Context;
+use crate::cli::backup_source::{GivenTime, IdentityArgs, MomentArgs, parse_time};
+use crate::failure::Failure;
+use crate::format::keys::{KeyTable, Selector};
+use crate::repository::{ClusterKeys, FoundMoment, KeyBackup, Moment};
+use clap::Args;
+use jiff::Timestamp;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(super) struct KeyArgs {
+    /// Select this key; can be repeated
+    #[arg(long = "key", value_name = "KEY")]
+    pub(super) keys: Vec<OsString>,
+    /// Select all keys with this prefix; can be repeated
+    ///
+    /// For ZooKeeper: this znode, and all below it.
+    #[arg(long = "prefix", value_name = "PREFIX")]
+    prefixes: Vec<OsString>,
+    /// Select all keys
+    #[arg(long, conflicts_with = "prefixes", hide_short_help = true)]
+    pub(super) all_keys: bool,
+    /// Select a Kubernetes namespace and its objects
+    ///
+    /// As they were before its deletion began, unless you give another moment. Can be repeated.
+    #[arg(long = "kubernetes-namespace", value_name = "NAME", value_parser = parse_namespace, conflicts_with_all = ["prefixes", "all_keys"])]
+    pub(super) namespaces: Vec<String>,
+    /// Keys and prefixes are given in hexadecimal
+    #[arg(long, hide_short_help = true)]
+    hex: bool,
+    /// Use the moment before the keys were deleted
+    ///
+    /// Each key and prefix gets its own moment. If the last deletion is smaller than an earlier one, you may have to choose.
+    #[arg(long, conflicts_with_all = ["to_time", "to_revision"])]
+    before_deletion: bool,
+    #[command(flatten)]
+    pub(super) moment: MomentArgs,
+    /// With a repository: search its changes from this time on
+    #[arg(long, value_name = "TIME", value_parser = parse_time, conflicts_with_all = ["to_time", "to_revision"], hide_short_help = true)]
+    from_time: Option<GivenTime>,
+    #[command(flatten)]
+    pub(super) identity: IdentityArgs,
+    /// Name or id of the cluster, if several share the repository
+    #[arg(long, value_name = "NAME", hide_short_help = true)]
+    pub(super) cluster: Option<String>,
+    /// Log directory of a data directory, if it is separate
+    #[arg(long, value_name = "DIR", hide_short_help = true)]
+    pub(super) wal_dir: Option<PathBuf>,
+}
+
+/// The selectors that are read at one moment.
+pub(super) struct SelectedMoment {
+    pub(super) moment: Moment,
+    pub(super) selectors: Vec<Selector>,
+    /// Sentences about the deletions that have led to it.
+    pub(super) deletions: Vec<String>,
+}
+
+fn parse_namespace(text: &str) -> Result<String, String> {
+    let is_label =
+        !text.is_empty() && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+    is_label
+        .then(|| text.to_owned())
+        .ok_or_else(|| "a namespace has only lower-case letters, digits and `-`".to_owned())
+}
+
+fn decode_hex(text: &[u8]) -> Option<Vec<u8>> {
+    let read_digit = |byte: &u8| char::from(*byte).to_digit(16);
+    text.chunks(2)
+        .map(|pair| u8::try_from(read_digit(&pair[0])? * 16 + read_digit(pair.get(1)?)?).ok())
+        .collect()
+}
+
+impl KeyArgs {
+    /// `keys` are those of `--key` that select a key.
+    pub(super) fn list_selectors(&self, keys: &[OsString]) -> Result<Vec<Selector>, Failure> {
+        if !keys.is_empty() && !self.namespaces.is_empty() {
+            return Err(Failure::usage("--kubernetes-namespace cannot be used with --key"));
+        }
+        let decode = |text: &OsString| match self.hex {
+            true => decode_hex(text.as_bytes())
+                .ok_or_else(|| Failure::usage(format!("--hex: {} is not hexadecimal", text.display()))),
+            false => Ok(text.as_bytes().to_vec()),
+        };
+        let keys = keys.iter().map(|key| decode(key).map(Selector::Key));
+        let prefixes = self.prefixes.iter().map(|prefix| decode(prefix).map(Selector::Prefix));
+        let others = self
+            .namespaces
+            .iter()
+            .cloned()
+            .map(Selector::Namespace)
+            .chain(self.all_keys.then(|| Selector::Prefix(Vec::new())));
+        keys.chain(prefixes).chain(others.map(Ok)).collect()
+    }
+
+    pub(super) fn find_since(&self, context: &Context) -> Result<Option<Timestamp>, Failure> {
+        self.from_time.map(|time| time.resolve(context.now())).transpose()
+    }
+
+    /// The oldest first.
+    pub(super) fn choose_moments(
+        &self,
+        selectors: Vec<Selector>,
+        backup: &KeyBackup<'_>,
+        cluster: Option<&dyn ClusterKeys>,
+        context: &Context,
+    ) -> Result<Vec<SelectedMoment>, Failure> {
+        if !self.before_deletion && (self.namespaces.is_empty() || self.moment.is_given()) {
+            if self.from_time.is_some() {
+                return Err(Failure::usage("--from-time only limits a search of the changes")
+                    .hint("give the moment with --to-time"));
+            }
+            return Ok(vec![SelectedMoment {
+                moment: self.moment.to_moment(context)?,
+                selectors,
+                deletions: Vec::new(),
+            }]);
+        }
+        let found = backup.find_deletions(&selectors, self.find_since(context)?, cluster)?;
+        let mut moments: Vec<SelectedMoment> = Vec::new();
+        for (selector, found) in selectors.into_iter().zip(found) {
+            let (moment, deletion) = match found {
+                Some(FoundMoment { moment, description }) => (moment, Some(description)),
+                None if self.before_deletion => {
+                    return Err(Failure::refused(format!("{} shows no deletion for {}", backup.name, selector.describe()))
+                        .hint("see what has happened with `snapshot get --history`, and give a moment with --to-revision"));
+                }
+                None => (Moment::Newest, None),
+            };
+            match moments.iter_mut().find(|known| known.moment == moment) {
+                Some(known) => {
+                    known.selectors.push(selector);
+                    known.deletions.extend(deletion);
+                }
+                None => moments.push(SelectedMoment {
+                    moment,
+                    selectors: vec![selector],
+                    deletions: deletion.into_iter().collect(),
+                }),
+            }
+        }
+        moments.sort_by_key(|selected| match selected.moment {
+            Moment::Position(position, life) => (life, position),
+            Moment::Newest | Moment::Time(_) => (Some(Timestamp::MAX), 0),
+        });
+        Ok(moments)
+    }
+}
+
+impl SelectedMoment {
+    /// The first selector that has no key is an error. `name` is that of the backup at this moment.
+    pub(super) fn require_keys(&self, table: &KeyTable, name: &str) -> Result<(), Failure> {
+        let is_empty = |selector: &&Selector| !table.keys.keys().any(|key| table.matches(selector, key));
+        let Some(selector) = self.selectors.iter().find(is_empty) else { return Ok(()) };
+        let failure = Failure::refused(format!("{name} has nothing for {}", selector.describe()));
+        let failure = match (selector, self.moment) {
+            (Selector::Key(_) | Selector::Prefix(_), Moment::Newest) => {
+                failure.hint("if it was deleted before that moment, add --before-deletion")
+            }
+            _ => failure,
+        };
+        Err(failure.hint(
+            "`snapshot get` with --all-keys lists the keys of a backup, and with --history their changes",
+        ))
+    }
+}

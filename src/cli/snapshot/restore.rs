@@ -1,0 +1,222 @@
+//! `quorate snapshot restore`: chosen keys of a backup go back into a cluster that serves.
+
+use super::key_args::KeyArgs;
+use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
+use crate::cli::observed::ObservedCluster;
+use crate::cli::runs::{UpkeepArgs, UpkeepRun, next_command};
+use crate::cli::settings::hide_argument;
+use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
+use crate::failure::Failure;
+use crate::format::keys::{KeyQuery, KeyState, KeyTable, Selector};
+use crate::maintain::keys::{KeyGuard, KeyOptions, KeyRestore, LiveCluster, PlannedRestore};
+use crate::offline::ClusterOrigin;
+use crate::plan::Purpose;
+use crate::plan::driver::Timeouts;
+use crate::plan::keys::{KEY_FILE, KeyFile, read_fates};
+use crate::report::keys::{KeyMoment, RestoreReport};
+use crate::repository::{ClusterFilter, ClusterKeys, KeyBackup, Tolerance};
+use crate::value::format_count;
+use crate::{quote, render, trust};
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+/// Write chosen keys of a backup into the cluster
+///
+/// The cluster keeps serving, and other keys are not touched. It creates the keys that are missing, with their ACLs, flags and parents,
+/// and lists those that exist with another value. Every write is conditional, so a write of a client is never lost. Keys of leases,
+/// sessions and locks are left out.
+///
+/// It is a run with a journal: `quorate recover resume` continues it, and `quorate recover rollback` takes it back, also after it has
+/// finished. To replace all data of a cluster, use `quorate recover run --snapshot`.
+#[derive(Debug, Args)]
+#[command(mut_arg("all", hide_argument), mut_arg("to_time", |arg| arg.hide_short_help(false)))]
+#[command(mut_arg("key", |arg| arg.long("client-key")))]
+#[command(mut_arg("timeout", |arg| arg.default_value("1m").help("How long a request is repeated without success").hide_short_help(true)))]
+#[command(after_long_help = "Examples:\n  \
+    quorate snapshot restore backup.db prod-etcd --prefix /app/ --dry-run\n  \
+    quorate snapshot restore prod-etcd --prefix /app/ --before-deletion\n  \
+    quorate snapshot restore prod-zk --key /app/db --to-time '1h ago' --overwrite\n  \
+    quorate snapshot restore prod-etcd --kubernetes-namespace shop\n\n\
+    Exit codes: 0 done, or nothing to do · 2 failed before a change · 4 refused, or not confirmed · 64 usage or configuration · 75 \
+    incomplete: continue with `quorate recover resume`")]
+pub(in crate::cli) struct RestoreArgs {
+    /// Snapshot, data directory or repository
+    ///
+    /// The name of a cluster means its `snapshots` in the config file, and is the default TARGET then.
+    #[arg(value_name = "BACKUP")]
+    backup: PathBuf,
+    #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
+    keys: KeyArgs,
+    /// Also replace keys that exist with another value
+    ///
+    /// Their present values are kept in the directory of the run first.
+    #[arg(long, conflicts_with = "namespaces")]
+    overwrite: bool,
+    /// Most keys a second; 0 for no limit
+    ///
+    /// A key counts once more for each 4 KiB of its value.
+    #[arg(long, default_value = "5000", value_name = "N", hide_short_help = true)]
+    rate: u32,
+    /// Accept the backup of another cluster
+    #[arg(long, hide_short_help = true)]
+    allow_foreign_snapshot: bool,
+    /// Accept the closest moment that the repository has
+    #[arg(long, hide_short_help = true)]
+    allow_inexact: bool,
+    /// Go on without these checks
+    #[arg(long, value_delimiter = ',', value_name = "CHECK,…", value_parser = guard_parser(), hide_short_help = true)]
+    skip: Vec<KeyGuard>,
+    #[command(flatten)]
+    how: UpkeepArgs,
+}
+
+fn guard_parser() -> impl TypedValueParser<Value = KeyGuard> {
+    let find =
+        |name: String| KeyGuard::ALL.into_iter().find(|guard| guard.name() == name).ok_or("unknown check");
+    PossibleValuesParser::new(KeyGuard::ALL.map(KeyGuard::name)).try_map(find)
+}
+
+struct BlockingCluster<'a>(&'a LiveCluster<'a>);
+
+impl ClusterKeys for BlockingCluster<'_> {
+    fn position(&self) -> i64 {
+        self.0.find_position()
+    }
+
+    fn read_again(&self, table: &KeyTable) -> Result<BTreeMap<Vec<u8>, KeyState>, Failure> {
+        block_on(self.0.read_existing(table))?
+    }
+}
+
+pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, Failure> {
+    let format = args.how.format()?;
+    let (mut named, keys) = take_client_key(args);
+    let selectors = list_selectors(args, &keys)?;
+    let place = NamedPlace::find(&args.backup, context)?;
+    if place.is_cluster() && named.targets.is_empty() && named.endpoints.is_empty() {
+        named.targets.push(args.backup.display().to_string());
+    }
+    let subject = ObservedCluster::observe_for_change(&named, context)?;
+    let limits = Timeouts { ready: args.how.timeout, ..Timeouts::default() };
+    let run = UpkeepRun::begin(&subject, Purpose::Keys, args.how.is_dry_run(), limits, context)?;
+    let (planned, moments) =
+        make_plan(args, (&place, selectors), (&subject, &run), context).map_err(|mut failure| {
+            failure.hints.iter_mut().for_each(|hint| context.complete_advice(hint, &subject.target));
+            failure
+        })?;
+    let mut report =
+        RestoreReport::new(&place.path.display().to_string(), moments, &planned, args.how.is_dry_run());
+    if format == OutputFormat::Table {
+        context.print_page(|page| render::keys::write_preview(&report, page))?;
+    }
+    let ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
+        true => Ok(()),
+        false => confirm_and_run(&run, (&planned.plan, planned.file), args, &mut report),
+    };
+    let mut rollback = next_command("rollback", &subject.target, &planned.plan.run_id);
+    context.complete_advice(&mut rollback, &subject.target);
+    let rollback = Some(rollback.as_str()).filter(|_| args.keys.namespaces.is_empty());
+    context.answer(format, &report, |page| {
+        ended.iter().for_each(|()| render::keys::write_result(&report, rollback, page))
+    })?;
+    ended.map(|()| 0)
+}
+
+/// In every other command, and in etcdctl, `--key` is the file of the private key for `--cert`. Returns the other values of `--key`.
+fn take_client_key(args: &RestoreArgs) -> (TargetArgs, Vec<OsString>) {
+    let is_private_key =
+        |name: &OsString| trust::read_text(name).is_ok_and(|text| text.contains("-----BEGIN"));
+    let mut target = args.target.clone();
+    let mut keys = args.keys.keys.clone();
+    if target.cert.is_some() && target.key.is_none() {
+        target.key = keys.iter().position(is_private_key).map(|at| keys.remove(at).into());
+    }
+    (target, keys)
+}
+
+fn list_selectors(args: &RestoreArgs, keys: &[OsString]) -> Result<Vec<Selector>, Failure> {
+    let selectors = args.keys.list_selectors(keys)?;
+    if selectors.is_empty() {
+        let recover =
+            quote::command_line("quorate recover run --snapshot", &[&args.backup.display().to_string()]);
+        return Err(Failure::usage("no key is selected, and nothing was changed")
+            .hint("select keys with --prefix, --key or --kubernetes-namespace")
+            .hint(format!("to restore the whole cluster instead, use `{recover}`")));
+    }
+    // A variable of a script may be unset.
+    if selectors.contains(&Selector::Prefix(Vec::new())) && !args.keys.all_keys {
+        return Err(Failure::usage("the prefix is empty").hint("to select all keys, give --all-keys"));
+    }
+    Ok(selectors)
+}
+
+fn make_plan(
+    args: &RestoreArgs,
+    (place, selectors): (&NamedPlace, Vec<Selector>),
+    (subject, run): (&ObservedCluster, &UpkeepRun<'_>),
+    context: &Context,
+) -> Result<(PlannedRestore, Vec<KeyMoment>), Failure> {
+    let machine = context.host_name();
+    let cluster = LiveCluster { backend: subject.backend.as_ref(), facts: &subject.facts };
+    let options = KeyOptions {
+        overwrite: args.overwrite,
+        rate: args.rate,
+        may_be_foreign: args.allow_foreign_snapshot,
+        skipped: args.skip.clone(),
+    };
+    let mut restore = KeyRestore::begin(&run.upkeep, &cluster, &options)?;
+    let own = DeclaredCluster::new(ClusterOrigin::from_target(&subject.target, &machine), context)?;
+    let mut reader = BackupReader::new(&args.keys.identity, context)?;
+    let filter = if place.is_cluster() { place.to_filter() } else { own.to_preference() };
+    reader.cluster = args.keys.cluster.as_deref().map_or(filter, ClusterFilter::Named);
+    reader.tolerance = match (args.allow_inexact, args.keys.moment.is_given()) {
+        (true, _) => Tolerance::Any,
+        (false, true) => Tolerance::Exact,
+        (false, false) => Tolerance::Undamaged,
+    };
+    let mut moments = Vec::new();
+    reader.with_request(&place.path, |request| {
+        let backup = KeyBackup::open(&place.path, args.keys.wal_dir.as_deref(), request)?;
+        for selected in
+            args.keys.choose_moments(selectors, &backup, Some(&BlockingCluster(&cluster)), context)?
+        {
+            let query = KeyQuery {
+                with_values: true,
+                with_parents: true,
+                ..KeyQuery::new(selected.selectors.clone())
+            };
+            let saved = backup.read(&query, selected.moment)?;
+            let has_keys = selected.require_keys(&saved.table, &saved.backup.name());
+            moments.push(KeyMoment::new(&saved, selected.deletions));
+            block_on(restore.add_moment(&selected.selectors, saved, &machine))?.and(has_keys)?;
+        }
+        Ok(())
+    })?;
+    Ok((block_on(restore.plan())??, moments))
+}
+
+fn confirm_and_run(
+    run: &UpkeepRun<'_>,
+    (plan, file): (&crate::plan::Plan, KeyFile),
+    args: &RestoreArgs,
+    report: &mut RestoreReport,
+) -> Result<(), Failure> {
+    let run_dir = &run.upkeep.run_dir;
+    let count = file.keys.len();
+    let consent = run
+        .confirm(&format!("This writes {} into {}.", format_count(count, "key"), plan.cluster), &args.how)?;
+    file.store(run_dir).map_err(|error| {
+        Failure::failed(format!("cannot write {}: {error}", run_dir.join(KEY_FILE).display()))
+    })?;
+    // The run reads it again.
+    drop(file);
+    let (journal, ended) = run.execute_new(plan, &args.how, &consent)?;
+    let fates = read_fates(run_dir, count);
+    report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default(), &run_dir.join(KEY_FILE));
+    ended.and(fates.map(drop).map_err(Failure::from))
+}

@@ -1,0 +1,128 @@
+//! The history of chosen keys, and their restore, for people.
+
+use super::Page;
+use super::text::escape;
+use crate::facts::BackendKind;
+use crate::format::keys::KeyEventKind;
+use crate::maintain::keys::KeyAction;
+use crate::report::keys::{HistoryEvent, HistoryReport, KeyPosition, RestoreReport, RestoredKey};
+use crate::value::{format_count, format_rfc3339};
+use std::collections::BTreeMap;
+
+/// Of one action in a preview, and of one request in a history on a terminal.
+const VISIBLE_KEYS: usize = 10;
+
+fn name_position(backend: BackendKind, at: &KeyPosition) -> String {
+    let time = at.time.map(|time| format!(" ({})", format_rfc3339(time))).unwrap_or_default();
+    format!("{} {}{time}", backend.profile().words.position, at.position)
+}
+
+pub fn write_history(report: &HistoryReport, page: &mut Page) {
+    let older = if report.has_older { "; --from-time goes further back" } else { "" };
+    page.field("from", &format!("{}{older}", name_position(report.backend, &report.from)));
+    page.field("to", &name_position(report.backend, &report.to));
+    let is_one_request =
+        |one: &HistoryEvent, next: &HistoryEvent| (one.change, &one.before) == (next.change, &next.before);
+    let mut rows = Vec::new();
+    for request in report.events.chunk_by(is_one_request) {
+        let shown = if page.style.width.is_some() {
+            page.visible_rows(request.len(), VISIBLE_KEYS)
+        } else {
+            request.len()
+        };
+        rows.extend(request[..shown].iter().map(describe_event));
+        if shown < request.len() {
+            let more = format!("and {} more (-v shows all)", request.len() - shown);
+            rows.push(vec![String::new(), String::new(), String::new(), more]);
+        }
+    }
+    page.table(&["TIME", "BEFORE", "CHANGE", "KEY"], &rows, &["KEY"]);
+    writeln!(page);
+    if report.events.iter().any(|event| !event.exact) {
+        page.paragraph("* Found by comparing two snapshots. The time is that of the later one.");
+    }
+    page.paragraph(match rows.is_empty() {
+        true => "None of these keys exists in this history.",
+        false => "For the moment before a change, give its BEFORE to --to-revision.",
+    });
+}
+
+fn describe_event(event: &HistoryEvent) -> Vec<String> {
+    let change = match event.change {
+        KeyEventKind::Present => "present",
+        KeyEventKind::Created => "created",
+        KeyEventKind::Changed => "changed",
+        KeyEventKind::Terminating => "terminating",
+        KeyEventKind::Deleted => "deleted",
+    };
+    vec![
+        event.at.time.map_or_else(|| "-".to_owned(), format_rfc3339),
+        event.before.clone().unwrap_or_else(|| "-".to_owned()),
+        format!("{change}{}", if event.exact { "" } else { "*" }),
+        escape(&event.name.key),
+    ]
+}
+
+pub fn write_preview(report: &RestoreReport, page: &mut Page) {
+    page.field("cluster", &report.cluster);
+    for moment in &report.moments {
+        page.field("backup", &format!("{} at {}", report.backup, name_position(moment.backend, &moment.at)));
+        moment.deletions.iter().for_each(|deletion| page.field("", deletion));
+    }
+    writeln!(page);
+    for action in KeyAction::ALL {
+        let keys: Vec<&RestoredKey> = report.keys.iter().filter(|key| key.action == action).collect();
+        if !keys.is_empty() {
+            write_action(action, &keys, page);
+        }
+    }
+    report.progress.notes.iter().for_each(|note| page.item("- ", &escape(note)));
+    writeln!(page);
+}
+
+fn write_action(action: KeyAction, keys: &[&RestoredKey], page: &mut Page) {
+    let (label, what, limit) = match action {
+        KeyAction::Create => ("create", "", VISIBLE_KEYS),
+        KeyAction::Overwrite => ("overwrite", "; the present values are saved first", VISIBLE_KEYS),
+        KeyAction::Exists => {
+            ("exists", " with other content, not replaced without --overwrite", VISIBLE_KEYS)
+        }
+        KeyAction::Same => ("same", " already as in the backup", 0),
+        KeyAction::LeftOut => ("left out", "", 0),
+        KeyAction::Lost => ("LOST", " that cannot come back", usize::MAX),
+    };
+    page.field(label, &format!("{}{what}", format_count(keys.len(), "key")));
+    let shown = page.visible_rows(keys.len(), limit);
+    for key in &keys[..shown] {
+        let reason = key.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+        page.item("  ", &escape(&format!("{}{reason}", key.name.key)));
+    }
+    if shown > 0 {
+        return page.more_rows(keys.len() - shown, "keys");
+    }
+    let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
+    keys.iter()
+        .filter_map(|key| key.reason.as_deref())
+        .for_each(|reason| *reasons.entry(reason).or_default() += 1);
+    reasons.iter().for_each(|(reason, count)| page.item("  ", &escape(&format!("{reason}: {count}"))));
+}
+
+/// `rollback` is the command that takes it back, if one can.
+pub fn write_result(report: &RestoreReport, rollback: Option<&str>, page: &mut Page) {
+    let Some(file) = &report.values_file else {
+        return page.paragraph(if report.progress.steps.is_empty() {
+            "Nothing to write."
+        } else {
+            "Nothing was changed."
+        });
+    };
+    let skipped =
+        if report.skipped > 0 { format!(", and skipped {}", report.skipped) } else { String::new() };
+    page.paragraph(&escape(&format!(
+        "Restored {} in {}{skipped}.",
+        format_count(report.written, "key"),
+        report.cluster
+    )));
+    page.paragraph(&escape(&format!("The values are also in {file}")));
+    rollback.iter().for_each(|command| page.paragraph(&escape(&format!("To take it back: {command}"))));
+}
