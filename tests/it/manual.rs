@@ -53,6 +53,7 @@ cases!(a_guide_leads_to_its_result {
     quarterly_drill("quarterly-drill"),
     single_job("single-job"),
     slow_cluster("slow-cluster"),
+    undo_a_deletion("undo-a-deletion"),
     upkeep("upkeep"),
 });
 
