@@ -68,6 +68,7 @@ mod render;
 mod repository;
 mod runbook;
 mod secrets;
+mod single_keys;
 mod small_disk;
 mod snapshot;
 mod on_call;

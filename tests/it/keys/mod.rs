@@ -36,7 +36,7 @@ pub(crate) fn describe_difference(found: &Keys, wanted: &Keys) -> String {
 }
 
 /// Its thread keeps sessions alive between calls.
-fn start_runtime() -> Runtime {
+pub(crate) fn start_runtime() -> Runtime {
     quorate::transport::tls::install_provider();
     tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime")
 }

@@ -1,1 +1,141 @@
+//! The objects are JSON here. `scripts/test-kubernetes namespace` has those of a real control plane.
 
+use super::*;
+use crate::backend::key_store::LiveKey;
+use crate::format::keys::{KeyContent, KeyState, decode_text};
+use serde_json::json;
+
+fn to_state(object: &Value) -> KeyState {
+    let value = object.as_str().map_or_else(|| object.to_string(), str::to_owned).into_bytes();
+    KeyState::new(KeyContent { value, ..KeyContent::default() }, 1, 1)
+}
+
+/// Its UID is its name.
+fn missing(path: &str, owner: Option<&str>, mut object: Value) -> ChosenKey {
+    if object.is_object() {
+        let owners: Vec<Value> =
+            owner.iter().map(|name| json!({ "kind": "Owner", "name": name, "uid": name })).collect();
+        object["metadata"] = json!({ "uid": path.rsplit('/').next(), "ownerReferences": owners });
+    }
+    let key = format!("/registry/{path}").into_bytes();
+    ChosenKey {
+        key,
+        action: KeyAction::Create,
+        reason: None,
+        saved: to_state(&object),
+        live: LiveKey::Absent,
+    }
+}
+
+fn existing(path: &str, metadata: Value) -> ChosenKey {
+    ChosenKey {
+        action: KeyAction::Exists,
+        live: LiveKey::Present(to_state(&json!({ "metadata": metadata }))),
+        ..missing(path, None, json!({}))
+    }
+}
+
+/// The names of the objects in order, each with its action unless it is created; or the refusal.
+fn decide(mut keys: Vec<ChosenKey>, found: &Surroundings) -> String {
+    keys.push(missing("namespaces/shop", None, json!({})));
+    keys.sort_by(|one, other| one.key.cmp(&other.key));
+    keys.dedup_by(|one, other| one.key == other.key);
+    let options = KeyOptions { overwrite: false, rate: 0, may_be_foreign: false, skipped: Vec::new() };
+    if let Err(refusal) = apply_rules(&mut keys, found, &options) {
+        return refusal.message;
+    }
+    let describe = |chosen: &ChosenKey| {
+        let name = decode_text(chosen.key.rsplit(|byte| *byte == b'/').next().unwrap_or_default());
+        if chosen.is_written() { name } else { format!("{name}:{:?}", chosen.action) }
+    };
+    keys.iter().map(describe).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn owners_come_first_and_orphans_stay_out() {
+    let keys = vec![
+        missing("configmaps/shop/owned", Some("set"), json!({})),
+        missing("configmaps/shop/free", None, json!({})),
+        missing("replicasets/shop/set", Some("web"), json!({})),
+        missing("deployments/shop/web", None, json!({})),
+        missing("pods/shop/replica", Some("set"), json!({})),
+        missing("pods/shop/bare", None, json!({})),
+        missing("serviceaccounts/shop/default", None, json!({})),
+        existing("statefulsets/shop/db", json!({ "uid": "another" })),
+        missing("controllerrevisions/shop/old", Some("db"), json!({})),
+    ];
+    assert_eq!(
+        decide(keys, &Surroundings::default()),
+        "shop default free web set owned replica:LeftOut bare:Lost db:Exists old:Lost"
+    );
+}
+
+#[test]
+fn a_claim_needs_its_retained_volume() {
+    for (spec, expected) in [
+        (json!({ "persistentVolumeReclaimPolicy": "Retain", "claimRef": { "uid": "data" } }), "shop data"),
+        (json!({ "persistentVolumeReclaimPolicy": "Retain" }), "shop data"),
+        (
+            json!({ "persistentVolumeReclaimPolicy": "Retain", "claimRef": { "uid": "another" } }),
+            "shop data:Lost",
+        ),
+        (
+            json!({ "persistentVolumeReclaimPolicy": "Delete", "claimRef": { "uid": "data" } }),
+            "shop data:Lost",
+        ),
+        (Value::Null, "shop data:Lost"),
+    ] {
+        let volume = spec.is_object().then(|| {
+            (build_object_key("persistentvolumes", "v1"), json!({ "spec": spec }).to_string().into_bytes())
+        });
+        let claim =
+            missing("persistentvolumeclaims/shop/data", None, json!({ "spec": { "volumeName": "v1" } }));
+        assert_eq!(
+            decide(
+                vec![claim],
+                &Surroundings { objects: volume.into_iter().collect(), ..Surroundings::default() }
+            ),
+            expected,
+            "{spec}"
+        );
+    }
+}
+
+#[test]
+fn addresses_and_definitions_must_be_there() {
+    let definition = json!({ "spec": { "versions": [{ "name": "v2" }] } }).to_string().into_bytes();
+    let found = Surroundings {
+        objects: [(find_definition_key("example.test/carts").expect("a custom resource"), definition)].into(),
+        addresses: [("node port 30080".to_owned(), "other/web".to_owned())].into(),
+        ..Surroundings::default()
+    };
+    let keys = vec![
+        missing("services/specs/shop/free", None, json!({ "spec": { "clusterIP": "10.96.0.7" } })),
+        missing("services/specs/shop/taken", None, json!({ "spec": { "ports": [{ "nodePort": 30080 }] } })),
+        missing("example.test/carts/shop/new", None, json!({ "apiVersion": "example.test/v2" })),
+        missing("example.test/carts/shop/old", None, json!({ "apiVersion": "example.test/v1" })),
+        missing("example.test/tills/shop/undefined", None, json!({ "apiVersion": "example.test/v2" })),
+    ];
+    assert_eq!(decide(keys, &found), "shop free taken:Lost new old:Lost undefined:Lost");
+}
+
+#[test]
+fn what_is_not_safe_is_refused() {
+    let encrypted =
+        |path: &str, key: &str| missing(path, None, format!("k8s:enc:aescbc:v1:{key}:data").into());
+    let encodings = [("secrets".to_owned(), ["the key aescbc:v1:new".to_owned()].into())].into();
+    let found = Surroundings { encodings, ..Surroundings::default() };
+    for (object, expected) in [
+        (encrypted("secrets/shop/login", "new"), "shop login"),
+        (encrypted("secrets/shop/login", "old"), "the backup has secrets with the key aescbc:v1:old"),
+        (missing("secrets/shop/login", None, json!({})), "the backup has secrets with no encryption"),
+        (encrypted("pods/shop/web", "new"), "quorate cannot read pods"),
+        (
+            existing("namespaces/shop", json!({ "deletionTimestamp": "2026-01-01T00:00:00Z" })),
+            "the namespace shop is still terminating",
+        ),
+    ] {
+        let decided = decide(vec![object], &found);
+        assert!(decided.starts_with(expected), "{decided}");
+    }
+}

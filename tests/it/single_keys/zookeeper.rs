@@ -1,0 +1,58 @@
+//! ACLs, parents and the kinds of znodes.
+
+use super::Scene;
+use super::client::OPEN;
+use std::time::Duration;
+use zookeeper_client::{Acls, CreateMode};
+
+cases!(znodes_come_back_as_they_were { from_the_log(false) } matrix { from_a_snapshot(true) });
+
+fn znodes_come_back_as_they_were(restarts: bool) {
+    const PATHS: [&str; 6] =
+        ["/app", "/app/secret", "/app/secret/a", "/app/box", "/app/box/n-0000000000", "/app/brief"];
+    let scene = Scene::start("zookeeper", "3.9.5", &["--server-arg=extendedTypesEnabled=true"]);
+    let client = &scene.client;
+    client.on_zookeeper(async |zk| {
+        zk.auth("digest", b"ops:word").await?;
+        for path in &PATHS[..3] {
+            zk.create(path, path.as_bytes(), &CreateMode::Persistent.with_acls(Acls::creator_all())).await?;
+        }
+        zk.create(PATHS[3], b"", &CreateMode::Container.with_acls(Acls::anyone_all())).await?;
+        zk.create(PATHS[4], b"", &OPEN).await?;
+        zk.create(PATHS[5], b"", &OPEN.with_ttl(Duration::from_secs(3600))).await
+    });
+    if restarts {
+        scene.cluster.lab("kill", &["n1"]);
+        scene.cluster.lab("start", &["n1"]);
+    }
+    let read =
+        |path: &str| (client.get(&path[1..]), client.on_zookeeper(async |zk| zk.get_acl(path).await).0);
+    let saved = PATHS.map(read);
+    scene.save("backup");
+    client.delete_tree("app");
+    scene.cluster.home.file("password", "word");
+    let login = "--user ops --password-file password";
+
+    let one = scene.run("snapshot restore backup --key /app/secret/a --yes -o json").exits(0);
+    assert_eq!(PATHS[..3].iter().map(|path| read(path)).collect::<Vec<_>>(), saved[..3]);
+    assert_eq!(client.get("app/box"), None);
+    scene.roll_back(&one).exits(75).says(&["may not read"]);
+    scene.run(&format!("recover rollback --yes {login}")).exits(0);
+    assert_eq!(client.get("app"), None);
+
+    client.put("app/secret/a", "default");
+    let open = read("/app/secret/a");
+    let all = scene.run(&format!("snapshot restore backup --prefix /app --overwrite --yes -o json {login}"));
+    let all = all.exits(0).prints(&["sequential"]).json();
+    assert_eq!(PATHS.map(read), saved);
+    scene.save("again");
+    let kinds = scene.run("snapshot get again --key /app/box --key /app/brief -o json").exits(0).json();
+    assert_eq!(
+        (&kinds["keys"][0]["lifetime"], &kinds["keys"][1]["lifetime"]),
+        (&"container".into(), &"ttl".into())
+    );
+    scene
+        .run(&format!("recover rollback --yes --run={} {login}", all["run"].as_str().expect("a run")))
+        .exits(0);
+    assert_eq!((read("/app/secret/a"), client.get("app/box")), (open, None));
+}
