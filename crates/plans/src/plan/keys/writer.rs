@@ -1,165 +1,18 @@
 //! Sends the keys of a run in conditional batches, and takes them back.
 
+use super::connection::{Connection, describe_too_large};
 use super::ledger::{KeyFate, Ledger};
-use super::{
-    KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, REQUEST_TIMEOUT, check_quota, list_some_keys, open_key_store,
-};
+use super::{KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, check_quota, list_some_keys};
 use crate::backend::key_store::{AclChange, KeyStore, KeyWrite, LiveKey, WriteOutcome};
-use crate::diagnostic;
-use crate::facts::{Trouble, TroubleKind};
 use crate::format::keys::KeyState;
 use crate::plan::RestoreKeys;
 use crate::plan::prelude::*;
-use futures_util::future::try_join_all;
 use std::cell::Cell;
-use std::time::Duration;
-
-/// In base64, it fits into a transaction of Consul. A larger value goes alone.
-const BATCH_BYTES: usize = 256 << 10;
-/// For the rate, a key counts once more for each so many bytes.
-const BYTES_PER_KEY: usize = 4 << 10;
 
 pub(in crate::plan) struct KeyWriter<'a> {
     member: Connection<'a>,
     keys: Vec<PlannedKey>,
     ledger: Ledger,
-}
-
-/// To any voter; it is opened again after an error.
-struct Connection<'a> {
-    driver: &'a LiveDriver,
-    consent: &'a Consent,
-    password: Option<String>,
-    store: Cell<Option<Box<dyn KeyStore>>>,
-    /// Keys a second; 0 for no limit.
-    rate: u32,
-    next_request: Cell<Deadline>,
-}
-
-impl Connection<'_> {
-    /// Repeats the request until it is answered.
-    async fn call<T>(
-        &self,
-        request: impl AsyncFn(&dyn KeyStore, Deadline) -> Result<T, Trouble>,
-    ) -> Result<T, String> {
-        let attempt = async || {
-            let kept = self.store.take();
-            let is_new = kept.is_none();
-            let store = match kept {
-                Some(store) => Ok(store),
-                None => self.open(&self.driver.observe_same_cluster().await?).await,
-            };
-            let answer = async {
-                let store = store?;
-                let answer = request(store.as_ref(), Deadline::after(REQUEST_TIMEOUT)).await?;
-                self.store.set(Some(store));
-                Ok::<T, Trouble>(answer)
-            };
-            let is_refused = |trouble: &Trouble| {
-                matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)
-            };
-            match answer.await {
-                // An older login may only have expired.
-                Err(trouble) if is_new && is_refused(&trouble) => Ok(Err(trouble.to_string())),
-                answer => answer.map(Ok).map_err(|trouble| Delay::Expected(trouble.to_string())),
-            }
-        };
-        self.driver.wait_until(attempt).await?
-    }
-
-    async fn open(&self, facts: &crate::facts::Facts) -> Result<Box<dyn KeyStore>, Trouble> {
-        let store = open_key_store(self.driver.backend(), facts).await?;
-        if let Some(password) = &self.password {
-            store.add_identity(password, Deadline::after(REQUEST_TIMEOUT)).await?;
-        }
-        Ok(store)
-    }
-
-    async fn read(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, String> {
-        let keys: Vec<&[u8]> = writes.iter().map(|write| write.key).collect();
-        self.call(async |store, deadline| store.read(&keys, deadline).await).await
-    }
-
-    /// How many of these, from the first on, go into one request. It waits for the turn of that request.
-    async fn take_turn(&self, sizes: impl Iterator<Item = usize>) -> Result<usize, String> {
-        let most = self.call(async |store, _| Ok(store.max_keys())).await?;
-        // A namespace and its default service account go together.
-        let most = if self.rate == 0 { most } else { most.min(self.rate as usize / 10).max(2) };
-        let (mut count, mut bytes) = (0, 0);
-        for size in sizes.take(most) {
-            if count > 0 && bytes + size > BATCH_BYTES {
-                break;
-            }
-            (count, bytes) = (count + 1, bytes + size);
-        }
-        loop {
-            let left = self.next_request.get().remaining();
-            if self.driver.supervisor()?.is_interrupted() {
-                return Err("interrupted".to_owned());
-            } else if left.is_zero() {
-                break;
-            }
-            diagnostic::pause(left.min(POLL_INTERVAL)).await;
-        }
-        let pause = Duration::from_secs((count + bytes / BYTES_PER_KEY) as u64).checked_div(self.rate);
-        self.next_request.set(Deadline::after(pause.unwrap_or_default()));
-        Ok(count)
-    }
-
-    fn show_progress(&self, done: usize, total: usize) {
-        self.driver.supervisor().into_iter().for_each(|supervisor| supervisor.show_progress(done, total));
-    }
-
-    fn warn_about(&self, keys: Vec<&[u8]>, what: &str) {
-        if !keys.is_empty() {
-            self.driver.notify(&format!("warning: {what}: {}", list_some_keys(keys)));
-        }
-    }
-
-    async fn change_acls(&self, mut changes: &[AclChange<'_>]) -> Result<(), String> {
-        let mut left = Vec::new();
-        while !changes.is_empty() {
-            let (batch, rest) = changes.split_at(self.take_turn(changes.iter().map(|_| 0)).await?);
-            let send = async |store: &dyn KeyStore, deadline| {
-                try_join_all(batch.iter().map(|change| store.change_acl(self.consent, *change, deadline)))
-                    .await
-            };
-            left.extend(
-                batch
-                    .iter()
-                    .zip(self.call(send).await?)
-                    .filter(|(_, is_set)| !is_set)
-                    .map(|(change, _)| change.key),
-            );
-            changes = rest;
-        }
-        self.warn_about(
-            left,
-            "the ACL is left as it is, because a client has changed the key or this login may not read it",
-        );
-        Ok(())
-    }
-
-    /// Returns the keys whose condition no longer holds, or that have children.
-    async fn send_undos<'k>(&self, writes: Vec<KeyWrite<'k>>) -> Result<Vec<&'k [u8]>, String> {
-        let mut left = Vec::new();
-        let mut batches = vec![writes];
-        while let Some(mut batch) = batches.pop().filter(|batch| !batch.is_empty()) {
-            match self.call(async |store, deadline| store.write(self.consent, &batch, deadline).await).await?
-            {
-                WriteOutcome::Written(_) => {}
-                WriteOutcome::Refused(why) => return Err(why),
-                _ if batch.len() > 1 => batches.extend([batch.split_off(batch.len() / 2), batch]),
-                WriteOutcome::TooLarge => return Err(describe_too_large([batch[0].key])),
-                WriteOutcome::Conflict(_) => left.push(batch[0].key),
-            }
-        }
-        Ok(left)
-    }
-}
-
-fn describe_too_large<'k>(keys: impl IntoIterator<Item = &'k [u8]>) -> String {
-    format!("a conditional write of {} is larger than the servers accept", list_some_keys(keys))
 }
 
 impl<'a> KeyWriter<'a> {
@@ -173,17 +26,12 @@ impl<'a> KeyWriter<'a> {
         let KeyFile { password, keys } =
             KeyFile::load(&step.run_dir, &step.sha256).map_err(|error| explain(KEY_FILE, error))?;
         let ledger = Ledger::open(&step.run_dir, keys.len()).map_err(|error| explain(LEDGER_FILE, error))?;
-        let next_request = Cell::new(Deadline::after(Duration::ZERO));
-        let member =
-            Connection { driver, consent, password, store: Cell::default(), rate: step.rate, next_request };
+        let member = Connection::new(driver, consent, password, step.rate);
         Ok(KeyWriter { member, keys, ledger })
     }
 
     pub(in crate::plan) async fn close(self) {
-        self.member.show_progress(0, 0);
-        if let Some(store) = self.member.store.take() {
-            store.close(Deadline::after(QUERY_TIMEOUT)).await;
-        }
+        self.member.close().await;
     }
 
     /// The plan may be days old.
