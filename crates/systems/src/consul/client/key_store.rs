@@ -103,16 +103,16 @@ impl ConsulKeyStore {
         parse_json(&answer.body, "the transaction").map(Some)
     }
 
-    async fn ask_about(
+    async fn get_all(
         &self,
-        verb: &str,
         keys: &[&[u8]],
+        last: Option<Value>,
         deadline: Deadline,
     ) -> Result<Option<Transaction>, Trouble> {
-        let operations = keys
+        let reads = keys
             .iter()
-            .map(|key| Some(json!({ "KV": { "Verb": verb, "Key": std::str::from_utf8(key).ok()? } })));
-        match operations.collect() {
+            .map(|key| Some(json!({ "KV": { "Verb": "get", "Key": std::str::from_utf8(key).ok()? } })));
+        match reads.chain(last.map(Some)).collect() {
             Some(operations) => self.transact(operations, deadline).await,
             None => Ok(None),
         }
@@ -146,23 +146,26 @@ impl ConsulKeyStore {
 #[async_trait(?Send)]
 impl KeyStore for ConsulKeyStore {
     fn max_keys(&self) -> usize {
-        MAX_OPERATIONS
+        // A read adds one.
+        MAX_OPERATIONS - 1
     }
 
     /// One missing key fails a transaction that reads, so the first one asks which of them exist.
     async fn read(&self, keys: &[&[u8]], deadline: Deadline) -> Result<Vec<LiveKey>, Trouble> {
         let mut existing: Vec<usize> = (0..keys.len()).collect();
-        if let Some(answer) = self.ask_about("check-not-exists", keys, deadline).await? {
-            let errors = answer.errors.unwrap_or_default();
-            if let Some(other) = errors.iter().find(|error| !error.what.ends_with(" exists")) {
-                return Err(Trouble::new(TroubleKind::PermissionDenied, other.what.clone()));
-            }
-            existing.retain(|at| errors.iter().any(|error| error.op_index == *at));
-        }
+        // It fails in any case, so the answer has no values. `check-not-exists` would need the right to write.
+        let failing = keys.first().map(
+            |key| json!({ "KV": { "Verb": "check-index", "Key": String::from_utf8_lossy(key), "Index": 0 } }),
+        );
+        let errors =
+            self.get_all(keys, failing, deadline).await?.and_then(|answer| answer.errors).unwrap_or_default();
+        existing.retain(|at| {
+            !errors.iter().any(|error| error.op_index == *at && error.what.ends_with("doesn't exist"))
+        });
         let mut found = vec![LiveKey::Absent; keys.len()];
         for some in existing.chunks(VALUES_AT_A_TIME) {
             let names: Vec<&[u8]> = some.iter().map(|at| keys[*at]).collect();
-            let results = self.ask_about("get", &names, deadline).await?.and_then(|answer| answer.results);
+            let results = self.get_all(&names, None, deadline).await?.and_then(|answer| answer.results);
             for at in some {
                 found[*at] =
                     match results.iter().flatten().find(|result| result.entry.key.as_bytes() == keys[*at]) {
