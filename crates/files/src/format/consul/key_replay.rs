@@ -10,7 +10,7 @@ use crate::format::raft::log_entries::StoredEntry;
 use crate::format::raft::log_store::LogStore;
 use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
 use crate::format::source::{Damage, Location, Source, SourceReader};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader};
 
 /// `LockFlagValue` and `SemaphoreFlagValue` of Consul's client library.
@@ -96,6 +96,8 @@ pub struct KeyReplay<'t> {
     all: BTreeMap<Vec<u8>, Standing>,
     /// The beginning of a command that is too long for one entry.
     parts: Vec<u8>,
+    /// Selected keys of locks whose last write may have been rejected.
+    unsure_locks: BTreeSet<Vec<u8>>,
 }
 
 /// An operation on the catalog or on a session has no entry.
@@ -103,7 +105,7 @@ type Request = (Vec<u8>, Option<Entry>);
 
 impl<'t> KeyReplay<'t> {
     pub fn new(table: &'t mut KeyTable) -> KeyReplay<'t> {
-        KeyReplay { table, all: BTreeMap::new(), parts: Vec::new() }
+        KeyReplay { table, all: BTreeMap::new(), parts: Vec::new(), unsure_locks: BTreeSet::new() }
     }
 
     /// `source` is a `state.bin`.
@@ -123,8 +125,8 @@ impl<'t> KeyReplay<'t> {
         })
     }
 
-    /// The error is a clause.
-    pub fn replay_log(mut self, store: &LogStore<'_>) -> Result<(), String> {
+    /// Returns the selected keys of locks whose value is in doubt. The error is a clause.
+    pub fn replay_log(mut self, store: &LogStore<'_>) -> Result<BTreeSet<Vec<u8>>, String> {
         let mut next = self.table.first.position.cast_unsigned() + 1;
         let mut unread = None;
         read_sound_log(store, next - 1, &mut |entry| {
@@ -144,7 +146,7 @@ impl<'t> KeyReplay<'t> {
                 "its log does not show whether a conditional write of {} has succeeded",
                 name_key(key)
             )),
-            (None, None) => Ok(()),
+            (None, None) => Ok(self.unsure_locks),
         }
     }
 
@@ -192,6 +194,11 @@ impl<'t> KeyReplay<'t> {
             if !is_certain && self.all.get(&key) != Some(&Standing::Locked) {
                 let doubt = before.filter(|before| *before == Standing::Locked).unwrap_or(Standing::InDoubt);
                 self.replace_standing(&key, Some(doubt));
+            }
+            if is_certain {
+                self.unsure_locks.remove(&key);
+            } else if self.table.wants(&key) {
+                self.unsure_locks.insert(key.clone());
             }
             match state {
                 Some(state) if self.table.wants(&key) => self.table.put(&key, state),
