@@ -84,9 +84,7 @@ fn write_action(action: KeyAction, keys: &[&RestoredKey], page: &mut Page) {
     let (label, what, limit) = match action {
         KeyAction::Create => ("create", "", VISIBLE_KEYS),
         KeyAction::Overwrite => ("overwrite", "; the present values are saved first", VISIBLE_KEYS),
-        KeyAction::Exists => {
-            ("exists", " with other content, not replaced without --overwrite", VISIBLE_KEYS)
-        }
+        KeyAction::Exists => ("exists", "; --overwrite replaces those that differ", VISIBLE_KEYS),
         KeyAction::Same => ("same", " already as in the backup", 0),
         KeyAction::LeftOut => ("left out", "", 0),
         KeyAction::Lost => ("LOST", " that cannot come back", usize::MAX),

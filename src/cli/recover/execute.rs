@@ -95,6 +95,12 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         true => ask_consent(&plan, way, (&takeover, args.yes), context)?,
         false => ask_consent_to_upkeep(&found, way, (&takeover, args.yes), context)?,
     };
+    if way == RunMode::Resume {
+        let abandon = next_command("abandon", &target, &plan.run_id);
+        crate::cli::runs::recheck_key_restore(&plan, &target, context).map_err(|failure| {
+            failure.hint(format!("to plan the rest anew, end this run with {abandon}, and restore again"))
+        })?;
+    }
     let (journal, shared) = found.take(&run_dirs, context)?;
     let limits = Timeouts { ready: args.timeout, ..args.limits.timeouts(&args.hosts) };
     let driver = open_driver(&plan, &target, limits, context)?;
@@ -395,6 +401,12 @@ impl RunSession<'_> {
             context.complete_advice(&mut command, self.target);
             command
         };
+        if self.way != RunMode::Rollback && self.plan.can_undo_keys() {
+            return format!(
+                "To take it back: {}\n",
+                suggest(&format!("recover rollback --run={}", self.plan.run_id))
+            );
+        }
         if self.way == RunMode::Rollback && self.plan.keeps_gate() {
             return "The StatefulSet keeps its scheduling gate, so empty members stay stopped.\n\
                     Next: recover again with the same options, or see `quorate runbook show pods`.\n"

@@ -16,6 +16,7 @@ mod trial;
 use super::runs::{RunMode, open_driver, refuse_unfinished_recovery, warn_about_open_upkeep};
 use crate::cli::runs::takeover::SharedRuns;
 use crate::plan::runs::RunDirs;
+pub(super) use trial::add_logins;
 
 use super::settings::hide_argument;
 use super::{Context, TargetArgs, block_on};

@@ -22,7 +22,7 @@ use clap::Args;
 use std::path::PathBuf;
 
 /// The login for the data of a backup, where the cluster has got another one since.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(super) struct BackupLoginArgs {
     /// etcd: file with the password at the time of the backup
     ///
@@ -39,9 +39,19 @@ pub(super) struct BackupLoginArgs {
     backup_token_file: Option<PathBuf>,
 }
 
+/// Adds the logins of the command line to the commands in the hint that continue or undo a run.
+pub(in crate::cli) fn add_logins(hint: &mut String, given: &TargetArgs) {
+    BackupLoginArgs::default().add_logins(given, hint);
+}
+
 impl BackupLoginArgs {
     /// A run stores no login, so the commands that continue or undo it need those of this command line.
     pub(super) fn add_logins_to_hints(&self, usual: &TargetArgs, mut failure: Failure) -> Failure {
+        failure.hints.iter_mut().for_each(|hint| self.add_logins(usual, hint));
+        failure
+    }
+
+    fn add_logins(&self, usual: &TargetArgs, hint: &mut String) {
         let path = |file: &Option<PathBuf>| Some(file.as_ref()?.display().to_string());
         let name = |user: &Option<String>| Some(redact_user(user.as_ref()?).into_owned());
         let options = [
@@ -56,16 +66,14 @@ impl BackupLoginArgs {
             ("--backup-password-file=", path(&self.backup_password_file)),
             ("--backup-token-file=", path(&self.backup_token_file)),
         ];
-        for hint in &mut failure.hints {
-            // A cluster that is named by its URL has the usual login already.
-            let missing = options.iter().filter(|(flag, _)| !hint.contains(flag));
-            let words = missing.filter_map(|(flag, value)| Some(format!("{flag}{}", value.as_ref()?)));
-            let words: String = words.map(|word| shell_join(&[word]) + " ").collect();
-            for verb in ["`quorate recover resume ", "`quorate recover rollback "] {
-                *hint = hint.replace(verb, &format!("{verb}{words}"));
-            }
+
+        // A cluster that is named by its URL has the usual login already.
+        let missing = options.iter().filter(|(flag, _)| !hint.contains(flag));
+        let words = missing.filter_map(|(flag, value)| Some(format!("{flag}{}", value.as_ref()?)));
+        let words: String = words.map(|word| shell_join(&[word]) + " ").collect();
+        for verb in ["`quorate recover resume ", "`quorate recover rollback "] {
+            *hint = hint.replace(verb, &format!("{verb}{words}"));
         }
-        failure
     }
 
     pub(super) fn read_login(&self, target: &Target) -> Result<Option<Auth>, Failure> {

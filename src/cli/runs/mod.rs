@@ -12,6 +12,7 @@ pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 use super::observed::observe_options;
 use super::{Context, block_on};
 use crate::failure::Failure;
+use crate::maintain::keys::{LiveCluster, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
 use crate::plan::list_held_members;
@@ -68,6 +69,16 @@ pub(super) fn open_driver(
     })
 }
 
+/// What the plan of a key restore rests on, beside the keys themselves, can have changed during the question or a pause.
+pub(super) fn recheck_key_restore(plan: &Plan, target: &Target, context: &Context) -> Result<(), Failure> {
+    if plan.purpose != Purpose::Keys || plan.can_undo_keys() {
+        return Ok(());
+    }
+    let backend = crate::backend::open_backend(target)?;
+    let facts = block_on(backend.observe(&observe_options(target, context)))?;
+    block_on(recheck_objects(plan, &LiveCluster { backend: backend.as_ref(), facts: &facts }))?
+}
+
 /// What to type to continue a run, or to undo it, between backticks.
 pub(super) fn next_command(verb: &str, target: &Target, run: &str) -> String {
     let run = quote::shell_join(&[format!("--run={run}")]);
@@ -119,10 +130,7 @@ fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_roll
             ways.push(format!("or start it again as it is now, and end the run: {}", command("rollback")));
             return ways;
         }
-        if offers_rollback
-            && plan.purpose == Purpose::Keys
-            && plan.steps.iter().any(|step| matches!(step.undo, Undo::By { .. }))
-        {
+        if offers_rollback && plan.can_undo_keys() {
             ways.push(format!("or take back what it has written: {}", command("rollback")));
         }
     }

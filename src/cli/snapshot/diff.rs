@@ -283,8 +283,14 @@ fn compare_with_cluster(
         DiffVerdict::Incomparable
     };
     let cluster = LiveCluster { backend: backend.as_ref(), facts: &facts };
-    let since = SinceReport::compare(&file.backup, file.keys, &cluster, args.examples, context)
-        .unwrap_or_else(SinceReport::from_failure);
+    let since = SinceReport::compare(
+        &file.backup,
+        (file.keys, verdict == DiffVerdict::Equal),
+        &cluster,
+        args.examples,
+        context,
+    )
+    .unwrap_or_else(SinceReport::from_failure);
     Ok(DiffReport { members, ..describe_cluster(verdict, file.describe(), &cluster, since) })
 }
 
@@ -295,7 +301,7 @@ fn compare_keys_with_cluster(
     args: &DiffArgs,
     context: &Context,
 ) -> Result<DiffReport, Failure> {
-    let since = SinceReport::compare(&fetched.backup, 0, cluster, args.examples, context)?;
+    let since = SinceReport::compare(&fetched.backup, (0, false), cluster, args.examples, context)?;
     let (revision, keys) = since.read;
     let position = format_position(cluster.backend.kind(), revision);
     let a = ComparedData {
@@ -422,6 +428,9 @@ fn write_report(report: &DiffReport, page: &mut Page) {
         None => verdict,
     };
     page.field("result", &verdict);
+    if report.since.is_some() && report.members.is_empty() {
+        page.field("", "Keys that are only in the cluster are not compared.");
+    }
     if !report.besides.is_empty() {
         page.field("besides", &format!("{} differ", report.besides.join(", ")));
     }

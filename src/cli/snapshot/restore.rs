@@ -3,16 +3,18 @@
 use super::key_args::KeyArgs;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
 use crate::cli::observed::ObservedCluster;
-use crate::cli::runs::{UpkeepArgs, UpkeepRun, next_command};
+use crate::cli::recover::add_logins;
+use crate::cli::runs::{UpkeepArgs, UpkeepRun, journal_failure, next_command, recheck_key_restore};
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
-use crate::failure::Failure;
+use crate::failure::{Failure, FailureKind};
 use crate::format::keys::{KeyQuery, KeyState, KeyTable, Selector};
 use crate::maintain::keys::{KeyGuard, KeyOptions, KeyRestore, LiveCluster, PlannedRestore};
 use crate::offline::ClusterOrigin;
 use crate::plan::Purpose;
 use crate::plan::driver::Timeouts;
-use crate::plan::keys::{KEY_FILE, KeyFile, read_fates};
+use crate::plan::journal::JournalRecord;
+use crate::plan::keys::{KEY_FILE, KeyFate, KeyFile, read_fates};
 use crate::report::keys::{KeyMoment, RestoreReport};
 use crate::repository::{ClusterFilter, ClusterKeys, KeyBackup, Tolerance};
 use crate::value::format_count;
@@ -114,16 +116,23 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     if format == OutputFormat::Table {
         context.print_page(|page| render::keys::write_preview(&report, page))?;
     }
-    let ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
+    let mut ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
         true => Ok(()),
-        false => confirm_and_run(&run, (&planned.plan, planned.file), args, &mut report),
+        false => confirm_and_run(&run, (&planned.plan, planned.file), args, &mut report, context),
     };
     let mut rollback = next_command("rollback", &subject.target, &planned.plan.run_id);
     context.complete_advice(&mut rollback, &subject.target);
-    let rollback = Some(rollback.as_str()).filter(|_| args.keys.namespaces.is_empty());
+    let hints = ended.as_mut().err().into_iter().flat_map(|failure| &mut failure.hints);
+    hints.chain([&mut rollback]).for_each(|hint| add_logins(hint, &named));
+    let rollback = Some(rollback.as_str()).filter(|_| planned.plan.can_undo_keys());
     context.answer(format, &report, |page| {
         ended.iter().for_each(|()| render::keys::write_result(&report, rollback, page))
     })?;
+    let is_newest =
+        !args.keys.before_deletion && !args.keys.moment.is_given() && args.keys.namespaces.is_empty();
+    if is_newest && planned.plan.steps.is_empty() {
+        context.notify("hint: for keys that were deleted before this moment, add --before-deletion");
+    }
     ended.map(|()| 0)
 }
 
@@ -180,6 +189,7 @@ fn make_plan(
         (false, false) => Tolerance::Undamaged,
     };
     let mut moments = Vec::new();
+    let mut is_guessed = false;
     reader.with_request(&place.path, |request| {
         let backup = KeyBackup::open(&place.path, args.keys.wal_dir.as_deref(), request)?;
         for selected in
@@ -191,13 +201,14 @@ fn make_plan(
                 ..KeyQuery::new(selected.selectors.clone())
             };
             let saved = backup.read(&query, selected.moment)?;
+            is_guessed |= selected.is_guessed;
             let has_keys = selected.require_keys(&saved.table, &saved.backup.name());
             moments.push(KeyMoment::new(&saved, selected.deletions));
             block_on(restore.add_moment(&selected.selectors, saved, &machine))?.and(has_keys)?;
         }
         Ok(())
     })?;
-    Ok((block_on(restore.plan())??, moments))
+    Ok((block_on(restore.plan(is_guessed))??, moments))
 }
 
 fn confirm_and_run(
@@ -205,6 +216,7 @@ fn confirm_and_run(
     (plan, file): (&crate::plan::Plan, KeyFile),
     args: &RestoreArgs,
     report: &mut RestoreReport,
+    context: &Context,
 ) -> Result<(), Failure> {
     let run_dir = &run.upkeep.run_dir;
     let count = file.keys.len();
@@ -215,8 +227,21 @@ fn confirm_and_run(
     })?;
     // The run reads it again.
     drop(file);
-    let (journal, ended) = run.execute_new(plan, &args.how, &consent)?;
+    if let Err(failure) = recheck_key_restore(plan, run.upkeep.target, context) {
+        std::fs::remove_dir_all(run_dir)?;
+        return Err(failure.hint("nothing was changed; run the command again for a new plan"));
+    }
+    let (mut journal, mut ended) = run.execute_new(plan, &args.how, &consent)?;
     let fates = read_fates(run_dir, count);
+    let is_untouched = fates.as_ref().is_ok_and(|fates| fates.iter().all(|fate| *fate == KeyFate::Pending));
+    if let Err(failure) = &mut ended
+        && failure.kind == FailureKind::Resumable
+        && is_untouched
+    {
+        journal.append(JournalRecord::RolledBack, context.now()).map_err(journal_failure)?;
+        *failure = Failure::refused(format!("{}; nothing was changed", failure.message))
+            .hint("if a right is missing, use a login that may write these keys");
+    }
     report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default(), &run_dir.join(KEY_FILE));
     ended.and(fates.map(drop).map_err(Failure::from))
 }

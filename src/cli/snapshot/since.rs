@@ -3,8 +3,8 @@
 use crate::cli::{Context, block_on};
 use crate::failure::Failure;
 use crate::format::keys::{KeyQuery, Selector};
-use crate::maintain::keys::{ChangesSince, LiveCluster};
-use crate::offline::{ReadOptions, read_keys};
+use crate::maintain::keys::{ChangesSince, LiveCluster, compare_backup};
+use crate::offline::{OriginMatch, ReadOptions, read_keys};
 use crate::render::{Page, escape};
 use crate::snapshot::{DifferentKey, KeyDifferenceKind, OpenedBackup, PrefixDifferences};
 use crate::value::format_count;
@@ -37,13 +37,18 @@ impl SinceReport {
     /// `keys` is about how many the backup has.
     pub(super) fn compare(
         backup: &OpenedBackup,
-        keys: u64,
+        (keys, has_same_past): (u64, bool),
         cluster: &LiveCluster<'_>,
         examples: usize,
         context: &Context,
     ) -> Result<SinceReport, Failure> {
         let parts = keys.div_ceil(MAX_KEYS_AT_ONCE).max(1);
-        let mut since = ChangesSince::default();
+        let mut since = ChangesSince { has_same_past, ..ChangesSince::default() };
+        let origin = if has_same_past {
+            OriginMatch::Same
+        } else {
+            compare_backup(backup, cluster.facts, &context.host_name())?
+        };
         let mut read = (0, 0);
         for part in 0..parts {
             let query = KeyQuery::new(vec![Selector::Share { part, parts }]);
@@ -55,11 +60,16 @@ impl SinceReport {
                 .filter(|_| part == 0)
                 .for_each(|warning| context.notify(&format!("warning: {warning}")));
             read = (saved.table.last.position, read.1 + saved.table.keys.len() as u64);
-            block_on(since.add_table(&saved.table, cluster, examples))??;
+            if !matches!(origin, OriginMatch::Different(_)) {
+                block_on(since.add_table(&saved.table, cluster, examples))??;
+            }
         }
-        let ChangesSince { keys, hidden } = since;
-        let unknown =
-            (hidden > 0).then(|| format!("this login may not read {}", format_count(hidden, "key")));
+        let ChangesSince { keys, hidden, compared, .. } = since;
+        let unknown = match origin {
+            OriginMatch::Different(why) => Some(format!("the backup is of another cluster: {why}")),
+            _ if compared == 0 && !has_same_past => Some("the backup has no keys to compare".to_owned()),
+            _ => (hidden > 0).then(|| format!("this login may not read {}", format_count(hidden, "key"))),
+        };
         Ok(SinceReport {
             deleted: keys.only_in_a,
             changed: keys.changed,

@@ -149,4 +149,5 @@ fn the_conditions_in_a_log_of_consul_are_decided_as_the_server_did() {
         .run(&format!("snapshot get {} --key guarded", scene.data_dir()))
         .exits(2)
         .says(&["conditional write"]);
+    scene.run(&format!("snapshot get {} --key lock", scene.data_dir())).exits(2).says(&["the lock lock"]);
 }

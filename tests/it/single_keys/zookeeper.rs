@@ -9,7 +9,7 @@ cases!(znodes_come_back_as_they_were { from_the_log(false) } matrix { from_a_sna
 
 fn znodes_come_back_as_they_were(restarts: bool) {
     const PATHS: [&str; 6] =
-        ["/app", "/app/secret", "/app/secret/a", "/app/box", "/app/box/n-0000000000", "/app/brief"];
+        ["/app", "/app/secret", "/app/secret/a", "/app/box", "/app/box/n-0000001200", "/app/brief"];
     let scene = Scene::start("zookeeper", "3.9.5", &["--server-arg=extendedTypesEnabled=true"]);
     let client = &scene.client;
     client.on_zookeeper(async |zk| {
@@ -43,8 +43,15 @@ fn znodes_come_back_as_they_were(restarts: bool) {
     client.put("app/secret/a", "default");
     let open = read("/app/secret/a");
     let all = scene.run(&format!("snapshot restore backup --prefix /app --overwrite --yes -o json {login}"));
-    let all = all.exits(0).prints(&["sequential"]).json();
+    let all = all.exits(0).json();
     assert_eq!(PATHS.map(read), saved);
+    let sequential = CreateMode::PersistentSequential.with_acls(Acls::anyone_all());
+    assert_eq!(
+        client.on_zookeeper(async |zk| zk.create("/app/box/n-", b"", &sequential).await).1.into_i64(),
+        1201
+    );
+    client.delete("app/box/n-0000001201");
+    client.on_zookeeper(async |zk| zk.set_acl(PATHS[5], &Acls::anyone_read(), None).await);
     scene.save("again");
     let kinds = scene.run("snapshot get again --key /app/box --key /app/brief -o json").exits(0).json();
     assert_eq!(
@@ -55,4 +62,5 @@ fn znodes_come_back_as_they_were(restarts: bool) {
         .run(&format!("recover rollback --yes --run={} {login}", all["run"].as_str().expect("a run")))
         .exits(0);
     assert_eq!((read("/app/secret/a"), client.get("app/box")), (open, None));
+    assert!(client.get("app/brief").is_some(), "a client has set its ACL");
 }

@@ -56,7 +56,15 @@ pub trait ClusterKeys {
     fn read_again(&self, table: &KeyTable) -> Result<BTreeMap<Vec<u8>, KeyState>, Failure>;
 }
 
+pub enum DeletionSearch {
+    Found(FoundMoment),
+    /// With the beginning of the history, as a phrase.
+    NoneSince(String),
+}
+
 pub struct FoundMoment {
+    /// Whether the backup also has moments after the deletion.
+    pub is_in_backup: bool,
     pub moment: Moment,
     /// Sentences about the deletion.
     pub description: String,
@@ -129,14 +137,14 @@ impl<'a> KeyBackup<'a> {
         }
     }
 
-    /// For each selector, the moment before the deletion of its keys; `None` if none was deleted. Without `since`, it goes back until
+    /// For each selector, the moment before the deletion of its keys. Without `since`, it goes back until
     /// each has one.
     pub fn find_deletions(
         &self,
         selectors: &[Selector],
         since: Option<Timestamp>,
         cluster: Option<&dyn ClusterKeys>,
-    ) -> Result<Vec<Option<FoundMoment>>, Failure> {
+    ) -> Result<Vec<DeletionSearch>, Failure> {
         let watched: Vec<Selector> = selectors.iter().map(find_watched_keys).collect();
         cluster.iter().try_for_each(|cluster| self.await_shipper(cluster.position()))?;
         let mut span = SignedDuration::from_hours(1);
@@ -228,15 +236,14 @@ impl Search {
         &self,
         selector: &Selector,
         choice: DeletionChoice,
-    ) -> Result<Option<FoundMoment>, Failure> {
+    ) -> Result<DeletionSearch, Failure> {
         let table = &self.history.table;
-        let (deletion, others) = match choice {
-            DeletionChoice::None => return Ok(None),
-            DeletionChoice::One { deletion, others } => (deletion, others),
+        let (deletion, others, earlier) = match choice {
+            DeletionChoice::None => return Ok(DeletionSearch::NoneSince(self.name_stamp(table.first))),
+            DeletionChoice::One { deletion, others, earlier } => (deletion, others, earlier),
             DeletionChoice::Ambiguous(deletions) => {
                 let offers = deletions.iter().map(|deletion| {
-                    let before =
-                        format_position(table.backend, table.events[deletion.event].find_position_before());
+                    let before = self.name_position_before(deletion);
                     format!(
                         "for {} deleted {}, use --to-revision {before} instead",
                         format_count(deletion.keys, "key"),
@@ -244,7 +251,7 @@ impl Search {
                     )
                 });
                 let message = format!(
-                    "--before-deletion cannot choose: in {}, the last deletion is smaller than an earlier one",
+                    "--before-deletion cannot choose: in {}, an earlier deletion is at least as large as the last one",
                     selector.describe()
                 );
                 return Err(offers.fold(Failure::refused(message), Failure::hint));
@@ -266,29 +273,47 @@ impl Search {
                 " Other deletions have removed {others}: `snapshot get --history` lists them."
             ));
         }
-        Ok(Some(FoundMoment { moment: self.history.find_moment_before(deletion.event), description }))
+        if let Some(earlier) = earlier {
+            let (when, before) = (self.describe_time(&earlier), self.name_position_before(&earlier));
+            description.push_str(&format!(
+                " It was also deleted {when}: for the values from before that, use --to-revision {before}."
+            ));
+        }
+        Ok(DeletionSearch::Found(FoundMoment {
+            is_in_backup: deletion.event < self.in_backup,
+            moment: self.history.find_moment_before(deletion.event),
+            description,
+        }))
+    }
+
+    fn name_position_before(&self, deletion: &Deletion) -> String {
+        let table = &self.history.table;
+        format_position(table.backend, table.events[deletion.event].find_position_before())
+    }
+
+    fn name_stamp(&self, stamp: Stamp) -> String {
+        let backend = self.history.table.backend;
+        let position =
+            format!("{} {}", backend.profile().words.position, format_position(backend, stamp.position));
+        match stamp.time_ms.and_then(|ms| Timestamp::from_millisecond(ms).ok()) {
+            Some(time) => format!("{} ({position})", format_rfc3339(time)),
+            None => position,
+        }
     }
 
     fn describe_time(&self, deletion: &Deletion) -> String {
-        let table = &self.history.table;
-        let name = |stamp: Stamp| {
-            let position = format!(
-                "{} {}",
-                table.backend.profile().words.position,
-                format_position(table.backend, stamp.position)
-            );
-            match stamp.time_ms.and_then(|ms| Timestamp::from_millisecond(ms).ok()) {
-                Some(time) => format!("{} ({position})", format_rfc3339(time)),
-                None => position,
-            }
-        };
-        let event = &table.events[deletion.event];
-        match event.after {
-            None => format!("at {}", name(event.at)),
+        let [first, last] = [deletion.event, deletion.last_event].map(|at| &self.history.table.events[at]);
+        match first.after {
+            None if first.at == last.at => format!("at {}", self.name_stamp(first.at)),
+            None => format!(
+                "in several requests from {} to {}",
+                self.name_stamp(first.at),
+                self.name_stamp(last.at)
+            ),
             Some(end) if deletion.event >= self.in_backup => {
-                format!("after the end of the backup, {}", name(end))
+                format!("after the end of the backup, {}", self.name_stamp(end))
             }
-            Some(earlier) => format!("after {}", name(earlier)),
+            Some(earlier) => format!("after {}", self.name_stamp(earlier)),
         }
     }
 }

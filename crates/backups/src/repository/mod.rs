@@ -28,7 +28,7 @@ mod uploads;
 pub use clusters::ClusterFilter;
 pub use coverage::{CoveredSpan, Fall, Moment, ShortfallKind, Span, SpanEnd, SpanKind};
 pub use fetch::{BackupRequest, FetchedBackup, needs_fetching, open_backup};
-pub use key_backup::{BackupKeys, ClusterKeys, FoundMoment, KeyBackup};
+pub use key_backup::{BackupKeys, ClusterKeys, DeletionSearch, FoundMoment, KeyBackup};
 pub use key_history::{HistoryStart, KeyHistory};
 pub use keys::{Identities, Recipients};
 pub use listing::observe_backups;

@@ -86,10 +86,12 @@ objects! {
         pub owner_references: Vec<Reference>,
     }
 
-    /// OwnerReference and ObjectReference have these fields in common.
+    /// An ObjectReference, or an OwnerReference, which has no namespace.
     pub struct Reference {
         #[prost(string, tag = "1")]
         pub kind: String,
+        #[prost(string, tag = "2")]
+        pub namespace: String,
         #[prost(string, tag = "3")]
         pub name: String,
         #[prost(string, tag = "4")]

@@ -75,8 +75,17 @@ pub struct AclChange<'a> {
     pub to: &'a [AclEntry],
 }
 
-/// Gets a key and its value.
-pub type KeyVisitor<'v> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v;
+/// How far the counter of sequential children has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Counter {
+    Reached,
+    /// Another call raises it further.
+    Raised,
+    /// It is too far behind, or an ACL is in the way.
+    OutOfReach,
+}
+
+pub type KeyVisitor<'v> = dyn FnMut(&[u8], &KeyState) -> ControlFlow<()> + 'v;
 
 #[async_trait(?Send)]
 pub trait KeyStore {
@@ -102,6 +111,17 @@ pub trait KeyStore {
     /// Returns whether the key has the new ACL now.
     async fn change_acl(&self, _: &Consent, _: AclChange<'_>, _: Deadline) -> Result<bool, Trouble> {
         Err(Trouble::new(TroubleKind::WrongService, "the keys of this system have no ACL"))
+    }
+
+    /// A parent that was created again counts from 0. Once it comes to a name that exists, no sequential child can be created.
+    async fn raise_counter(
+        &self,
+        _: &Consent,
+        _parent: &[u8],
+        _next: i64,
+        _: Deadline,
+    ) -> Result<Counter, Trouble> {
+        Ok(Counter::Reached)
     }
 
     /// Gives a session without a login an identity that an ACL can name.

@@ -17,7 +17,7 @@ pub struct Deletion {
     pub missing: usize,
     /// Whether it has left none of the selected keys.
     leaves_nothing: bool,
-    last_event: usize,
+    pub last_event: usize,
     /// Whether its last request has deleted several keys.
     is_batch: bool,
 }
@@ -25,12 +25,13 @@ pub struct Deletion {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DeletionChoice {
     None,
-    /// `others`: how many keys are missing because of other deletions.
+    /// `others`: how many keys are missing because of other deletions. `earlier`: the last one before it that has left nothing.
     One {
         deletion: Deletion,
         others: usize,
+        earlier: Option<Deletion>,
     },
-    /// The last deletion, and a larger one before it.
+    /// The last deletion, and one before it that may be meant too.
     Ambiguous([Deletion; 2]),
 }
 
@@ -47,8 +48,16 @@ impl Deletion {
 pub fn choose_deletion(table: &KeyTable, selector: &Selector) -> DeletionChoice {
     let deletions = list_deletions(table, selector);
     let Some(&last) = deletions.last() else { return DeletionChoice::None };
-    let larger = deletions.iter().rposition(|deletion| deletion.missing > last.keys);
-    let deletion = match larger.filter(|_| !last.is_total()) {
+    // A write of another client can split a loop in two halves.
+    let is_half = |other: &Deletion| {
+        (other.missing, other.is_batch) == (last.keys, last.is_batch)
+            && last.keys > 1
+            && follows_closely(&table.events[other.last_event], &table.events[last.event])
+    };
+    let larger = deletions[..deletions.len() - 1]
+        .iter()
+        .rposition(|other| other.missing > last.keys || is_half(other));
+    let deletion = match larger {
         None => last,
         // An application goes on with its work after all its keys were deleted.
         Some(at) if deletions[at].is_total() && deletions[at + 1..].iter().all(|later| later.keys == 1) => {
@@ -57,7 +66,9 @@ pub fn choose_deletion(table: &KeyTable, selector: &Selector) -> DeletionChoice 
         Some(at) => return DeletionChoice::Ambiguous([last, deletions[at]]),
     };
     let missing: usize = deletions.iter().map(|deletion| deletion.missing).sum();
-    DeletionChoice::One { deletion, others: missing - deletion.missing }
+    let earlier =
+        deletions.iter().copied().rfind(|other| other.event < deletion.event && other.leaves_nothing);
+    DeletionChoice::One { deletion, others: missing - deletion.missing, earlier }
 }
 
 /// In the order in which they have ended. Keys that end by themselves do not count.

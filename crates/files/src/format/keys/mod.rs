@@ -98,11 +98,11 @@ impl KeyContent {
         self.flags == other.flags && self.value == other.value
     }
 
-    /// Whether the ACL may keep a client from creating children.
+    /// Whether the ACL may keep a client from creating and deleting children.
     pub fn restricts_children(&self) -> bool {
-        const CREATE: u8 = 4;
+        const RIGHTS: u8 = 4 | 8;
         !self.acl.is_empty()
-            && !self.acl.iter().any(|entry| entry.scheme == "world" && entry.rights & CREATE != 0)
+            && !self.acl.iter().any(|entry| entry.scheme == "world" && entry.rights & RIGHTS == RIGHTS)
     }
 }
 

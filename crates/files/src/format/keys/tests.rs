@@ -36,10 +36,12 @@ fn the_deletion_that_is_meant() {
         ("+abc -a +x -b +y -c", "3 after 1, 0 others"),
         ("+abc -abc +x -x +y -y", "3 after 1, 2 others"),
         ("+abc -abc ~xy -xy", "3 after 1, 0 others"),
-        ("+abcd -abcd +xy .. -xy", "2 after 4, 4 others"),
+        ("+abcd -abcd +xy .. -xy", "ambiguous"),
+        ("+abcdefg -abcd -e -fg", "ambiguous"),
+        ("+abcd -a -b +c -c -d", "ambiguous"),
         ("+abcde -abc .. -d", "ambiguous"),
         // A second restore does not go on to an older deletion.
-        ("+abcde -cde .. -ab +ab", "2 after 3, 3 others"),
+        ("+abcde -de .. -abc +abc", "3 after 3, 2 others"),
         ("1+abcde 2-ab 1+e 2-cd 2-e", "5 after 1, 0 others"),
         ("1+abc 1-c 2-a 2-b", "2 after 2, 1 others"),
     ] {
@@ -47,7 +49,7 @@ fn the_deletion_that_is_meant() {
         let found = match choose_deletion(&table, &Selector::Prefix(Vec::new())) {
             DeletionChoice::None => "none".to_owned(),
             DeletionChoice::Ambiguous(_) => "ambiguous".to_owned(),
-            DeletionChoice::One { deletion, others } => {
+            DeletionChoice::One { deletion, others, .. } => {
                 let before = table.events[deletion.event].find_position_before();
                 format!("{} after {before}, {others} others", deletion.keys)
             }

@@ -5,7 +5,9 @@ mod observe;
 mod origin;
 mod since;
 
+pub use kubernetes::recheck_objects;
 pub use observe::LiveCluster;
+pub use origin::compare_backup;
 pub use since::ChangesSince;
 
 use super::{Upkeep, state_skipped};
@@ -14,7 +16,7 @@ use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::format::keys::{KeyState, Selector, find_parent, name_key};
 use crate::format::kubernetes_objects::REGISTRY;
-use crate::plan::keys::{KeyFile, PlannedKey, ReplacedKey, check_quota, list_some_keys};
+use crate::plan::keys::{KeyFile, PlannedKey, ReplacedKey, check_quota};
 use crate::plan::own_keys::is_own_key;
 use crate::plan::{
     KEYS_SCHEMA, KeyWork, LOCAL_HOST, MemberOutcome, PathExists, Phase, Plan, Purpose, RestoreKeys, StepList,
@@ -202,12 +204,16 @@ impl<'a> KeyRestore<'a> {
         Ok(())
     }
 
-    pub async fn plan(mut self) -> Result<PlannedRestore, Failure> {
+    /// `is_guessed`: whether the moment is before a deletion that the user has not asked for.
+    pub async fn plan(mut self, is_guessed: bool) -> Result<PlannedRestore, Failure> {
         let parents = self.add_parents();
         let mut keys: Vec<ChosenKey> = std::mem::take(&mut self.selected).into_values().collect();
         if !self.namespaces.is_empty() {
             let found = kubernetes::observe_surroundings(&keys, self.cluster).await?;
             self.notes.extend(kubernetes::apply_rules(&mut keys, &found, self.options)?);
+            if is_guessed {
+                kubernetes::refuse_repaired_deletion(&keys)?;
+            }
             self.notes.push(
                 "This run cannot be rolled back, because controllers act on the objects at once.".to_owned(),
             );
@@ -224,7 +230,8 @@ impl<'a> KeyRestore<'a> {
             let grants_access = old.is_none() && new.restricts_children() && parents.contains(&chosen.key);
             PlannedKey { key: chosen.key.clone(), new, old, grants_access }
         });
-        let mut file = KeyFile { password: None, keys: planned.collect() };
+        let mut file =
+            KeyFile { position: self.cluster.find_position(), password: None, keys: planned.collect() };
         if self.upkeep.target.auth.is_none() && file.keys.iter().any(|key| key.grants_access) {
             file.password = Some(random_hex::<16>()?);
         }
@@ -262,22 +269,6 @@ impl<'a> KeyRestore<'a> {
             return Err(Failure::refused(format!("the backup lacks the ACL of {}", name_key(&bare.key)))
                 .hint("use a backup that has the transaction log beside its snapshot"));
         }
-        let created: BTreeSet<&[u8]> = written()
-            .filter(|chosen| chosen.action == KeyAction::Create)
-            .map(|chosen| &chosen.key[..])
-            .collect();
-        let is_sequential = |key: &&&[u8]| {
-            client.has_key_tree
-                && key.last_chunk::<10>().is_some_and(|end| end.iter().all(u8::is_ascii_digit))
-        };
-        let queues: BTreeSet<&[u8]> =
-            created.iter().filter(is_sequential).filter_map(|key| find_parent(key)).collect();
-        if !queues.is_empty() {
-            self.notes.push(format!(
-                "A znode that was created again counts its sequential children anew. New ones can sort before the restored ones, or collide with them, below {}.",
-                list_some_keys(queues)
-            ));
-        }
         if client.can_store_kubernetes
             && self.namespaces.is_empty()
             && written().any(|chosen| chosen.key.starts_with(REGISTRY.as_bytes()))
@@ -292,9 +283,10 @@ impl<'a> KeyRestore<'a> {
         let checks_quota =
             upkeep.target.backend.profile().client.has_quota && !options.skipped.contains(&KeyGuard::Quota);
         if checks_quota {
-            check_quota(upkeep.facts, &file.keys).map_err(|why| {
+            check_quota(upkeep.facts, file.keys.iter().map(PlannedKey::to_write)).map_err(|why| {
                 Failure::refused(why)
-                    .hint("make room with `quorate defrag --compact`, raise --quota-backend-bytes, or select fewer keys")
+                    .hint("raise --quota-backend-bytes, select fewer keys, or make room with `quorate defrag`")
+                    .hint("save a snapshot before you add --compact there: a compaction drops the deleted values from the data directories")
                     .hint("if you know that they fit, add --skip quota")
             })?;
         }

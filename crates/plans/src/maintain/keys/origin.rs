@@ -8,6 +8,7 @@ use crate::format::keys::{KeyTable, name_key};
 use crate::offline::{ClusterOrigin, OriginMatch, ReadOptions, read_manifest};
 use crate::recover::compare_origins;
 use crate::repository::BackupKeys;
+use crate::snapshot::OpenedBackup;
 
 /// Returns what is in doubt, as a sentence. `live` is in the order of the table.
 pub(super) fn check_origin(
@@ -17,15 +18,7 @@ pub(super) fn check_origin(
     options: &KeyOptions,
 ) -> Result<Option<String>, Failure> {
     let facts = cluster.facts;
-    let own = ClusterOrigin::from_facts(facts, machine);
-    let verdict = match read_manifest(saved.backup.path()) {
-        Ok(Some(manifest)) => compare_origins(&ClusterOrigin::from_manifest(&manifest), &own),
-        _ => {
-            let files = saved.backup.read_files(ReadOptions { log_dir: None, now: facts.taken_at })?;
-            compare_member_ids(&files, facts)
-                .unwrap_or_else(|| ClusterOrigin::from_files(&files).compare(&own))
-        }
-    };
+    let verdict = compare_backup(&saved.backup, facts, machine)?;
     let verdict = match verdict {
         OriginMatch::Unknown(_) => compare_creations(&saved.table, live).unwrap_or(verdict),
         certain => certain,
@@ -51,6 +44,19 @@ pub(super) fn check_origin(
             Ok(Some(format!("It is not proven that the backup is of {name}: {why}.")))
         }
     }
+}
+
+pub fn compare_backup(backup: &OpenedBackup, facts: &Facts, machine: &str) -> Result<OriginMatch, Failure> {
+    let own = ClusterOrigin::from_facts(facts, machine);
+    let verdict = match read_manifest(backup.path()) {
+        Ok(Some(manifest)) => compare_origins(&ClusterOrigin::from_manifest(&manifest), &own),
+        _ => {
+            let files = backup.read_files(ReadOptions { log_dir: None, now: facts.taken_at })?;
+            compare_member_ids(&files, facts)
+                .unwrap_or_else(|| ClusterOrigin::from_files(&files).compare(&own))
+        }
+    };
+    Ok(verdict)
 }
 
 /// etcd derives the id of a member from its peer URLs and the token of its cluster.

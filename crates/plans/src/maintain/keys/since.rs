@@ -17,6 +17,9 @@ pub struct ChangesSince {
     pub keys: KeyDifferences,
     /// Keys that exist, and that this login may not read.
     pub hidden: u64,
+    pub compared: u64,
+    /// Whether the cluster is proven to have had the data of the backup. A key at the same position is then the same.
+    pub has_same_past: bool,
 }
 
 impl ChangesSince {
@@ -36,9 +39,13 @@ impl ChangesSince {
             .iter()
             .filter(|(key, saved)| !saved.content.lifetime.has_owner() && !is_internal(table.backend, key));
         let keys: Vec<&[u8]> = lasting.map(|(key, _)| key.as_slice()).collect();
+        self.compared += keys.len() as u64;
         let compare = cluster.with_store(async |store| {
             for some in keys.chunks(store.max_keys()) {
-                let positions = store.read_positions(some, Deadline::after(REQUEST_TIMEOUT)).await?;
+                let positions = match self.has_same_past {
+                    true => store.read_positions(some, Deadline::after(REQUEST_TIMEOUT)).await?,
+                    false => vec![None; some.len()],
+                };
                 let moved = some
                     .iter()
                     .zip(positions)

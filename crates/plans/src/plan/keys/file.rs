@@ -2,17 +2,20 @@
 
 use super::KEY_FILE;
 use crate::backend::key_store::{AclChange, KeyWrite};
-use crate::format::keys::{KeyContent, is_same_acl};
+use crate::format::keys::{KeyContent, find_parent, is_same_acl};
 use crate::value::format_hex;
 use crate::{private, trust};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::io::{self, BufReader, BufWriter, Write};
 use std::path::Path;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyFile {
+    /// Of the cluster, when the plan was made.
+    pub position: i64,
     /// Of the identity that a run without a login takes, to create children below a znode with a strict ACL.
     pub password: Option<String>,
     /// In the order in which they are written.
@@ -40,7 +43,7 @@ pub struct ReplacedKey {
 }
 
 impl PlannedKey {
-    pub(super) fn to_write(&self) -> KeyWrite<'_> {
+    pub(crate) fn to_write(&self) -> KeyWrite<'_> {
         let expected = self.old.as_ref().map(|old| old.modified);
         KeyWrite { key: &self.key, expected, content: Some(&self.new), grants_access: self.grants_access }
     }
@@ -48,6 +51,15 @@ impl PlannedKey {
     pub(super) fn to_undo(&self, written_at: i64) -> KeyWrite<'_> {
         let content = self.old.as_ref().map(|old| &old.content);
         KeyWrite { key: &self.key, expected: Some(written_at), content, grants_access: false }
+    }
+
+    /// A new ACL does not change the position of a znode. The run may not have come to its last step.
+    pub(super) fn is_as_written(&self, live: &KeyContent) -> bool {
+        let granted =
+            live.acl.split_at_checked(self.new.acl.len()).filter(|_| self.grants_access).map(|(own, _)| own);
+        let has_old_acl = self.old.as_ref().is_some_and(|old| is_same_acl(&old.content.acl, &live.acl));
+        live.has_value_of(&self.new)
+            && (has_old_acl || is_same_acl(granted.unwrap_or(&live.acl), &self.new.acl))
     }
 
     /// Whether its write leaves it with another ACL than that of the backup.
@@ -60,6 +72,20 @@ impl PlannedKey {
         let from = self.old.as_ref().map(|old| &old.content.acl[..]);
         self.needs_acl().then_some(AclChange { key: &self.key, written_at, from, to: &self.new.acl })
     }
+}
+
+/// For each parent of new keys whose names end like those of sequential znodes: the number that the next one needs.
+pub(super) fn list_counters<'k>(keys: impl Iterator<Item = &'k PlannedKey>) -> BTreeMap<&'k [u8], i64> {
+    let mut counters = BTreeMap::new();
+    for key in keys.filter(|key| key.old.is_none()) {
+        if let Some(digits) = key.key.last_chunk::<10>().filter(|end| end.iter().all(u8::is_ascii_digit))
+            && let Some(parent) = find_parent(&key.key)
+        {
+            let next = 1 + digits.iter().fold(0, |number, digit| number * 10 + i64::from(digit - b'0'));
+            counters.entry(parent).and_modify(|known| *known = next.max(*known)).or_insert(next);
+        }
+    }
+    counters
 }
 
 struct DigestWriter(Sha256);
@@ -97,7 +123,7 @@ impl KeyFile {
         trust::open_directory(run_dir)?.sync_all()
     }
 
-    pub(super) fn load(run_dir: &Path, sha256: &str) -> io::Result<KeyFile> {
+    pub(crate) fn load(run_dir: &Path, sha256: &str) -> io::Result<KeyFile> {
         let open = || trust::open_regular(&run_dir.join(KEY_FILE));
         let mut digest = DigestWriter(Sha256::new());
         io::copy(&mut open()?, &mut digest)?;

@@ -5,8 +5,8 @@ use super::LEDGER_FILE;
 use crate::{private, trust};
 use serde::{Deserialize, Serialize};
 use std::fs::File;
-use std::io::{self, Read, Write};
-use std::path::Path;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::path::{Path, PathBuf};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -30,6 +30,7 @@ struct Entry {
 }
 
 pub(super) struct Ledger {
+    run_dir: PathBuf,
     file: File,
     pub(super) fates: Vec<KeyFate>,
 }
@@ -43,7 +44,7 @@ impl Ledger {
         // Nothing was sent after a line that is cut.
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
         file.set_len(whole as u64)?;
-        let mut ledger = Ledger { file, fates: vec![KeyFate::Pending; keys] };
+        let mut ledger = Ledger { run_dir: run_dir.to_owned(), file, fates: vec![KeyFate::Pending; keys] };
         for line in bytes[..whole].split_inclusive(|byte| *byte == b'\n') {
             ledger.apply(&serde_json::from_slice(line)?)?;
         }
@@ -73,6 +74,27 @@ impl Ledger {
             self.apply(&entry)
         };
         append().map_err(|error| format!("cannot write {LEDGER_FILE} of the run: {error}"))
+    }
+
+    /// Whether another run of this machine has written at this position. A second restore writes the same values.
+    pub(super) fn is_of_other_run(&self, position: i64) -> Result<bool, String> {
+        let search = || {
+            for run in std::fs::read_dir(self.run_dir.parent().unwrap_or(&self.run_dir))? {
+                let ledger = run?.path().join(LEDGER_FILE);
+                if ledger.starts_with(&self.run_dir) || !ledger.exists() {
+                    continue;
+                }
+                for line in BufReader::new(trust::open_regular(&ledger)?).lines() {
+                    if serde_json::from_str(&line?)
+                        .is_ok_and(|entry: Entry| entry.fate == KeyFate::Written(position))
+                    {
+                        return Ok(true);
+                    }
+                }
+            }
+            Ok(false)
+        };
+        search().map_err(|error: io::Error| format!("cannot read what other runs have written: {error}"))
     }
 
     pub(super) fn list(&self, fate: KeyFate) -> Vec<usize> {

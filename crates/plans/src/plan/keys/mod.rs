@@ -1,6 +1,7 @@
 //! How a run writes chosen keys into a cluster that serves. The values are in a file beside the journal, and a ledger there records each
 //! request before it is sent and after it is answered.
 
+mod connection;
 mod file;
 mod ledger;
 mod quota;

@@ -1,12 +1,14 @@
 //! A write beyond the quota of etcd raises the alarm NOSPACE, which stops the writes of all clients.
 
-use super::PlannedKey;
+use crate::backend::key_store::KeyWrite;
 use crate::facts::{Facts, Observed, Quota};
 use crate::value::format_bytes;
 
 const PAGE_BYTES: u64 = 4096;
 /// The revision, the fields beside key and value, and the header of an element.
 const ROW_BYTES: u64 = 64;
+/// A commit copies the last leaf, which has up to four rows, before the old copy is free.
+const COPIED_ROWS: u64 = 6;
 /// Clients keep writing: this part of the quota stays free.
 const RESERVE_DIVISOR: u64 = 20;
 
@@ -20,8 +22,14 @@ fn estimate_growth(bytes: usize) -> u64 {
 }
 
 /// The error is a clause. Free pages do not count, because a large value may not fit into them.
-pub fn check_quota<'k>(facts: &Facts, keys: impl IntoIterator<Item = &'k PlannedKey>) -> Result<(), String> {
-    let growth: u64 = keys.into_iter().map(|key| estimate_growth(key.key.len() + key.new.value.len())).sum();
+pub fn check_quota<'k>(
+    facts: &Facts,
+    writes: impl Iterator<Item = KeyWrite<'k>> + Clone,
+) -> Result<(), String> {
+    let rows = writes.map(|write| {
+        estimate_growth(write.key.len() + write.content.map_or(0, |content| content.value.len()))
+    });
+    let growth = rows.clone().sum::<u64>() + COPIED_ROWS * rows.max().unwrap_or(0);
     let Some(etcd) = facts.native.etcd().filter(|_| growth > 0) else { return Ok(()) };
     let mut is_known = false;
     for member in &etcd.members {

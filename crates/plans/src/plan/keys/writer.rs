@@ -1,12 +1,15 @@
 //! Sends the keys of a run in conditional batches, and takes them back.
 
 use super::connection::{Connection, describe_too_large};
+use super::file::list_counters;
 use super::ledger::{KeyFate, Ledger};
 use super::{KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, check_quota, list_some_keys};
-use crate::backend::key_store::{AclChange, KeyStore, KeyWrite, LiveKey, WriteOutcome};
+use crate::backend::key_store::{AclChange, Counter, KeyStore, KeyWrite, LiveKey, WriteOutcome};
+use crate::facts::TroubleKind;
 use crate::format::keys::KeyState;
-use crate::plan::RestoreKeys;
 use crate::plan::prelude::*;
+use crate::plan::{KeyWork, RestoreKeys};
+use crate::value::format_count;
 use std::cell::Cell;
 
 pub(in crate::plan) struct KeyWriter<'a> {
@@ -23,7 +26,7 @@ impl<'a> KeyWriter<'a> {
     ) -> Result<KeyWriter<'a>, String> {
         let explain =
             |name: &str, error: std::io::Error| format!("{}: {error}", step.run_dir.join(name).display());
-        let KeyFile { password, keys } =
+        let KeyFile { password, keys, .. } =
             KeyFile::load(&step.run_dir, &step.sha256).map_err(|error| explain(KEY_FILE, error))?;
         let ledger = Ledger::open(&step.run_dir, keys.len()).map_err(|error| explain(LEDGER_FILE, error))?;
         let member = Connection::new(driver, consent, password, step.rate);
@@ -34,18 +37,27 @@ impl<'a> KeyWriter<'a> {
         self.member.close().await;
     }
 
-    /// The plan may be days old.
-    pub(in crate::plan) async fn check_quota(&self) -> Result<(), String> {
-        let pending = self.ledger.list(KeyFate::Pending);
+    /// The plan may be days old, and a rollback writes values too.
+    pub(in crate::plan) async fn check_quota(&self, work: KeyWork) -> Result<(), String> {
+        let writes = self.keys.iter().zip(&self.ledger.fates).filter_map(|(key, fate)| match (work, fate) {
+            (KeyWork::Write, KeyFate::Pending | KeyFate::Sent) => Some(key.to_write()),
+            (KeyWork::Undo, KeyFate::Written(_) | KeyFate::Sent) => Some(key.to_undo(0)),
+            _ => None,
+        });
         let driver = self.member.driver;
         let look = async || {
-            check_quota(&driver.observe_same_cluster().await?, pending.iter().map(|at| &self.keys[*at]))
-                .map_err(Delay::Surprise)
+            let facts = driver.observe_same_cluster().await?;
+            let fits = check_quota(&facts, writes.clone());
+            match crate::quorum::assess_quorum(&facts.common) {
+                quorum if fits.is_err() && !quorum.state.is_serving() => Err(Delay::Expected(quorum.why)),
+                _ => Ok(fits),
+            }
         };
-        driver.wait_until(look).await
+        driver.wait_until(look).await?
     }
 
     pub(in crate::plan) async fn write_keys(&mut self) -> Result<(), String> {
+        let is_resumed = self.ledger.fates.iter().any(|fate| *fate != KeyFate::Pending);
         self.write_batch(self.ledger.list(KeyFate::Sent), true).await?;
         let pending = self.ledger.list(KeyFate::Pending);
         let mut rest = &pending[..];
@@ -62,9 +74,20 @@ impl<'a> KeyWriter<'a> {
             list(KeyFate::Skipped),
             "not restored, because a client has written them or their parents meanwhile",
         );
+        if is_resumed {
+            let all = format_count(self.keys.len(), "key");
+            self.member
+                .driver
+                .notify(&format!("the run has written {} of {all}", self.ledger.list_written().len()));
+        }
+        self.raise_counters().await?;
         match list(KeyFate::Pending) {
             refused if refused.is_empty() => Ok(()),
-            refused => Err(format!("{}; all other keys are written", describe_too_large(refused))),
+            // The run may be abandoned now.
+            refused => self
+                .set_acls()
+                .await
+                .and(Err(format!("{}; all other keys are written", describe_too_large(refused)))),
         }
     }
 
@@ -81,19 +104,28 @@ impl<'a> KeyWriter<'a> {
             ledger.record(&batch, KeyFate::Sent)?;
             let send = async |store: &dyn KeyStore, deadline| {
                 requests.update(|count| count + 1);
-                store.write(member.consent, &writes, deadline).await
+                match store.write(member.consent, &writes, deadline).await {
+                    Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => {
+                        Ok(WriteOutcome::Refused(trouble.to_string()))
+                    }
+                    answer => answer,
+                }
             };
             let outcome = member.call(send).await?;
             let is_repeated = requests.take() > 1;
             let live = match outcome {
-                WriteOutcome::Refused(why) => return Err(why),
+                WriteOutcome::Refused(why) if is_repeated => return Err(why),
+                WriteOutcome::Refused(why) => return ledger.record(&batch, KeyFate::Pending).and(Err(why)),
                 WriteOutcome::Written(Some(position)) => {
                     ledger.record(&batch, KeyFate::Written(position))?;
                     continue;
                 }
                 _ => member.read(&writes).await?,
             };
-            let own = find_own_write(&writes, &live);
+            let own = match find_own_write(&writes, &live) {
+                Some(position) if is_repeated && ledger.is_of_other_run(position)? => None,
+                own => own,
+            };
             let blamed = match outcome {
                 WriteOutcome::Conflict(blamed) if own.is_none() || !is_repeated => {
                     blamed.or((batch.len() == 1).then_some(0))
@@ -118,6 +150,29 @@ impl<'a> KeyWriter<'a> {
         Ok(())
     }
 
+    async fn raise_counters(&self) -> Result<(), String> {
+        let member = &self.member;
+        let written = self.ledger.list_written().into_iter().map(|(at, _)| &self.keys[at]);
+        let mut low = Vec::new();
+        for (parent, count) in list_counters(written) {
+            let raise = async |store: &dyn KeyStore, deadline| {
+                store.raise_counter(member.consent, parent, count, deadline).await
+            };
+            loop {
+                match member.call(raise).await? {
+                    Counter::Reached => break,
+                    Counter::Raised => member.take_turn(std::iter::repeat(0)).await?,
+                    Counter::OutOfReach => break low.push(parent),
+                };
+            }
+        }
+        member.warn_about(
+            low,
+            "new sequential znodes can sort before restored ones, or collide with them, below",
+        );
+        Ok(())
+    }
+
     fn list_acl_changes(&self) -> impl Iterator<Item = AclChange<'_>> {
         self.ledger
             .list_written()
@@ -135,6 +190,7 @@ impl<'a> KeyWriter<'a> {
         let writes: Vec<KeyWrite<'_>> = sent.iter().map(|at| self.keys[*at].to_write()).collect();
         if !sent.is_empty()
             && let Some(position) = find_own_write(&writes, &self.member.read(&writes).await?)
+            && !self.ledger.is_of_other_run(position)?
         {
             self.ledger.record(&sent, KeyFate::Written(position))?;
         }
@@ -150,6 +206,8 @@ impl<'a> KeyWriter<'a> {
             self.member.show_progress(done, undos.len());
         }
         left.sort_unstable();
+        let all = format_count(undos.len(), "written key");
+        self.member.driver.notify(&format!("rolled back {} of {all}", undos.len() - left.len()));
         // A znode that stays must not keep the rights of the run.
         let granted = self
             .list_acl_changes()
@@ -170,9 +228,12 @@ impl<'a> KeyWriter<'a> {
         for ((key, undo), live) in planned.iter().zip(undos).zip(self.member.read(undos).await?) {
             match &live {
                 LiveKey::Hidden => {
-                    return Err(format!("this login may not read {}", list_some_keys([undo.key])));
+                    return Err(format!(
+                        "this login may not read {}: give one that its ACL names",
+                        list_some_keys([undo.key])
+                    ));
                 }
-                LiveKey::Present(state) if undo.expects(&live) && state.content.has_value_of(&key.new) => {
+                LiveKey::Present(state) if undo.expects(&live) && key.is_as_written(&state.content) => {
                     writes.push(*undo);
                     let change = key.to_acl_change(state.modified);
                     acls.extend(change.and_then(|change| {

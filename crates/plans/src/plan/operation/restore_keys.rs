@@ -1,5 +1,6 @@
 use crate::plan::keys::KeyWriter;
 use crate::plan::prelude::*;
+use crate::plan::{AnyOperation, Plan, Undo};
 
 /// Writes the keys in `keys.json` of the run, or takes them back. Every write has a condition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -29,6 +30,15 @@ pub enum KeyWork {
     Undo,
 }
 
+impl Plan {
+    /// Whether it is a key restore with a rollback. That of a namespace of Kubernetes has none.
+    pub fn can_undo_keys(&self) -> bool {
+        self.steps
+            .iter()
+            .any(|step| matches!((&step.action, &step.undo), (AnyOperation::RestoreKeys(_), Undo::By { .. })))
+    }
+}
+
 impl RestoreKeys {
     /// It exists once the keys are taken back.
     pub(crate) fn undo_record(&self) -> PathBuf {
@@ -49,8 +59,8 @@ impl Operation for RestoreKeys {
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let mut writer = KeyWriter::open(self, driver, consent)?;
-        if self.work == KeyWork::Write && self.checks_quota {
-            writer.check_quota().await?;
+        if self.checks_quota {
+            writer.check_quota(self.work).await?;
         }
         let ended = match self.work {
             KeyWork::Write => writer.write_keys().await,

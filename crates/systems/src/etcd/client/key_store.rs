@@ -6,6 +6,7 @@ use crate::backend::key_store::{KeyStore, KeyVisitor, KeyWrite, LiveKey, WriteOu
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::format::etcd::KeyValue;
+use crate::format::keys::KeyState;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnOpResponse};
@@ -29,7 +30,10 @@ fn is_too_large(trouble: &Trouble) -> bool {
 
 fn describe_answer(answer: TxnOpResponse) -> Option<LiveKey> {
     let TxnOpResponse::Get(answer) = answer else { return None };
-    let Some(kv) = answer.kvs().first() else { return Some(LiveKey::Absent) };
+    Some(answer.kvs().first().map_or(LiveKey::Absent, |kv| LiveKey::Present(describe_key(kv))))
+}
+
+fn describe_key(kv: &etcd_client::KeyValue) -> KeyState {
     let row = KeyValue {
         key: kv.key(),
         create_revision: kv.create_revision(),
@@ -38,7 +42,7 @@ fn describe_answer(answer: TxnOpResponse) -> Option<LiveKey> {
         value: kv.value(),
         lease: kv.lease(),
     };
-    Some(LiveKey::Present(row.to_state()))
+    row.to_state()
 }
 
 impl EtcdKeyStore {
@@ -140,7 +144,8 @@ impl KeyStore for EtcdKeyStore {
         let mut from = prefix.to_vec();
         loop {
             let page = await_response(deadline, self.0.clone().get(from, Some(options.clone()))).await?;
-            let goes_on = page.kvs().iter().try_for_each(|kv| visit(kv.key(), kv.value())).is_continue();
+            let goes_on =
+                page.kvs().iter().try_for_each(|kv| visit(kv.key(), &describe_key(kv))).is_continue();
             let Some(last) = page.kvs().last().filter(|_| goes_on && page.more()) else { return Ok(()) };
             from = [last.key(), b"\0"].concat();
         }

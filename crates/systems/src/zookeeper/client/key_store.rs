@@ -2,7 +2,7 @@
 
 use super::Zookeeper;
 use super::connect::Session;
-use crate::backend::key_store::{AclChange, KeyStore, KeyWrite, LiveKey, WriteOutcome};
+use crate::backend::key_store::{AclChange, Counter, KeyStore, KeyWrite, LiveKey, WriteOutcome};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::format::keys::{AclEntry, KeyContent, KeyState, Lifetime, is_same_acl, name_key};
@@ -223,6 +223,45 @@ impl KeyStore for ZookeeperKeyStore {
             }
         };
         self.0.await_response(deadline, replace).await
+    }
+
+    /// Only a creation raises it. No client sees a child that the same multi deletes.
+    async fn raise_counter(
+        &self,
+        _: &Consent,
+        parent: &[u8],
+        next: i64,
+        deadline: Deadline,
+    ) -> Result<Counter, Trouble> {
+        const MOST_CHILDREN: i64 = 1_000_000;
+        const CHILDREN_AT_A_TIME: i64 = 500;
+        let client = &self.0.client;
+        let raise = async {
+            let path = parse_path(parent)?;
+            let stat = client.check_stat(path).await?.ok_or(Error::NoNode)?;
+            // For clients, `cversion` counts creations and deletions.
+            let missing = next - (i64::from(stat.cversion) + i64::from(stat.num_children)) / 2;
+            if !(1..=MOST_CHILDREN).contains(&missing) {
+                return Ok(if missing > 0 { Counter::OutOfReach } else { Counter::Reached });
+            }
+            let mut multi = client.new_multi_writer();
+            for child in
+                (0..missing.min(CHILDREN_AT_A_TIME)).map(|number| format!("{path}/quorate-count-{number}"))
+            {
+                multi.add_create(&child, b"", &CreateMode::Persistent.with_acls(Acls::anyone_all()))?;
+                multi.add_delete(&child, None)?;
+            }
+            Ok(multi.commit().await.map(|_| Counter::Raised)?)
+        };
+        let judge = async {
+            match raise.await {
+                Err(Error::NoNode | Error::NoAuth | Error::NodeExists | Error::QuotaExceeded) => {
+                    Ok(Counter::OutOfReach)
+                }
+                other => other,
+            }
+        };
+        self.0.await_response(deadline, judge).await
     }
 
     async fn add_identity(&self, password: &str, deadline: Deadline) -> Result<(), Trouble> {

@@ -2,10 +2,12 @@
 //! controllers act on each one at once.
 
 mod observe;
+mod recheck;
 #[cfg(test)]
 mod tests;
 
 pub(super) use observe::observe_surroundings;
+pub use recheck::recheck_objects;
 
 use super::{ChosenKey, KeyAction, KeyGuard, KeyOptions};
 use crate::failure::Failure;
@@ -46,8 +48,8 @@ pub(super) struct Surroundings {
     /// With the Service that has each.
     addresses: BTreeMap<String, String>,
     has_unread_service: bool,
-    /// By resource: encodings that its objects have.
-    encodings: BTreeMap<String, BTreeSet<String>>,
+    /// By resource: encodings that its objects have, each with the last revision at which it was written.
+    encodings: BTreeMap<String, BTreeMap<String, i64>>,
 }
 
 fn list_created(keys: &[ChosenKey]) -> impl Iterator<Item = (ObjectKey<'_>, &[u8])> {
@@ -139,6 +141,22 @@ fn check_namespaces(keys: &[ChosenKey], metadata: &[Option<Metadata>]) -> Result
     Ok(notes)
 }
 
+/// Objects that are missing after an earlier restore may have been changed, or deleted on purpose, since.
+pub(super) fn refuse_repaired_deletion(keys: &[ChosenKey]) -> Result<(), Failure> {
+    let read_uid = |state: &crate::format::keys::KeyState| Some(read_metadata(&state.content.value)?.uid);
+    let is_back = |chosen: &&ChosenKey| chosen.live.state().and_then(read_uid) == read_uid(&chosen.saved);
+    let mut back = keys.iter().filter(is_back).filter_map(|chosen| ObjectKey::parse(&chosen.key));
+    let has_writes = |name| list_created(keys).any(|(object, _)| object.namespace == Some(name));
+    match back.find(|object| object.resource == NAMESPACES && has_writes(object.name)) {
+        None => Ok(()),
+        Some(ObjectKey { name, .. }) => Err(Failure::refused(format!(
+            "the namespace {name} was restored after its last deletion, so the moment is not clear"
+        ))
+        .hint("for objects that were deleted since, give --to-time")
+        .hint("to complete that restore, add --before-deletion")),
+    }
+}
+
 fn refuse_unread(resource: &str) -> Failure {
     Failure::refused(format!("quorate cannot read {resource}, which are encrypted or in an unknown encoding, so it cannot tell what is safe to restore"))
         .hint("restore the backup on a separate control plane, and copy the objects with kubectl")
@@ -173,7 +191,7 @@ fn judge_object(
             };
             service.spec.list_addresses().iter().find_map(taken)
         }
-        (CLAIMS, _) => explain_lost_volume(value, metadata.ok_or_else(unread)?, found)?,
+        (CLAIMS, _) => explain_lost_volume((object, value), metadata.ok_or_else(unread)?, found)?,
         (resource, _) => find_definition_key(resource)
             .and_then(|key| explain_lost_definition(value, found.objects.get(&key))),
     };
@@ -193,7 +211,7 @@ fn has_selector(endpoints: ObjectKey<'_>, keys: &[ChosenKey]) -> bool {
 
 /// A volume that is retained still names the UID of its claim, and is bound to it again.
 fn explain_lost_volume(
-    claim: &[u8],
+    (object, claim): (ObjectKey<'_>, &[u8]),
     metadata: &Metadata,
     found: &Surroundings,
 ) -> Result<Option<String>, Failure> {
@@ -207,7 +225,11 @@ fn explain_lost_volume(
     let policy = spec.persistent_volume_reclaim_policy;
     Ok(match spec.claim_ref {
         _ if own.is_being_deleted() => Some(format!("its volume {name} is being deleted")),
-        Some(claim) if !claim.uid.is_empty() && claim.uid != metadata.uid => {
+        Some(claim)
+            if claim.uid != metadata.uid
+                && (&claim.uid[..], Some(&claim.namespace[..]), &claim.name[..])
+                    != ("", object.namespace, object.name) =>
+        {
             Some(format!("its volume {name} belongs to the claim {} now", claim.name))
         }
         _ if policy != "Retain" => {
@@ -301,14 +323,21 @@ fn check_encodings(
     options: &KeyOptions,
 ) -> Result<Option<String>, Failure> {
     let mut unproven = BTreeSet::new();
-    for (object, value) in list_created(keys) {
-        let (resource, own) = (object.resource, name_encoding(value));
+    for chosen in keys.iter().filter(|chosen| chosen.is_written()) {
+        let Some(ObjectKey { resource, .. }) = ObjectKey::parse(&chosen.key) else { continue };
+        let own = name_encoding(&chosen.saved.content.value);
+        // The keys of two clusters can have the same name.
+        let is_foreign = options.may_be_foreign && own != PLAIN_TEXT;
         let seen = found.encodings.get(resource).filter(|seen| !seen.is_empty());
-        if seen.map_or(own == PLAIN_TEXT, |seen| seen.contains(&own)) {
+        if !is_foreign && seen.map_or(own == PLAIN_TEXT, |seen| seen.contains_key(&own)) {
             continue;
         }
         // Objects from before the encryption was switched on say nothing about its keys.
-        let other = seen.into_iter().flatten().find(|other| *other != PLAIN_TEXT);
+        let other = seen
+            .into_iter()
+            .flatten()
+            .find(|(other, written)| *other != PLAIN_TEXT || **written > chosen.saved.modified);
+        let other = if is_foreign { Some("keys of its own") } else { other.map(|(other, _)| other.as_str()) };
         if let Some(other) = other.filter(|_| !options.skipped.contains(&KeyGuard::EncryptionKey)) {
             return Err(Failure::refused(format!(
                 "the backup has {resource} with {own}, and the cluster now uses {other}: an API server that cannot read one of them fails to list {resource} in all namespaces"

@@ -4,6 +4,7 @@ use super::{
     CLAIMS, SERVICES, Surroundings, find_definition_key, find_volume_key, list_created, name_encoding,
 };
 use crate::failure::Failure;
+use crate::format::keys::KeyState;
 use crate::format::kubernetes_objects::{ObjectKey, Service, build_object_key, decode_object};
 use crate::maintain::keys::observe::read_keys;
 use crate::maintain::keys::{ChosenKey, LiveCluster};
@@ -38,10 +39,12 @@ pub(in crate::maintain::keys) async fn observe_surroundings(
             .collect();
         for (resource, wanted) in encodings {
             let seen = found.encodings.entry(resource.to_owned()).or_default();
-            let mut visit = |key: &[u8], value: &[u8]| {
-                seen.insert(name_encoding(value));
+            let mut visit = |key: &[u8], state: &KeyState| {
+                let value = &state.content.value;
+                let written = seen.entry(name_encoding(value)).or_default();
+                *written = state.modified.max(*written);
                 if resource != SERVICES {
-                    return if wanted.is_subset(seen) {
+                    return if wanted.iter().all(|own| seen.contains_key(own)) {
                         ControlFlow::Break(())
                     } else {
                         ControlFlow::Continue(())

@@ -83,6 +83,10 @@ fn a_claim_needs_its_retained_volume() {
             json!({ "persistentVolumeReclaimPolicy": "Delete", "claimRef": { "uid": "data" } }),
             "shop data:Lost",
         ),
+        (
+            json!({ "persistentVolumeReclaimPolicy": "Retain", "claimRef": { "name": "another" } }),
+            "shop data:Lost",
+        ),
         (Value::Null, "shop data:Lost"),
     ] {
         let volume = spec.is_object().then(|| {
@@ -123,12 +127,18 @@ fn addresses_and_definitions_must_be_there() {
 fn what_is_not_safe_is_refused() {
     let encrypted =
         |path: &str, key: &str| missing(path, None, format!("k8s:enc:aescbc:v1:{key}:data").into());
-    let encodings = [("secrets".to_owned(), ["the key aescbc:v1:new".to_owned()].into())].into();
+    let encodings =
+        [("secrets", "the key aescbc:v1:new", 0), ("configmaps", PLAIN_TEXT, 0), ("roles", PLAIN_TEXT, 2)];
+    let encodings = encodings
+        .map(|(resource, name, written)| (resource.to_owned(), [(name.to_owned(), written)].into()))
+        .into();
     let found = Surroundings { encodings, ..Surroundings::default() };
     for (object, expected) in [
         (encrypted("secrets/shop/login", "new"), "shop login"),
         (encrypted("secrets/shop/login", "old"), "the backup has secrets with the key aescbc:v1:old"),
         (missing("secrets/shop/login", None, json!({})), "the backup has secrets with no encryption"),
+        (encrypted("configmaps/shop/first", "new"), "shop first"),
+        (encrypted("roles/shop/last", "new"), "the backup has roles with the key"),
         (encrypted("pods/shop/web", "new"), "quorate cannot read pods"),
         (
             existing("namespaces/shop", json!({ "deletionTimestamp": "2026-01-01T00:00:00Z" })),
