@@ -63,7 +63,7 @@ fn describe_event(event: &HistoryEvent) -> Vec<String> {
     ]
 }
 
-pub fn write_preview(report: &RestoreReport, page: &mut Page) {
+pub fn write_preview(report: &RestoreReport, offers_overwrite: bool, page: &mut Page) {
     page.field("cluster", &report.cluster);
     for moment in &report.moments {
         page.field("backup", &format!("{} at {}", report.backup, name_position(moment.backend, &moment.at)));
@@ -76,6 +76,9 @@ pub fn write_preview(report: &RestoreReport, page: &mut Page) {
             write_action(action, &keys, page);
         }
     }
+    if offers_overwrite && report.counts[&KeyAction::Exists] > 0 {
+        page.item("- ", "--overwrite also replaces the keys that exist with other content.");
+    }
     report.progress.notes.iter().for_each(|note| page.item("- ", &escape(note)));
     writeln!(page);
 }
@@ -84,7 +87,7 @@ fn write_action(action: KeyAction, keys: &[&RestoredKey], page: &mut Page) {
     let (label, what, limit) = match action {
         KeyAction::Create => ("create", "", VISIBLE_KEYS),
         KeyAction::Overwrite => ("overwrite", "; the present values are saved first", VISIBLE_KEYS),
-        KeyAction::Exists => ("exists", "; --overwrite replaces those that differ", VISIBLE_KEYS),
+        KeyAction::Exists => ("exists", ", not replaced", VISIBLE_KEYS),
         KeyAction::Same => ("same", " already as in the backup", 0),
         KeyAction::LeftOut => ("left out", "", 0),
         KeyAction::Lost => ("LOST", " that cannot come back", usize::MAX),
@@ -121,6 +124,9 @@ pub fn write_result(report: &RestoreReport, rollback: Option<&str>, page: &mut P
         format_count(report.written, "key"),
         report.cluster
     )));
+    if let lost @ 1.. = report.counts[&KeyAction::Lost] {
+        page.paragraph(&format!("{} did not come back: see LOST above.", format_count(lost, "object")));
+    }
     page.paragraph(&escape(&format!("The values are also in {file}")));
     rollback.iter().for_each(|command| page.paragraph(&escape(&format!("To take it back: {command}"))));
 }

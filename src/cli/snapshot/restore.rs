@@ -114,7 +114,9 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     let mut report =
         RestoreReport::new(&place.path.display().to_string(), moments, &planned, args.how.is_dry_run());
     if format == OutputFormat::Table {
-        context.print_page(|page| render::keys::write_preview(&report, page))?;
+        context.print_page(|page| {
+            render::keys::write_preview(&report, !args.overwrite && args.keys.namespaces.is_empty(), page)
+        })?;
     }
     let mut ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
         true => Ok(()),

@@ -185,3 +185,34 @@ fn the_rules_of_kubernetes_hold_for_a_resumed_run_and_a_second_one() {
             && client.get("/registry/services/specs/shop/web").is_none()
     );
 }
+
+#[test]
+fn an_owner_and_its_claims_arrive_in_one_revision() {
+    let scene = Scene::start("etcd", "3.6.16", &[]);
+    let put = |path: String, metadata| {
+        scene.client.put(format!("/registry/{path}"), json!({ "metadata": metadata }).to_string())
+    };
+    for (namespace, claims) in [("small", 12), ("large", 128)] {
+        put(format!("namespaces/{namespace}"), json!({ "uid": namespace }));
+        put(format!("statefulsets/{namespace}/db"), json!({ "uid": "db" }));
+        (0..claims).for_each(|number| {
+            put(
+                format!("persistentvolumeclaims/{namespace}/data-db-{number}"),
+                json!({ "ownerReferences": [{ "uid": "db" }] }),
+            )
+        });
+    }
+    scene.save("backup");
+    scene.client.delete_tree("/registry");
+    scene
+        .run("snapshot restore backup --kubernetes-namespace large --yes")
+        .exits(4)
+        .says(&["does not fit into one request"]);
+    scene.run("snapshot restore backup --kubernetes-namespace small --yes --rate 50").exits(0);
+    scene.save("after");
+    let read =
+        scene.run("snapshot get after --prefix /registry/p --prefix /registry/s -o json").exits(0).json();
+    let revisions: Vec<_> =
+        read["keys"].as_array().expect("keys").iter().map(|key| &key["create_revision"]).collect();
+    assert_eq!(revisions, [revisions[0]; 13]);
+}

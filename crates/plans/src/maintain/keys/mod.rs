@@ -95,6 +95,8 @@ pub struct ChosenKey {
     pub reason: Option<String>,
     saved: KeyState,
     live: LiveKey,
+    /// Keys with the same number, which follow each other, are written in one request.
+    family: Option<usize>,
 }
 
 impl ChosenKey {
@@ -189,8 +191,14 @@ impl<'a> KeyRestore<'a> {
                 true => (KeyAction::LeftOut, Some("written by the servers or by quorate")),
                 false => choose_action(&saved, &live, self.options.overwrite),
             };
-            let chosen =
-                ChosenKey { key: key.clone(), action, reason: reason.map(str::to_owned), saved, live };
+            let chosen = ChosenKey {
+                key: key.clone(),
+                action,
+                reason: reason.map(str::to_owned),
+                saved,
+                live,
+                family: None,
+            };
             if selectors.iter().any(|selector| table.matches(selector, &key)) {
                 self.selected.insert(key, chosen);
             } else if action == KeyAction::Create {
@@ -219,6 +227,7 @@ impl<'a> KeyRestore<'a> {
             );
         }
         self.check_keys(&keys)?;
+        let mut last_family = None;
         let planned = keys.iter_mut().filter(|chosen| chosen.is_written()).map(|chosen| {
             let new = std::mem::take(&mut chosen.saved.content);
             let old = match std::mem::replace(&mut chosen.live, LiveKey::Absent) {
@@ -228,10 +237,13 @@ impl<'a> KeyRestore<'a> {
                 LiveKey::Absent | LiveKey::Hidden => None,
             };
             let grants_access = old.is_none() && new.restricts_children() && parents.contains(&chosen.key);
-            PlannedKey { key: chosen.key.clone(), new, old, grants_access }
+            let joins_previous = std::mem::replace(&mut last_family, chosen.family)
+                .is_some_and(|last| chosen.family == Some(last));
+            PlannedKey { key: chosen.key.clone(), new, old, grants_access, joins_previous }
         });
         let mut file =
             KeyFile { position: self.cluster.find_position(), password: None, keys: planned.collect() };
+        kubernetes::check_owned_claims(&file.keys)?;
         if self.upkeep.target.auth.is_none() && file.keys.iter().any(|key| key.grants_access) {
             file.password = Some(random_hex::<16>()?);
         }

@@ -89,8 +89,8 @@ impl<'a> Connection<'a> {
     /// How many of these, from the first on, go into one request. It waits for the turn of that request.
     pub(super) async fn take_turn(&self, sizes: impl Iterator<Item = usize>) -> Result<usize, String> {
         let most = self.call(async |store, _| Ok(store.max_keys())).await?;
-        // A namespace and its default service account go together.
-        let most = if self.rate == 0 { most } else { most.min(self.rate as usize / 10).max(2) };
+
+        let most = if self.rate == 0 { most } else { most.min(self.rate as usize / 10).max(1) };
         let (mut count, mut bytes) = (0, 0);
         for size in sizes.take(most) {
             if count > 0 && bytes + size > BATCH_BYTES {

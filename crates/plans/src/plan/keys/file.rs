@@ -32,6 +32,8 @@ pub struct PlannedKey {
     pub old: Option<ReplacedKey>,
     /// Whether its ACL gives all rights to the run until its children are written.
     pub grants_access: bool,
+    /// Whether it goes into the request of the key before it, because a controller that saw only that one would make this one anew.
+    pub joins_previous: bool,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -72,6 +74,18 @@ impl PlannedKey {
         let from = self.old.as_ref().map(|old| &old.content.acl[..]);
         self.needs_acl().then_some(AclChange { key: &self.key, written_at, from, to: &self.new.acl })
     }
+}
+
+/// How many of these keys, from the first on, belong together and fit into one request of etcd with default settings.
+pub fn count_joined<'k>(keys: impl Iterator<Item = &'k PlannedKey>) -> usize {
+    const MAX_KEYS: usize = 128;
+    const MAX_BYTES: usize = 1400 << 10;
+    let mut bytes = 0;
+    let belongs = |(at, key): &(usize, &PlannedKey)| {
+        bytes += key.to_write().count_bytes();
+        *at == 0 || key.joins_previous && bytes <= MAX_BYTES
+    };
+    keys.take(MAX_KEYS).enumerate().take_while(belongs).count()
 }
 
 /// For each parent of new keys whose names end like those of sequential znodes: the number that the next one needs.

@@ -7,7 +7,7 @@ mod ledger;
 mod quota;
 mod writer;
 
-pub use file::{KeyFile, PlannedKey, ReplacedKey};
+pub use file::{KeyFile, PlannedKey, ReplacedKey, count_joined};
 pub use ledger::{KeyFate, read_fates};
 pub use quota::check_quota;
 pub(super) use writer::KeyWriter;

@@ -1,7 +1,7 @@
 //! Sends the keys of a run in conditional batches, and takes them back.
 
 use super::connection::{Connection, describe_too_large};
-use super::file::list_counters;
+use super::file::{count_joined, list_counters};
 use super::ledger::{KeyFate, Ledger};
 use super::{KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, check_quota, list_some_keys};
 use crate::backend::key_store::{AclChange, Counter, KeyStore, KeyWrite, LiveKey, WriteOutcome};
@@ -64,6 +64,10 @@ impl<'a> KeyWriter<'a> {
         while !rest.is_empty() {
             let count =
                 self.member.take_turn(rest.iter().map(|at| self.keys[*at].to_write().count_bytes())).await?;
+            let is_border = |count: &usize| rest.get(*count).is_none_or(|at| !self.keys[*at].joins_previous);
+            let count = (1..=count)
+                .rfind(is_border)
+                .unwrap_or_else(|| count_joined(rest.iter().map(|at| &self.keys[*at])));
             self.write_batch(rest[..count].to_vec(), false).await?;
             rest = &rest[count..];
             self.member.show_progress(self.keys.len() - rest.len(), self.keys.len());

@@ -15,6 +15,7 @@ use crate::format::kubernetes::{ValueEncoding, detect_encoding};
 use crate::format::kubernetes_objects::{
     AnyObject, Claim, Job, Metadata, NAMESPACES, ObjectKey, Service, Volume, build_object_key, decode_object,
 };
+use crate::plan::keys::{PlannedKey, count_joined};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -36,6 +37,9 @@ const FIRST_RESOURCES: [&str; 11] = [
     CLAIMS,
     SERVICES,
 ];
+
+/// By [`rank_object`]. Only namespaces come before it.
+const DEFAULT_ACCOUNT_RANK: usize = 2;
 
 /// Longer chains of owners are cycles.
 const MAX_OWNERS: usize = 16;
@@ -99,6 +103,7 @@ pub(super) fn apply_rules(
     notes.extend(follow_owners(keys, &metadata));
     notes.extend(check_encodings(keys, found, options)?);
     notes.extend(list_consequences(keys));
+    notes.extend(describe_other_volumes(keys));
     Ok(notes)
 }
 
@@ -129,7 +134,7 @@ fn check_namespaces(keys: &[ChosenKey], metadata: &[Option<Metadata>]) -> Result
                 "the namespace {name} is still terminating, so Kubernetes would delete the objects again"
             ))
             .hint(format!(
-                "wait until it is gone: `kubectl wait --for=delete namespace/{name} --timeout=10m`"
+                "wait until it is gone; `kubectl describe namespace {name}` names the objects and finalizers that are left"
             )));
         }
         if live.uid != saved.uid {
@@ -187,7 +192,10 @@ fn judge_object(
             let service =
                 decode_object::<Service>(value).filter(|_| !found.has_unread_service).ok_or_else(unread)?;
             let taken = |address: &String| {
-                Some(format!("its {address} is taken by the Service {}", found.addresses.get(address)?))
+                Some(format!(
+                    "its {address} is taken by the Service {}: free that, and restore again",
+                    found.addresses.get(address)?
+                ))
             };
             service.spec.list_addresses().iter().find_map(taken)
         }
@@ -218,7 +226,9 @@ fn explain_lost_volume(
     let Some(key) = find_volume_key(claim) else { return Ok(None) };
     let name = ObjectKey::parse(&key).map_or("", |key| key.name);
     let Some(volume) = found.objects.get(&key) else {
-        return Ok(Some(format!("its volume {name} is deleted")));
+        return Ok(Some(format!(
+            "its volume {name} is deleted: if the disk is left, create the volume again before you restore"
+        )));
     };
     let Volume { metadata: own, spec } =
         decode_object(volume).ok_or_else(|| refuse_unread("persistentvolumes"))?;
@@ -254,7 +264,7 @@ fn explain_lost_definition(object: &[u8], definition: Option<&Vec<u8>>) -> Optio
     (!is_defined).then(|| format!("its CustomResourceDefinition no longer has the version {version}"))
 }
 
-/// Puts each object right after its owners. The garbage collector deletes one whose owners are all missing, so that is not written.
+/// Puts each object right after its owners, into their request. The garbage collector deletes one whose owners are all missing, so that is not written.
 fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Option<String> {
     let by_uid: HashMap<&str, usize> =
         metadata.iter().enumerate().filter_map(|(at, own)| Some((own.as_ref()?.uid.as_str(), at))).collect();
@@ -282,6 +292,8 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
     order.sort_by_key(|at| &paths[*at]);
     let mut unseen = BTreeSet::new();
     for &at in &order {
+        let (rank, top) = paths[at][0];
+        keys[at].family = Some(if rank <= DEFAULT_ACCOUNT_RANK { usize::MAX } else { top });
         let Some((first, _)) = list_owners(at).next().filter(|_| keys[at].is_written()) else { continue };
         unseen.extend(
             list_owners(at)
@@ -303,6 +315,19 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
         "Kubernetes deletes a restored object again if its owner is missing. These owners were not looked up",
         unseen,
     )
+}
+
+/// A StatefulSet that arrives before its claims starts on new, empty volumes.
+pub(super) fn check_owned_claims(keys: &[PlannedKey]) -> Result<(), Failure> {
+    for family in keys.chunk_by(|_, next| next.joins_previous) {
+        let mut late =
+            family[count_joined(family.iter())..].iter().filter_map(|key| ObjectKey::parse(&key.key));
+        if let Some(claim) = late.find(|object| object.resource == CLAIMS) {
+            return Err(Failure::refused(format!("the claim {} does not fit into one request with its owner, which would create an empty one first", claim.name))
+    .hint("create the namespace and the claims with kubectl, each with the volumeName of its old volume, and restore again"));
+        }
+    }
+    Ok(())
 }
 
 /// The account `default` shares the request of its namespace, because a controller creates one at once. An encrypted Secret may have an
@@ -349,6 +374,21 @@ fn check_encodings(
     Ok(name_some("Make sure that the EncryptionConfiguration of the API servers can still read", unproven))
 }
 
+/// A StatefulSet that was deployed again has made new claims.
+fn describe_other_volumes(keys: &[ChosenKey]) -> Option<String> {
+    let describe = |chosen: &ChosenKey| {
+        let claim = ObjectKey::parse(&chosen.key).filter(|object| object.resource == CLAIMS)?;
+        let [old, new] =
+            [&chosen.saved, chosen.live.state()?].map(|state| decode_object::<Claim>(&state.content.value));
+        let old = old?.spec.volume_name;
+        (!old.is_empty() && old != new?.spec.volume_name).then(|| format!("{} (it had {old})", claim.name))
+    };
+    name_some(
+        "These claims were created again, and do NOT have their old volumes",
+        keys.iter().filter_map(describe).collect(),
+    )
+}
+
 fn list_consequences(keys: &[ChosenKey]) -> Vec<String> {
     let list = |resource: &str, applies: &dyn Fn(&[u8]) -> bool| -> BTreeSet<String> {
         let objects =
@@ -356,19 +396,39 @@ fn list_consequences(keys: &[ChosenKey]) -> Vec<String> {
         objects.map(|(object, _)| object.name.to_owned()).collect()
     };
     let read_service = |value: &[u8]| decode_object::<Service>(value).unwrap_or_default().spec;
-    let has_lost_claim = keys.iter().any(|chosen| {
-        chosen.action == KeyAction::Lost
-            && ObjectKey::parse(&chosen.key).is_some_and(|object| object.resource == CLAIMS)
-    });
+    // The claims of a StatefulSet are called TEMPLATE-SET-ORDINAL.
+    let has_lost_claim = |set: &String| {
+        let mut lost = keys
+            .iter()
+            .filter(|chosen| chosen.action == KeyAction::Lost)
+            .filter_map(|chosen| ObjectKey::parse(&chosen.key));
+        lost.any(|object| {
+            object.resource == CLAIMS
+                && object.name.rsplit_once('-').is_some_and(|(start, _)| start.ends_with(&format!("-{set}")))
+        })
+    };
+    let list_all = |applies: fn(&[u8]) -> bool| {
+        list_created(keys).filter(move |(_, value)| applies(value)).map(|(object, _)| object)
+    };
+    let shared = list_all(|value| read_metadata(value).is_some_and(|own| own.owner_references.len() > 1));
+    let encrypted = list_all(|value| name_encoding(value) != PLAIN_TEXT);
     let notes = [
+        name_some(
+            "Restart kube-controller-manager afterwards. It remembers deleted owners, and would delete these objects together with any one of theirs",
+            shared.map(|object| object.name.to_owned()).collect(),
+        ),
+        name_some(
+            "Only the names of encryption keys are compared. If a key was replaced under its old name, put the old one back first, or the API servers can no longer list",
+            encrypted.map(|object| object.resource.to_owned()).collect(),
+        ),
         name_some(
             "These Jobs were not finished, and run again",
             list("jobs", &|value| !decode_object::<Job>(value).is_some_and(|job| job.is_finished())),
         ),
         name_some("These CronJobs may start a run that they have missed", list("cronjobs", &|_| true)),
         name_some(
-            "These StatefulSets start on empty volumes if their claims are lost",
-            list("statefulsets", &|_| has_lost_claim),
+            "These StatefulSets start with empty volumes in the place of lost claims",
+            list("statefulsets", &|_| true).into_iter().filter(has_lost_claim).collect(),
         ),
         name_some(
             "These Services may get a load balancer with another address",

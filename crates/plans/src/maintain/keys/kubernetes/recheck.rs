@@ -42,7 +42,7 @@ pub async fn recheck_objects(plan: &Plan, cluster: &LiveCluster<'_>) -> Result<(
             )));
         };
         let action = if is_open && live == LiveKey::Absent { KeyAction::Create } else { KeyAction::Exists };
-        keys.push(ChosenKey { key, action, reason: None, saved, live });
+        keys.push(ChosenKey { key, action, reason: None, saved, live, family: None });
     }
     let is_skipped = |guard: &KeyGuard| {
         state_skipped([guard.name()]).iter().all(|statement| plan.statements.contains(statement))

@@ -24,6 +24,7 @@ fn missing(path: &str, owner: Option<&str>, mut object: Value) -> ChosenKey {
         reason: None,
         saved: to_state(&object),
         live: LiveKey::Absent,
+        family: None,
     }
 }
 
