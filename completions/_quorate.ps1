@@ -830,6 +830,8 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a snapshot: digest, all pages, all records')
             [CompletionResult]::new('inspect', 'inspect', [CompletionResultType]::ParameterValue, 'Show the content of a snapshot: members, keys, users, alarms')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Compare a snapshot with another one or with a cluster')
+            [CompletionResult]::new('get', 'get', [CompletionResultType]::ParameterValue, 'Read keys and values from a backup')
+            [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write chosen keys of a backup into the cluster')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory or a bucket')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory or a bucket')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
@@ -977,6 +979,77 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
+        'quorate;snapshot;get' {
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Select this key; can be repeated')
+            [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Select all keys with this prefix; can be repeated')
+            [CompletionResult]::new('--kubernetes-namespace', '--kubernetes-namespace', [CompletionResultType]::ParameterName, 'Select a Kubernetes namespace and its objects')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--from-time', '--from-time', [CompletionResultType]::ParameterName, 'With a repository: search its changes from this time on')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of an encrypted backup')
+            [CompletionResult]::new('--cluster', '--cluster', [CompletionResultType]::ParameterName, 'Name or id of the cluster, if several share the repository')
+            [CompletionResult]::new('--wal-dir', '--wal-dir', [CompletionResultType]::ParameterName, 'Log directory of a data directory, if it is separate')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'Moment of a repository [default: the newest]')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--all-keys', '--all-keys', [CompletionResultType]::ParameterName, 'Select all keys')
+            [CompletionResult]::new('--hex', '--hex', [CompletionResultType]::ParameterName, 'Keys and prefixes are given in hexadecimal')
+            [CompletionResult]::new('--before-deletion', '--before-deletion', [CompletionResultType]::ParameterName, 'Use the moment before the keys were deleted')
+            [CompletionResult]::new('--history', '--history', [CompletionResultType]::ParameterName, 'Show when the keys were changed and deleted')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'quorate;snapshot;restore' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: that of the scheme or the port, else etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)')
+            [CompletionResult]::new('--keystore-password-file', '--keystore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cert or --key, or - for stdin')
+            [CompletionResult]::new('--truststore-password-file', '--truststore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cacert, if that is another')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--jaas-file', '--jaas-file', [CompletionResultType]::ParameterName, 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
+            [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Select this key; can be repeated')
+            [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Select all keys with this prefix; can be repeated')
+            [CompletionResult]::new('--kubernetes-namespace', '--kubernetes-namespace', [CompletionResultType]::ParameterName, 'Select a Kubernetes namespace and its objects')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--from-time', '--from-time', [CompletionResultType]::ParameterName, 'With a repository: search its changes from this time on')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of an encrypted backup')
+            [CompletionResult]::new('--cluster', '--cluster', [CompletionResultType]::ParameterName, 'Name or id of the cluster, if several share the repository')
+            [CompletionResult]::new('--wal-dir', '--wal-dir', [CompletionResultType]::ParameterName, 'Log directory of a data directory, if it is separate')
+            [CompletionResult]::new('--rate', '--rate', [CompletionResultType]::ParameterName, 'Most keys a second; 0 for no limit')
+            [CompletionResult]::new('--skip', '--skip', [CompletionResultType]::ParameterName, 'Go on without these checks')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'Moment of a repository [default: the newest]')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Client key, if it is not in the file of --cert')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'How long a request is repeated without success')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--all-keys', '--all-keys', [CompletionResultType]::ParameterName, 'Select all keys')
+            [CompletionResult]::new('--hex', '--hex', [CompletionResultType]::ParameterName, 'Keys and prefixes are given in hexadecimal')
+            [CompletionResult]::new('--before-deletion', '--before-deletion', [CompletionResultType]::ParameterName, 'Use the moment before the keys were deleted')
+            [CompletionResult]::new('--overwrite', '--overwrite', [CompletionResultType]::ParameterName, 'Also replace keys that exist with another value')
+            [CompletionResult]::new('--allow-foreign-snapshot', '--allow-foreign-snapshot', [CompletionResultType]::ParameterName, 'Accept the backup of another cluster')
+            [CompletionResult]::new('--allow-inexact', '--allow-inexact', [CompletionResultType]::ParameterName, 'Accept the closest moment that the repository has')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the plan and check it; change nothing')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
         'quorate;snapshot;list' {
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
@@ -1014,6 +1087,8 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a snapshot: digest, all pages, all records')
             [CompletionResult]::new('inspect', 'inspect', [CompletionResultType]::ParameterValue, 'Show the content of a snapshot: members, keys, users, alarms')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Compare a snapshot with another one or with a cluster')
+            [CompletionResult]::new('get', 'get', [CompletionResultType]::ParameterValue, 'Read keys and values from a backup')
+            [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write chosen keys of a backup into the cluster')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory or a bucket')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory or a bucket')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
@@ -1035,6 +1110,12 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;snapshot;help;diff' {
+            break
+        }
+        'quorate;snapshot;help;get' {
+            break
+        }
+        'quorate;snapshot;help;restore' {
             break
         }
         'quorate;snapshot;help;list' {
@@ -2152,6 +2233,8 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a snapshot: digest, all pages, all records')
             [CompletionResult]::new('inspect', 'inspect', [CompletionResultType]::ParameterValue, 'Show the content of a snapshot: members, keys, users, alarms')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Compare a snapshot with another one or with a cluster')
+            [CompletionResult]::new('get', 'get', [CompletionResultType]::ParameterValue, 'Read keys and values from a backup')
+            [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write chosen keys of a backup into the cluster')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory or a bucket')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory or a bucket')
             break
@@ -2172,6 +2255,12 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;help;snapshot;diff' {
+            break
+        }
+        'quorate;help;snapshot;get' {
+            break
+        }
+        'quorate;help;snapshot;restore' {
             break
         }
         'quorate;help;snapshot;list' {

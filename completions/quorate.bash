@@ -421,6 +421,9 @@ _quorate() {
             quorate__subcmd__help__subcmd__snapshot,follow)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__follow"
                 ;;
+            quorate__subcmd__help__subcmd__snapshot,get)
+                cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__get"
+                ;;
             quorate__subcmd__help__subcmd__snapshot,inspect)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__inspect"
                 ;;
@@ -432,6 +435,9 @@ _quorate() {
                 ;;
             quorate__subcmd__help__subcmd__snapshot,rebuild)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__rebuild"
+                ;;
+            quorate__subcmd__help__subcmd__snapshot,restore)
+                cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__restore"
                 ;;
             quorate__subcmd__help__subcmd__snapshot,save)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__save"
@@ -667,6 +673,9 @@ _quorate() {
             quorate__subcmd__snapshot,follow)
                 cmd="quorate__subcmd__snapshot__subcmd__follow"
                 ;;
+            quorate__subcmd__snapshot,get)
+                cmd="quorate__subcmd__snapshot__subcmd__get"
+                ;;
             quorate__subcmd__snapshot,help)
                 cmd="quorate__subcmd__snapshot__subcmd__help"
                 ;;
@@ -682,6 +691,9 @@ _quorate() {
             quorate__subcmd__snapshot,rebuild)
                 cmd="quorate__subcmd__snapshot__subcmd__rebuild"
                 ;;
+            quorate__subcmd__snapshot,restore)
+                cmd="quorate__subcmd__snapshot__subcmd__restore"
+                ;;
             quorate__subcmd__snapshot,save)
                 cmd="quorate__subcmd__snapshot__subcmd__save"
                 ;;
@@ -693,6 +705,9 @@ _quorate() {
                 ;;
             quorate__subcmd__snapshot__subcmd__help,follow)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__follow"
+                ;;
+            quorate__subcmd__snapshot__subcmd__help,get)
+                cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__get"
                 ;;
             quorate__subcmd__snapshot__subcmd__help,help)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__help"
@@ -708,6 +723,9 @@ _quorate() {
                 ;;
             quorate__subcmd__snapshot__subcmd__help,rebuild)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__rebuild"
+                ;;
+            quorate__subcmd__snapshot__subcmd__help,restore)
+                cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__restore"
                 ;;
             quorate__subcmd__snapshot__subcmd__help,save)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__save"
@@ -3480,7 +3498,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot)
-            opts="save follow rebuild verify inspect diff list prune"
+            opts="save follow rebuild verify inspect diff get restore list prune"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3508,6 +3526,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot__subcmd__follow)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__snapshot__subcmd__get)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -3564,6 +3596,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot__subcmd__rebuild)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__snapshot__subcmd__restore)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -6850,7 +6896,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot)
-            opts="-v -h --config --color --verbose --help save follow rebuild verify inspect diff list prune help"
+            opts="-v -h --config --color --verbose --help save follow rebuild verify inspect diff get restore list prune help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7079,8 +7125,74 @@ _quorate() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        quorate__subcmd__snapshot__subcmd__get)
+            opts="-o -v -h --key --prefix --all-keys --kubernetes-namespace --hex --before-deletion --to-revision --from-time --identity --cluster --wal-dir --history --output --to-time --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --prefix)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubernetes-namespace)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cluster)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --wal-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         quorate__subcmd__snapshot__subcmd__help)
-            opts="save follow rebuild verify inspect diff list prune help"
+            opts="save follow rebuild verify inspect diff get restore list prune help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7108,6 +7220,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__help__subcmd__follow)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__snapshot__subcmd__help__subcmd__get)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -7178,6 +7304,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__help__subcmd__rebuild)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__snapshot__subcmd__help__subcmd__restore)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -7377,6 +7517,140 @@ _quorate() {
                     return 0
                     ;;
                 --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__snapshot__subcmd__restore)
+            opts="-o -v -h --backend --endpoints --cacert --cert --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --key --prefix --all-keys --kubernetes-namespace --hex --before-deletion --to-revision --from-time --identity --cluster --wal-dir --overwrite --rate --allow-foreign-snapshot --allow-inexact --skip --dry-run --yes --output --all --to-time --client-key --timeout --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --backend)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --endpoints)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cacert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keystore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --truststore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --server-name)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --user)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --jaas-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubeconfig)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --context)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --prefix)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubernetes-namespace)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cluster)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --wal-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --skip)
+                    COMPREPLY=($(compgen -W "quota encryption-key" -- "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -773,6 +773,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
+            cand get 'Read keys and values from a backup'
+            cand restore 'Write chosen keys of a backup into the cluster'
             cand list 'List the snapshots in a directory or a bucket'
             cand prune 'Delete old snapshots in a directory or a bucket'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -913,6 +915,75 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
         }
+        &'quorate;snapshot;get'= {
+            cand --key 'Select this key; can be repeated'
+            cand --prefix 'Select all keys with this prefix; can be repeated'
+            cand --kubernetes-namespace 'Select a Kubernetes namespace and its objects'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --from-time 'With a repository: search its changes from this time on'
+            cand --identity 'File with the private key of an encrypted backup'
+            cand --cluster 'Name or id of the cluster, if several share the repository'
+            cand --wal-dir 'Log directory of a data directory, if it is separate'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --to-time 'Moment of a repository [default: the newest]'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --all-keys 'Select all keys'
+            cand --hex 'Keys and prefixes are given in hexadecimal'
+            cand --before-deletion 'Use the moment before the keys were deleted'
+            cand --history 'Show when the keys were changed and deleted'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;snapshot;restore'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --keystore-password-file 'File that contains the password of --cert or --key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand --key 'Select this key; can be repeated'
+            cand --prefix 'Select all keys with this prefix; can be repeated'
+            cand --kubernetes-namespace 'Select a Kubernetes namespace and its objects'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --from-time 'With a repository: search its changes from this time on'
+            cand --identity 'File with the private key of an encrypted backup'
+            cand --cluster 'Name or id of the cluster, if several share the repository'
+            cand --wal-dir 'Log directory of a data directory, if it is separate'
+            cand --rate 'Most keys a second; 0 for no limit'
+            cand --skip 'Go on without these checks'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --to-time 'Moment of a repository [default: the newest]'
+            cand --client-key 'Client key, if it is not in the file of --cert'
+            cand --timeout 'How long a request is repeated without success'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --all-keys 'Select all keys'
+            cand --hex 'Keys and prefixes are given in hexadecimal'
+            cand --before-deletion 'Use the moment before the keys were deleted'
+            cand --overwrite 'Also replace keys that exist with another value'
+            cand --allow-foreign-snapshot 'Accept the backup of another cluster'
+            cand --allow-inexact 'Accept the closest moment that the repository has'
+            cand --dry-run 'Show the plan and check it; change nothing'
+            cand --yes 'Do not ask for confirmation'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
         &'quorate;snapshot;list'= {
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
@@ -948,6 +1019,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
+            cand get 'Read keys and values from a backup'
+            cand restore 'Write chosen keys of a backup into the cluster'
             cand list 'List the snapshots in a directory or a bucket'
             cand prune 'Delete old snapshots in a directory or a bucket'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -963,6 +1036,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;snapshot;help;inspect'= {
         }
         &'quorate;snapshot;help;diff'= {
+        }
+        &'quorate;snapshot;help;get'= {
+        }
+        &'quorate;snapshot;help;restore'= {
         }
         &'quorate;snapshot;help;list'= {
         }
@@ -1966,6 +2043,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
+            cand get 'Read keys and values from a backup'
+            cand restore 'Write chosen keys of a backup into the cluster'
             cand list 'List the snapshots in a directory or a bucket'
             cand prune 'Delete old snapshots in a directory or a bucket'
         }
@@ -1980,6 +2059,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;snapshot;inspect'= {
         }
         &'quorate;help;snapshot;diff'= {
+        }
+        &'quorate;help;snapshot;get'= {
+        }
+        &'quorate;help;snapshot;restore'= {
         }
         &'quorate;help;snapshot;list'= {
         }

@@ -710,21 +710,23 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l yes -d 'Do n
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "save" -d 'Save a snapshot and verify it'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "follow" -d 'Save snapshots, and every change between them'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "save" -d 'Save a snapshot and verify it'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "follow" -d 'Save snapshots, and every change between them'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "get" -d 'Read keys and values from a backup'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "restore" -d 'Write chosen keys of a backup into the cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
@@ -849,6 +851,72 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l key -d 'Select this key; can be repeated' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l prefix -d 'Select all keys with this prefix; can be repeated' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l kubernetes-namespace -d 'Select a Kubernetes namespace and its objects' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l from-time -d 'With a repository: search its changes from this time on' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l identity -d 'File with the private key of an encrypted backup' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l cluster -d 'Name or id of the cluster, if several share the repository' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l wal-dir -d 'Log directory of a data directory, if it is separate' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l to-time -d 'Moment of a repository [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l all-keys -d 'Select all keys'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l hex -d 'Keys and prefixes are given in hexadecimal'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l before-deletion -d 'Use the moment before the keys were deleted'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l history -d 'Show when the keys were changed and deleted'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l key -d 'Select this key; can be repeated' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l prefix -d 'Select all keys with this prefix; can be repeated' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l kubernetes-namespace -d 'Select a Kubernetes namespace and its objects' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l from-time -d 'With a repository: search its changes from this time on' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l identity -d 'File with the private key of an encrypted backup' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l cluster -d 'Name or id of the cluster, if several share the repository' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l wal-dir -d 'Log directory of a data directory, if it is separate' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l rate -d 'Most keys a second; 0 for no limit' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l skip -d 'Go on without these checks' -r -f -a "quota\t''
+encryption-key\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
+json\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l to-time -d 'Moment of a repository [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l client-key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l timeout -d 'How long a request is repeated without success' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l all-keys -d 'Select all keys'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l hex -d 'Keys and prefixes are given in hexadecimal'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l before-deletion -d 'Use the moment before the keys were deleted'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l overwrite -d 'Also replace keys that exist with another value'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l allow-foreign-snapshot -d 'Accept the backup of another cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l allow-inexact -d 'Accept the closest moment that the repository has'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l dry-run -d 'Show the plan and check it; change nothing'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l yes -d 'Do not ask for confirmation'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -879,6 +947,8 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "get" -d 'Read keys and values from a backup'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "restore" -d 'Write chosen keys of a backup into the cluster'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
@@ -1687,6 +1757,8 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "get" -d 'Read keys and values from a backup'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "restore" -d 'Write chosen keys of a backup into the cluster'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "list" -d 'List the snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
