@@ -30,6 +30,9 @@ fn the_moment_before_a_shipped_deletion_is_found(system: &str, version: &str) {
     let _shipper = scene.spawn("snapshot follow ./repository");
     wait("the first snapshot", || scene.run("snapshot get repository --key @app/a").code == 0);
     client.delete("app/retired");
+    scene.save("repository/");
+    // A snapshot counts as complete a second after the time in its name.
+    let after_save = jiff::Timestamp::now() + jiff::SignedDuration::from_secs(2);
     client.put("app/a", "last");
     client.delete_tree("app");
     client.put("other/x", "last");
@@ -37,6 +40,9 @@ fn the_moment_before_a_shipped_deletion_is_found(system: &str, version: &str) {
     client.put("end", "");
     wait("the changes", || scene.run("snapshot get repository --key @end").code == 0);
     assert_eq!(scene.list_changes("repository", "app/a"), "present changed deleted");
+    wait("that time", || jiff::Timestamp::now() > after_save);
+    let recent = format!("snapshot get repository --key @app/a --before-deletion --from-time {after_save}");
+    assert_eq!(scene.run(&recent).exits(0).stdout, "last");
     scene.run("snapshot restore repository --prefix @app/ --yes").exits(4).says(&["--before-deletion"]);
     let restore = "snapshot restore repository --prefix @app/ --key @other/x --before-deletion --yes";
     scene.run(restore).exits(0);
@@ -66,6 +72,15 @@ fn consul_has_the_moments_of_its_snapshots_and_keeps_flags() {
     restored.exits(0).prints(&["after the end of the backup"]);
     assert_eq!(client.read_all(&["app/a", "other"]), "last last");
     assert_eq!(client.on_consul(Method::GET, "kv/app/a", "")[0]["Flags"], u64::MAX);
+
+    client.delete("app/a");
+    let listed = scene.run("snapshot get repository --key app/a --before-deletion -o json").exits(0).json();
+    let last = listed["moments"][0]["rebuilt"]["base"].as_str().expect("a snapshot");
+    std::fs::write(scene.cluster.home.path(last), "damaged").expect("is written");
+    let restore = "snapshot restore repository --key app/a --before-deletion --yes";
+    scene.run(restore).exits(4).says(&["--allow-inexact"]);
+    scene.run(&format!("{restore} --allow-inexact")).exits(0);
+    assert_eq!(client.read_all(&["app/a"]), "first");
 }
 
 for_each_system!(a_data_directory_has_the_deleted_value);

@@ -3,7 +3,7 @@
 use super::coverage::Moment;
 use super::fetch::{BackupRequest, find_repository, open_backup};
 use super::key_history::{HistoryStart, KeyHistory};
-use super::{RebuiltMoment, Repository};
+use super::{RebuiltMoment, Repository, Tolerance};
 use crate::failure::Failure;
 use crate::format::keys::{
     Deletion, DeletionChoice, KeyQuery, KeyState, KeyTable, Selector, Stamp, choose_deletion,
@@ -179,6 +179,7 @@ impl<'a> KeyBackup<'a> {
             }
             if matches!(self.source, KeySource::Repository(_)) {
                 self.warn(&history.warnings);
+                self.check_gaps(&history, &choices)?;
             }
             let search = Search { history, in_backup };
             return selectors
@@ -186,6 +187,20 @@ impl<'a> KeyBackup<'a> {
                 .zip(choices)
                 .map(|(selector, choice)| search.describe_choice(selector, choice))
                 .collect();
+        }
+    }
+
+    /// The moment before a hole can be rebuilt exactly, so the rebuild would not refuse it.
+    fn check_gaps(&self, history: &KeyHistory, choices: &[DeletionChoice]) -> Result<(), Failure> {
+        let is_in_gap = |choice: &DeletionChoice| matches!(choice, DeletionChoice::One { deletion, .. } if history.table.events[deletion.event].after.is_some());
+        let is_strict = matches!(self.request.tolerance, Tolerance::Undamaged | Tolerance::Exact);
+        match is_strict && !history.warnings.is_empty() && choices.iter().any(is_in_gap) {
+            true => Err(Failure::refused(format!(
+                "{} is damaged, and may lack the last changes before the deletion",
+                self.name
+            ))
+            .hint("to restore the last values that it has, add --allow-inexact")),
+            false => Ok(()),
         }
     }
 

@@ -75,8 +75,14 @@ impl Repository {
             .iter()
             .rposition(|base| base.is_usable() && Some(base.complete_at) <= since)
             .unwrap_or(0);
+        // The changes after a snapshot of `snapshot save` belong to an earlier snapshot of a shipper.
+        let shipped = backups
+            .bases
+            .iter()
+            .take(first + 1)
+            .rposition(|base| base.is_usable() && base.history().is_some());
         // The oldest snapshot of a history comes last, and wins.
-        let named = backups.bases[first..]
+        let named = backups.bases[shipped.unwrap_or(first)..]
             .iter()
             .rev()
             .filter_map(|base| Some((base.history()?.to_owned(), base.position())));
@@ -86,6 +92,10 @@ impl Repository {
             backups,
             self.open_histories(&windows)?.into_iter().map(|history| history.index).collect(),
         );
+        let goes_further = |at: &usize| {
+            coverage.find_end(&coverage.bases()[*at]).position > coverage.bases()[first].position()
+        };
+        let first = shipped.filter(goes_further).unwrap_or(first);
         let defects = coverage.list_defects().into_iter().filter(|span| Some(span.to.time) >= since);
         let warnings = defects.map(|span| span.describe_hole()).collect();
         let mut history = KeyHistory::new(KeyTable::new(coverage.backups.backend, query), warnings);

@@ -90,7 +90,7 @@ fn list_deletions(table: &KeyTable, selector: &Selector) -> Vec<Deletion> {
         if !is_deletion(request[0]) {
             // A namespace is still written while it terminates.
             let is_gone = event.kind == KeyEventKind::Changed && deleted.contains_key(&event.key[..]);
-            if event.lifetime != Lifetime::Persistent {
+            if event.lifetime.has_owner() {
                 written.remove(&event.key[..]);
             } else if !is_gone {
                 written.insert(&event.key, request[0]);
@@ -98,8 +98,10 @@ fn list_deletions(table: &KeyTable, selector: &Selector) -> Vec<Deletion> {
             }
             continue;
         }
-        let removed: Vec<(&[u8], usize)> =
-            request.iter().filter_map(|at| written.remove_entry(&events[*at].key[..])).collect();
+        let removed: Vec<(&[u8], usize)> = request
+            .iter()
+            .filter_map(|at| written.remove_entry(&events[*at].key[..]).filter(|_| !is_expiry(&events[*at])))
+            .collect();
         if removed.is_empty() {
             continue;
         }
@@ -128,6 +130,11 @@ fn list_deletions(table: &KeyTable, selector: &Selector) -> Vec<Deletion> {
     deleted.values().for_each(|number| deletions[*number].missing += 1);
     deletions.sort_by_key(|deletion| deletion.last_event);
     deletions
+}
+
+/// The servers of ZooKeeper delete containers and TTL nodes as the session 0.
+fn is_expiry(event: &KeyEvent) -> bool {
+    event.lifetime != Lifetime::Persistent && event.at.session.is_none_or(|session| session == 0)
 }
 
 fn follows_closely(earlier: &KeyEvent, later: &KeyEvent) -> bool {

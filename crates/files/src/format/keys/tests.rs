@@ -1,8 +1,8 @@
 use super::*;
 use crate::facts::BackendKind;
 
-/// One request for each word: `+ab` writes the keys a and b, `-ab` deletes them, `~a` writes one with a lease. A digit before the
-/// sign is a session, and `..` is a pause of a minute.
+/// One request for each word: `+ab` writes the keys a and b, `-ab` deletes them, `~a` writes one with a lease, `%a` with a TTL.
+/// A digit before the sign is a session, and `..` is a pause of a minute.
 fn play(requests: &str) -> KeyTable {
     let query = KeyQuery { with_events: true, ..KeyQuery::new(vec![Selector::Prefix(Vec::new())]) };
     let mut table = KeyTable::new(BackendKind::Etcd, &query);
@@ -13,9 +13,13 @@ fn play(requests: &str) -> KeyTable {
         table.advance(Stamp { position, time_ms: Some(time), session });
         let word = &word.as_bytes()[usize::from(session.is_some())..];
         for key in word[1..].chunks(1) {
-            let lifetime = if word[0] == b'~' { Lifetime::Lease(1) } else { Lifetime::Persistent };
+            let lifetime = match word[0] {
+                b'~' => Lifetime::Lease(1),
+                b'%' => Lifetime::Ttl(1),
+                _ => Lifetime::Persistent,
+            };
             match word[0] {
-                b'+' | b'~' => table
+                b'+' | b'~' | b'%' => table
                     .put(key, KeyState::new(KeyContent { lifetime, ..KeyContent::default() }, 1, position)),
                 _ => table.delete(key),
             }
@@ -43,6 +47,7 @@ fn the_deletion_that_is_meant() {
         // A second restore does not go on to an older deletion.
         ("+abcde -de .. -abc +abc", "3 after 3, 2 others"),
         ("1+abcde 2-ab 1+e 2-cd 2-e", "5 after 1, 0 others"),
+        ("1+a 1%bc 0-c 1-b 1-a", "2 after 3, 0 others"),
         ("1+abc 1-c 2-a 2-b", "2 after 2, 1 others"),
     ] {
         let table = play(requests);
