@@ -128,6 +128,8 @@ impl<'a> KeyWriter<'a> {
             };
             let own = match find_own_write(&writes, &live) {
                 Some(position) if is_repeated && ledger.is_of_other_run(position)? => None,
+                // Their restored ACLs hide them from the run.
+                None if is_repeated && live.iter().all(|live| *live == LiveKey::Hidden) => Some(0),
                 own => own,
             };
             let blamed = match outcome {
@@ -147,8 +149,11 @@ impl<'a> KeyWriter<'a> {
             ledger.record(&batch, KeyFate::Pending)?;
             if !lost.is_empty() {
                 batches.push(batch);
-            } else if batch.len() > 1 {
-                batches.extend([batch.split_off(batch.len() / 2), batch]);
+            } else if let Some(border) = (1..batch.len())
+                .filter(|at| outcome != WriteOutcome::TooLarge || !keys[batch[*at]].joins_previous)
+                .min_by_key(|at| at.abs_diff(batch.len() / 2))
+            {
+                batches.extend([batch.split_off(border), batch]);
             }
         }
         Ok(())
@@ -193,7 +198,7 @@ impl<'a> KeyWriter<'a> {
         let sent = self.ledger.list(KeyFate::Sent);
         let writes: Vec<KeyWrite<'_>> = sent.iter().map(|at| self.keys[*at].to_write()).collect();
         if !sent.is_empty()
-            && let Some(position) = find_own_write(&writes, &self.member.read(&writes).await?)
+            && let Some(position) = find_own_write(&writes, &self.read_visible(&writes).await?)
             && !self.ledger.is_of_other_run(position)?
         {
             self.ledger.record(&sent, KeyFate::Written(position))?;
@@ -222,6 +227,17 @@ impl<'a> KeyWriter<'a> {
         Ok(())
     }
 
+    async fn read_visible(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, String> {
+        let live = self.member.read(writes).await?;
+        match live.iter().position(|live| *live == LiveKey::Hidden) {
+            Some(at) => Err(format!(
+                "this login may not read {}: give one that its ACL names",
+                list_some_keys([writes[at].key])
+            )),
+            None => Ok(live),
+        }
+    }
+
     /// Returns the keys that stay. A position alone is no proof: a cluster that was restored since has had it twice.
     async fn undo_batch<'k>(
         &self,
@@ -229,14 +245,8 @@ impl<'a> KeyWriter<'a> {
         undos: &[KeyWrite<'k>],
     ) -> Result<Vec<&'k [u8]>, String> {
         let (mut writes, mut acls, mut left) = (Vec::new(), Vec::new(), Vec::new());
-        for ((key, undo), live) in planned.iter().zip(undos).zip(self.member.read(undos).await?) {
+        for ((key, undo), live) in planned.iter().zip(undos).zip(self.read_visible(undos).await?) {
             match &live {
-                LiveKey::Hidden => {
-                    return Err(format!(
-                        "this login may not read {}: give one that its ACL names",
-                        list_some_keys([undo.key])
-                    ));
-                }
                 LiveKey::Present(state) if undo.expects(&live) && key.is_as_written(&state.content) => {
                     writes.push(*undo);
                     let change = key.to_acl_change(state.modified);
@@ -249,7 +259,7 @@ impl<'a> KeyWriter<'a> {
                 {
                     left.push(undo.key)
                 }
-                LiveKey::Present(_) | LiveKey::Absent => {}
+                LiveKey::Present(_) | LiveKey::Absent | LiveKey::Hidden => {}
             }
         }
         // The restored ACL may not allow the write.
