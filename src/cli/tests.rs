@@ -218,7 +218,7 @@ fn commands_in_texts_can_be_typed() {
 #[test]
 fn a_flag_has_one_kind_of_value_everywhere() {
     let mut kinds = std::collections::BTreeMap::<String, std::collections::BTreeSet<String>>::new();
-    for (_, command) in list_commands() {
+    for (name, command) in list_commands() {
         for (argument, flag) in
             command.get_arguments().filter_map(|argument| Some((argument, argument.get_long()?)))
         {
@@ -233,6 +233,12 @@ fn a_flag_has_one_kind_of_value_everywhere() {
                 "etcd|zookeeper|consul" => "BACKEND",
                 other => other.trim_end_matches(",…"),
             };
+            // In these two, `--key` selects a key, and the private key of TLS is `--client-key`.
+            if flag == "key" && ["quorate snapshot get", "quorate snapshot restore"].contains(&name.as_str())
+            {
+                assert_eq!(kind, "KEY");
+                continue;
+            }
             kinds.entry(flag.to_owned()).or_default().insert(kind.to_owned());
         }
     }

@@ -23,7 +23,7 @@ const NOT_FOUND: u8 = 1;
 /// A snapshot of etcd also has the moments since its last compaction, and a data directory those since its last snapshot.
 /// --history, --before-deletion and --to-revision work on them too.
 #[derive(Debug, Args)]
-#[command(mut_arg("to_time", |arg| arg.hide_short_help(false)))]
+#[command(mut_arg("to_time", |arg| arg.hide_short_help(false).help("Moment of a repository")))]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot get backup.db --key /app/config > config.json\n  \
     quorate snapshot get backup.db --prefix /app/ -o json\n  \
@@ -39,7 +39,7 @@ pub(in crate::cli) struct GetArgs {
     backup: PathBuf,
     #[command(flatten)]
     keys: KeyArgs,
-    /// Show when the keys were changed and deleted
+    /// Show their changes and deletions
     ///
     /// Of a repository: at least its last 24 hours, unless you give --from-time.
     #[arg(long, conflicts_with_all = ["before_deletion", "to_time", "to_revision"])]

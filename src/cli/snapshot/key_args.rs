@@ -16,7 +16,7 @@ pub(super) struct KeyArgs {
     /// Select this key; can be repeated
     #[arg(long = "key", value_name = "KEY")]
     pub(super) keys: Vec<OsString>,
-    /// Select all keys with this prefix; can be repeated
+    /// Select this prefix; can be repeated
     ///
     /// For ZooKeeper: this znode, and all below it.
     #[arg(long = "prefix", value_name = "PREFIX")]
@@ -24,7 +24,7 @@ pub(super) struct KeyArgs {
     /// Select all keys
     #[arg(long, conflicts_with = "prefixes", hide_short_help = true)]
     pub(super) all_keys: bool,
-    /// Select a Kubernetes namespace and its objects
+    /// Select a namespace and its objects
     ///
     /// As they were before its deletion began, unless you give another moment. Can be repeated.
     #[arg(long = "kubernetes-namespace", value_name = "NAME", value_parser = parse_namespace, conflicts_with_all = ["prefixes", "all_keys"])]
@@ -32,7 +32,7 @@ pub(super) struct KeyArgs {
     /// Keys and prefixes are given in hexadecimal
     #[arg(long, hide_short_help = true)]
     hex: bool,
-    /// Use the moment before the keys were deleted
+    /// Use the moment before their deletion
     ///
     /// Each key and prefix gets its own moment. If the last deletion is smaller than an earlier one, you may have to choose.
     #[arg(long, conflicts_with_all = ["to_time", "to_revision"])]

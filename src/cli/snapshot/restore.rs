@@ -34,7 +34,7 @@ use std::path::PathBuf;
 /// It is a run with a journal: `quorate recover resume` continues it, and `quorate recover rollback` takes it back, also after it has
 /// finished. To replace all data of a cluster, use `quorate recover run --snapshot`.
 #[derive(Debug, Args)]
-#[command(mut_arg("all", hide_argument), mut_arg("to_time", |arg| arg.hide_short_help(false)))]
+#[command(mut_arg("all", hide_argument), mut_arg("to_time", |arg| arg.hide_short_help(false).help("Moment of a repository")))]
 #[command(mut_arg("key", |arg| arg.long("client-key")))]
 #[command(mut_arg("timeout", |arg| arg.default_value("1m").help("How long a request is repeated without success").hide_short_help(true)))]
 #[command(after_long_help = "Examples:\n  \
@@ -54,7 +54,7 @@ pub(in crate::cli) struct RestoreArgs {
     target: TargetArgs,
     #[command(flatten)]
     keys: KeyArgs,
-    /// Also replace keys that exist with another value
+    /// Also replace keys with another value
     ///
     /// Their present values are kept in the directory of the run first.
     #[arg(long, conflicts_with = "namespaces")]

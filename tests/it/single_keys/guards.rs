@@ -216,3 +216,34 @@ fn an_owner_and_its_claims_arrive_in_one_revision() {
         read["keys"].as_array().expect("keys").iter().map(|key| &key["create_revision"]).collect();
     assert_eq!(revisions, [revisions[0]; 13]);
 }
+
+#[test]
+fn the_option_key_can_still_be_the_private_key_of_a_certificate() {
+    let cluster = Cluster::etcd_with("3.6.16", 1, &["--tls"]);
+    let file = |name: &str| cluster.lab["tls"][name].as_str().expect("a path");
+    let login = ["--endpoints", cluster.endpoints()[0], "--cacert", file("ca"), "--cert", file("cert")];
+    let etcdctl = |words: &[&str]| {
+        let mut command = Command::new(server_dir("etcd", "3.6.16").join("etcdctl"));
+        command
+            .args(PATIENT_ETCDCTL)
+            .args(login)
+            .args(["--key", file("key")])
+            .args(words)
+            .finish()
+            .exits(0)
+            .stdout
+    };
+    etcdctl(&["put", "a", "1"]);
+    cluster.run(&["snapshot", "save", "--to", "backup"]).exits(0);
+    for option in ["--key", "--client-key"] {
+        etcdctl(&["del", "a"]);
+        cluster
+            .home
+            .run(
+                &[&["snapshot", "restore", "backup", "--key", "a", "--yes", option, file("key")][..], &login]
+                    .concat(),
+            )
+            .exits(0);
+        assert_eq!(etcdctl(&["get", "a"]), "a\n1\n");
+    }
+}
