@@ -59,10 +59,14 @@ mod tests {
         // These are replaced as a whole.
         let mut replaced =
             vec!["commands", "environment", "start", "status", "stop", "systemd", "static-pod"];
+        // A key restore is never shared, so a copy that has its step must be refused.
+        let refused = "run_dir";
+        assert_eq!(classify_field(refused), None);
         crate::plan::shared::visit_fields(&mut schema, &mut |name, value| {
             for (field, schema) in value.as_object().into_iter().flatten().filter(|_| name == "properties") {
                 assert!(
                     !has_text(schema)
+                        || field == refused
                         || classify_field(field).is_some()
                         || replaced.contains(&field.as_str()),
                     "add `{field}` to KINDS or, if it names a kind of service, to `replaced`"
