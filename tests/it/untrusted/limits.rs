@@ -124,6 +124,6 @@ fn a_frame_of_zookeeper_takes_no_more_memory_than_a_limit() {
         endless(&mut stream, &[0; 65536]);
     });
     let (ran, most) = run_measured(&Home::new(), &["check", &format!("zk://{address}"), "-o", "json"]);
-    assert!(ran.stdout.contains("an answer of 536870912 bytes (limit 1048576)"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("an answer of 536870912 bytes (limit 5242880)"), "{}", ran.stdout);
     assert!(most < MOST, "{most} bytes");
 }
