@@ -98,7 +98,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     if way == RunMode::Resume {
         let abandon = next_command("abandon", &target, &plan.run_id);
         crate::cli::runs::recheck_key_restore(&plan, &target, context).map_err(|failure| {
-            failure.hint(format!("to plan the rest anew, end this run with {abandon}, and restore again"))
+            failure.hint(format!("to make a new plan, end this run with {abandon}, and restore again"))
         })?;
     }
     let (journal, shared) = found.take(&run_dirs, context)?;

@@ -32,7 +32,7 @@ pub struct PlannedKey {
     pub old: Option<ReplacedKey>,
     /// Whether its ACL gives all rights to the run until its children are written.
     pub grants_access: bool,
-    /// Whether it goes into the request of the key before it, because a controller that saw only that one would make this one anew.
+    /// Whether it goes into the request of the key before it, because a controller that saw only that one would make this one again.
     pub joins_previous: bool,
 }
 

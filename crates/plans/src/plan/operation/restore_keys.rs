@@ -48,7 +48,7 @@ impl RestoreKeys {
 
 #[async_trait(?Send)]
 impl Operation for RestoreKeys {
-    /// The member is chosen anew after each error.
+    /// The member is chosen again after each error.
     fn resources(&self) -> Vec<Resource<'_>> {
         Vec::new()
     }
