@@ -19,7 +19,7 @@ pub struct KeyHistory {
     pub has_older: bool,
     /// What it may lack, each as a clause.
     pub warnings: Vec<String>,
-    /// For each life of the cluster: its first event, and the time of its last snapshot.
+    /// For each life of the cluster: its first event, and when all its snapshots were complete.
     lives: Vec<(usize, Timestamp)>,
 }
 
@@ -33,6 +33,14 @@ pub enum HistoryStart {
 impl KeyHistory {
     pub(super) fn new(table: KeyTable, warnings: Vec<String>) -> KeyHistory {
         KeyHistory { table, has_older: false, warnings, lives: Vec::new() }
+    }
+
+    /// Of two snapshots of one second, the first can be complete later.
+    fn add_to_life(&mut self, is_same_life: bool, complete_at: Timestamp) {
+        match self.lives.last_mut().filter(|_| is_same_life) {
+            Some((_, time)) => *time = complete_at.max(*time),
+            None => self.lives.push((self.table.events.len(), complete_at)),
+        }
     }
 
     /// The time in it chooses the life of a cluster that has had the position twice.
@@ -108,8 +116,7 @@ impl Repository {
                 if is_passed { Ok(()) } else { self.add_snapshot(base, query, request, &mut history) };
             if loaded.is_ok() {
                 let is_same_life = current.replace(timeline) == Some(timeline);
-                let begun = history.lives.pop_if(|_| is_same_life).map(|(event, _)| event);
-                history.lives.push((begun.unwrap_or(history.table.events.len()), base.complete_at));
+                history.add_to_life(is_same_life, base.complete_at);
             }
             match loaded.and_then(|()| self.add_shipped_changes(&coverage, base, request, &mut history.table))
             {
@@ -186,5 +193,20 @@ impl Repository {
             }
             Ok(if table.is_full() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_life_includes_a_snapshot_that_was_complete_after_the_next_one() {
+        let table = KeyTable::new(crate::facts::BackendKind::Zookeeper, &KeyQuery::new(Vec::new()));
+        let mut history = KeyHistory::new(table, Vec::new());
+        let [slow, fast] = [1090, 1020].map(|ms| Timestamp::from_millisecond(ms).expect("a time"));
+        history.add_to_life(false, slow);
+        history.add_to_life(true, fast);
+        assert_eq!(history.lives, [(0, slow)]);
     }
 }
