@@ -260,7 +260,7 @@ mod tests {
 
     #[test]
     fn lines_that_may_be_missing_are_reported() {
-        let start = br#"{"level":"info","ts":"2026-01-01T11:20:00.000Z","msg":"Running: ","args":["etcd"]}"#;
+        let start = br#"{"level":"info","ts":"2026-01-01T11:20:00.000Z","msg":"Running: ","args":["etcd","--listen-peer-urls=http://10.0.0.1:32377"]}"#;
         assert_eq!(digest(&[LATE], false).shortfall.as_deref(), Some("it begins only at 11:30:00 UTC"));
         assert_eq!(digest(&[b""], false).shortfall.as_deref(), Some("it has no line with a time"));
         assert!(digest(&[b"\xfd7zXZ\0\0", LATE], true).shortfall.is_some());

@@ -115,8 +115,9 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
         exception: compile(r"^(?:Caused by: )?(?:\w+\.)+[\w$]+(?:Exception|Error)(?::|$)")?,
         probe_literal: compile(r"77\b|Unreasonable|quorate-check")?,
         probe: compile(concat!(
-            // quorate tries ports from source ports that end with 77.
-            r"[\d\]]:[3-6]\d\d77\b",
+            // quorate tries ports from source ports that end with 77. An address in a URL is where a server listens.
+            r"(?:^|[^/\d.]|[^/]/)\d+(?:\.\d+){3}:[3-6]\d\d77\b|(?:^|[^/]|[^/]/)\[[^\]\s]+\]:[3-6]\d\d77\b",
+            r"|[^/]/(?:[\da-f]+:){8}[3-6]\d\d77\b",
             // A quorum port of ZooKeeper takes random bytes of the TLS handshake for a length, and logs no address with it.
             r"|LearnerHandler.*Unreasonable length = (?:-\d|\d{8})",
             r"|url=/v1/[a-z/]+/quorate-check\b"

@@ -38,7 +38,8 @@ pub(super) fn reserve_ports(
         u16::from_le_bytes(random_bytes::<2>()?) % (range.end() - range.start()).max(1) + range.start();
     let listeners: Vec<TcpListener> = (start..=*range.end())
         .chain(*range.start()..start)
-        .filter(|port| !taken.contains(port))
+        // In a log, such a port is taken for the source of a probe.
+        .filter(|port| !taken.contains(port) && (*port < 30_000 || port % 100 != 77))
         .filter_map(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok())
         .take(count)
         .collect();
