@@ -17,7 +17,7 @@ from run import list_fitting, load_provocations
 
 RECORDED = pathlib.Path(__file__).with_name("recorded")
 # Each provocation that one of these versions has must be recorded.
-VERSIONS = {"etcd": ["3.6.16"], "zookeeper": ["3.9.5"], "consul": ["1.14.11", "1.14.11-wal"]}
+VERSIONS = {"etcd": ["3.6.16"], "zookeeper": ["3.9.5"], "consul": ["1.14.11", "1.14.11-wal"], "vault": ["2.0.1"]}
 JUDGES = {"provoked": grading.judge_provoked, "cured": grading.judge_cured}
 ENDINGS = {"provoked": "log", "cured": "cured.log"}
 # `inspect` tells so many containers apart in one log.

@@ -73,7 +73,7 @@ def main():
     parser.add_argument("--part", default="0/1", help="I/N: only every Nth provocation")
     parser.add_argument("--list", action="store_true", help="print the causes that have a provocation")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
-    parser.add_argument("system", choices=["etcd", "zookeeper", "consul"])
+    parser.add_argument("system", choices=["etcd", "zookeeper", "consul", "vault"])
     parser.add_argument("names", nargs="*", help="of functions; default: all")
     args = parser.parse_args()
     load_provocations(args.system)
