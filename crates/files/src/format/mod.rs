@@ -4,6 +4,7 @@ pub mod applications;
 pub mod base64;
 pub mod changes;
 pub mod consul;
+mod hcl;
 pub mod java;
 pub mod keys;
 pub mod kubernetes;

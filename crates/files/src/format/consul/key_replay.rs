@@ -3,11 +3,11 @@
 
 use super::kinds::{KEY_VALUE, TRANSACTION};
 use super::landmarks::read_field;
-use super::log_queries::read_sound_log;
 use crate::format::changes::MAX_BODY_BYTES;
 use crate::format::keys::{KeyContent, KeyState, KeyTable, Lifetime, Stamp, name_key};
 use crate::format::raft::log_entries::StoredEntry;
 use crate::format::raft::log_store::LogStore;
+use crate::format::raft::log_store::read_sound_log;
 use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
 use crate::format::source::{Damage, Location, Source, SourceReader};
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,7 +73,7 @@ pub fn load_archive(source: &dyn Source, table: &mut KeyTable) -> Result<(), Dam
             table.put(&entry.key, KeyState::new(entry.content, entry.created, entry.modified));
         }
     };
-    super::archive::read_state_file(source, |input| read_entries(input, &mut take))
+    crate::format::raft::archive::read_state_file(source, |input| read_entries(input, &mut take))
 }
 
 /// What conditions need of every key, also of those that are not selected.

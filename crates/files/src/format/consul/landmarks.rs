@@ -2,12 +2,13 @@
 //! not say whether they took effect, so they are kept as writes beside the landmarks of the snapshot.
 
 use super::kinds::{CA_ROOT, KEY_VALUE, REGISTER};
-use super::log_queries::{ConsulWrite, parse_write, read_sound_log};
+use super::log_queries::{ConsulWrite, parse_write};
 use crate::facts::{ApplicationKeys, KeyWrites, Landmark};
 use crate::format::applications::{ValueShape, forget_tree, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, VALUE_HEAD_BYTES, checksum_value};
 use crate::format::raft::log_entries::StoredEntry;
 use crate::format::raft::log_store::LogStore;
+use crate::format::raft::log_store::read_sound_log;
 use crate::format::raft::msgpack::{MsgpackError, MsgpackReader, Token};
 
 /// Longer keys are cut; Consul has no limit of its own.

@@ -5,18 +5,17 @@ use super::kinds::{
     kind_label,
 };
 use crate::facts::{ConsulLog, ConsulStoredServer};
+use crate::format::raft::configuration::read_last_configuration;
 use crate::format::raft::log_entries::{StoredEntry, parse_change};
-use crate::format::raft::log_store::{LogStore, read_log_entries};
+use crate::format::raft::log_store::{LogStore, read_sound_log};
 use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
 use std::collections::BTreeMap;
 
-/// Raft's own types of entries.
+/// Raft's own type of an entry.
 const COMMAND: u64 = 0;
-const CONFIGURATION: u64 = 5;
+
 /// A node name, an id or an address.
 const MAX_NAME_BYTES: usize = 256;
-/// More servers in one configuration are not believed.
-const MAX_SERVERS: usize = 256;
 
 /// An entry that may come from a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,13 +45,9 @@ pub fn read_log_writes(
 pub fn read_log_servers(
     store: &LogStore<'_>,
     snapshot_index: u64,
-    mut servers: Vec<ConsulStoredServer>,
+    servers: Vec<ConsulStoredServer>,
 ) -> Result<Vec<ConsulStoredServer>, String> {
-    read_sound_log(store, snapshot_index, &mut |entry| {
-        if entry.kind == CONFIGURATION {
-            servers = parse_configuration(&entry.command).unwrap_or_default();
-        }
-    })?;
+    let mut servers = read_last_configuration(store, snapshot_index, servers)?;
     let mut by_id: BTreeMap<_, _> = servers.iter_mut().map(|server| (server.id.clone(), server)).collect();
     read_log_writes(store, 0, &mut |_, write| {
         if let ConsulWrite::Node { name, id } = write
@@ -62,15 +57,6 @@ pub fn read_log_servers(
         }
     })?;
     Ok(servers)
-}
-
-pub(super) fn read_sound_log(
-    store: &LogStore<'_>,
-    after: u64,
-    each: &mut dyn FnMut(&StoredEntry),
-) -> Result<ConsulLog, String> {
-    let (log, damages) = read_log_entries(store, after, each);
-    damages.first.first().map_or(Ok(log), |damage| Err(format!("{}: {damage}", store.kind().entry_name())))
 }
 
 pub(super) fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
@@ -180,35 +166,6 @@ pub(super) fn read_field(reader: &mut MsgpackReader<'_>, wanted: &[u8]) -> Resul
         Ok(field == wanted)
     })?;
     Ok(text)
-}
-
-fn parse_configuration(mut data: &[u8]) -> Result<Vec<ConsulStoredServer>, MsgpackError> {
-    let mut servers = Vec::new();
-    MsgpackReader::new(&mut data).read_map(&mut |reader, field| {
-        if field == b"Servers" {
-            reader.read_array(&mut |reader| {
-                servers.push(read_server(reader)?);
-                if servers.len() > MAX_SERVERS { Err(reader.damage_here("too many servers")) } else { Ok(()) }
-            })?;
-        }
-        Ok(field == b"Servers")
-    })?;
-    Ok(servers)
-}
-
-fn read_server(reader: &mut MsgpackReader<'_>) -> Result<ConsulStoredServer, MsgpackError> {
-    let mut server =
-        ConsulStoredServer { id: String::new(), name: None, address: String::new(), voter: true };
-    reader.read_map(&mut |reader, field| {
-        match field {
-            b"ID" => server.id = reader.read_text(MAX_NAME_BYTES)?,
-            b"Address" => server.address = reader.read_text(MAX_NAME_BYTES)?,
-            b"Suffrage" => server.voter = reader.read_number()? == Some(0),
-            _ => return Ok(false),
-        }
-        Ok(true)
-    })?;
-    Ok(server)
 }
 
 #[cfg(test)]

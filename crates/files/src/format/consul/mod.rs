@@ -15,6 +15,8 @@ mod settings;
 mod state;
 mod tokens;
 
+pub use super::raft::archive::NotASnapshot;
+pub(crate) use super::raft::archive::is_snapshot_file;
 pub use super::raft::log_entries::COMMAND_PART;
 pub use super::raft::log_store::{LogCopy, LogStore, NewFile, build_empty_log, read_log_store};
 pub use super::raft::peers::parse_peers;
@@ -23,10 +25,9 @@ pub(crate) use super::raft::product::identify_archive;
 pub use super::raft::snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};
 pub use super::raft::wal::{SegmentFiles, SegmentList, WAL_META_FILE, Wal, is_segment_name};
 pub use super::raft::{META_FILE, STATE_FILE, SUMS_FILE};
-pub(crate) use archive::is_snapshot_file;
 pub use archive::{
-    NotASnapshot, SnapshotContents, read_archive, read_archive_fingerprint, read_archive_keys,
-    read_archive_tokens, read_snapshot_files,
+    SnapshotContents, read_archive, read_archive_fingerprint, read_archive_keys, read_archive_tokens,
+    read_snapshot_files,
 };
 pub use key_replay::{KeyReplay, classify_lifetime, load_archive};
 pub use landmarks::read_log_keys;

@@ -106,3 +106,13 @@ pub(in crate::format) fn scan_log_entries(
         LogStore::Wal(_) => drop(read_log_entries(store, after, each)),
     }
 }
+
+/// Fails if the log is damaged.
+pub(in crate::format) fn read_sound_log(
+    store: &LogStore<'_>,
+    after: u64,
+    each: &mut dyn FnMut(&StoredEntry),
+) -> Result<ConsulLog, String> {
+    let (log, damages) = read_log_entries(store, after, each);
+    damages.first.first().map_or(Ok(log), |damage| Err(format!("{}: {damage}", store.kind().entry_name())))
+}

@@ -1,6 +1,8 @@
 //! The files of HashiCorp's Raft library, which Consul, Vault and Nomad share: both stores of its log, the frame of a snapshot's
 //! archive, and `peers.json`. Only the summary of a log, in `log_entries`, reads commands, as those of Consul.
 
+pub(super) mod archive;
+pub(super) mod configuration;
 pub(super) mod log_entries;
 pub(super) mod log_store;
 pub(super) mod msgpack;

@@ -1,7 +1,13 @@
 use super::super::state::handmade::{encode_key, encode_state};
 use super::*;
+use crate::facts::ConsulChecksum;
+use crate::format::raft::snapshot::Crc64;
 use crate::format::raft::tar::handmade::encode_file;
-use std::io::Write;
+use crate::format::raft::{META_FILE, STATE_FILE, SUMS_FILE};
+use crate::value::format_hex;
+use flate2::bufread::MultiGzDecoder;
+use sha2::{Digest, Sha256};
+use std::io::{Read, Write};
 
 const META_START: &str = r#"{"Version":1,"ID":"2-7-1000","Index":7,"Term":2,"Size":"#;
 
