@@ -5,6 +5,7 @@ pub mod commit_probe;
 pub(crate) mod connection;
 pub(crate) mod exposure;
 pub mod fleet;
+pub(crate) mod hashicorp;
 pub mod key_store;
 pub mod last_run;
 pub mod membership;

@@ -1,24 +1,16 @@
 //! Parses Consul's answers into facts.
 
+use crate::backend::hashicorp::parse_answer;
+pub(super) use crate::backend::hashicorp::parse_duration_ms;
 use crate::facts::*;
 use crate::transport::limits::check_member_list;
 use jiff::Timestamp;
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// `path` is for the error message.
 pub(crate) fn parse_json<'a, T: Deserialize<'a>>(body: &'a [u8], path: &str) -> Result<T, Trouble> {
-    serde_json::from_slice(body).map_err(|error| {
-        let start = String::from_utf8_lossy(&body[..body.len().min(40)]).into_owned();
-        let html = start.trim_start().starts_with('<');
-        let kind = if html { TroubleKind::WrongService } else { TroubleKind::Garbage };
-        let what = if html {
-            "a web page, not JSON: there is a proxy in between".to_owned()
-        } else {
-            format!("{error}")
-        };
-        Trouble::new(kind, format!("{path} is not Consul's answer: {what}"))
-    })
+    parse_answer(body, path, "Consul")
 }
 
 /// `/v1/catalog/node/NAME`: the node id of that entry; `None` if there is none, or the token may not read it (`null`).
@@ -34,33 +26,6 @@ pub(super) fn parse_node_id(body: &[u8]) -> Option<String> {
         id: String,
     }
     serde_json::from_slice::<CatalogNode>(body).ok().map(|entry| entry.node.id).filter(|id| !id.is_empty())
-}
-
-/// A duration as Go prints it, such as `1m0.5s`, `17.081265ms`, `0s`, `0`; `None` for `never`.
-pub(super) fn parse_duration_ms(text: &str) -> Option<f64> {
-    if text == "0" {
-        return Some(0.0);
-    }
-    let mut total = 0.0;
-    let mut rest = text;
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-        let number: f64 = rest[..digits].parse().ok()?;
-        rest = &rest[digits..];
-        let unit = rest.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(rest.len());
-        total += number
-            * match &rest[..unit] {
-                "h" => 3_600_000.0,
-                "m" => 60_000.0,
-                "s" => 1000.0,
-                "ms" => 1.0,
-                "µs" | "us" => 0.001,
-                "ns" => 0.000_001,
-                _ => return None,
-            };
-        rest = &rest[unit..];
-    }
-    (!text.is_empty()).then_some(total)
 }
 
 /// `/v1/operator/raft/configuration`.
@@ -282,20 +247,6 @@ pub(super) fn parse_keyring(body: &[u8]) -> Result<(Vec<GossipKeys>, BTreeSet<St
         primary_of: counts(pool.primary_keys),
     });
     Ok((read.collect(), keys))
-}
-
-/// A number that may be `null` or text: what is not a number is not one.
-pub(super) fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<f64>, D::Error> {
-    #[derive(Deserialize)]
-    #[serde(untagged)]
-    enum Loose {
-        Number(f64),
-        Other(serde::de::IgnoredAny),
-    }
-    Ok(match Loose::deserialize(deserializer)? {
-        Loose::Number(number) => Some(number).filter(|n| n.is_finite()),
-        Loose::Other(_) => None,
-    })
 }
 
 #[cfg(test)]

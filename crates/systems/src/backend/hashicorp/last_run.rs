@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 const NAMED_FOR: SignedDuration = SignedDuration::from_hours(24);
 
 /// `last` is of the same cluster.
-pub(super) fn build_last_run(common: &CommonFacts, last: Option<&LastRun>, now: Timestamp) -> LastRun {
+pub(crate) fn build_last_run(common: &CommonFacts, last: Option<&LastRun>, now: Timestamp) -> LastRun {
     let members = common.members.iter().map(|member| {
         let listed = ListedMember {
             name: member.name.clone(),
@@ -55,7 +55,7 @@ fn list_departed(last: &LastRun, run: &LastRun, now: Timestamp) -> Vec<DepartedS
 const MOST_ELECTIONS_PER_SECOND: f64 = 5.0;
 
 /// The shortest window first.
-pub(super) fn list_term_growth(
+pub(crate) fn list_term_growth(
     last: &LastRun,
     beginnings: &[Option<&Sample>],
     run: &LastRun,

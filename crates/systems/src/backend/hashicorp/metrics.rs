@@ -1,14 +1,13 @@
 //! `/v1/agent/metrics`: one complete interval of ten seconds. Names carry a prefix and, unless `disable_hostname` is set,
 //! the host's name in gauges: `consul.myhost.autopilot.healthy`. They are known by their ends.
 
-use super::parse;
 use crate::facts::{ConsulMetrics, MetricSample, SyncLatency, Trouble, TroubleKind, Window};
 use serde::Deserialize;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// Length of an interval: go-metrics' `NewInmemSink(10*time.Second, …)` in Consul's lib/telemetry.go.
-pub(super) const INTERVAL_SECONDS: f64 = 10.0;
+pub(crate) const INTERVAL_SECONDS: f64 = 10.0;
 
 const GAUGES: &[&str] = &[
     "agent.tls.cert.expiry",
@@ -59,50 +58,50 @@ const HEARTBEAT: &str = "raft.replication.heartbeat";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct MetricsPage<'a> {
-    pub(super) timestamp: String,
+pub(crate) struct MetricsPage<'a> {
+    pub(crate) timestamp: String,
     #[serde(borrow, default)]
-    pub(super) gauges: Vec<Gauge<'a>>,
+    pub(crate) gauges: Vec<Gauge<'a>>,
     #[serde(borrow, default)]
-    pub(super) counters: Vec<Sample<'a>>,
+    pub(crate) counters: Vec<Sample<'a>>,
     #[serde(borrow, default)]
-    pub(super) samples: Vec<Sample<'a>>,
+    pub(crate) samples: Vec<Sample<'a>>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct Gauge<'a> {
+pub(crate) struct Gauge<'a> {
     #[serde(borrow)]
-    pub(super) name: Cow<'a, str>,
+    pub(crate) name: Cow<'a, str>,
     /// NaN if the server has no value, such as a follower for a metric of leaders.
-    #[serde(default, deserialize_with = "parse::number")]
-    pub(super) value: Option<f64>,
+    #[serde(default, deserialize_with = "super::number")]
+    pub(crate) value: Option<f64>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct Sample<'a> {
+pub(crate) struct Sample<'a> {
     #[serde(borrow)]
-    pub(super) name: Cow<'a, str>,
+    pub(crate) name: Cow<'a, str>,
     #[serde(default)]
-    pub(super) count: u64,
-    #[serde(default, deserialize_with = "parse::number")]
-    pub(super) sum: Option<f64>,
-    #[serde(default, deserialize_with = "parse::number")]
+    pub(crate) count: u64,
+    #[serde(default, deserialize_with = "super::number")]
+    pub(crate) sum: Option<f64>,
+    #[serde(default, deserialize_with = "super::number")]
     min: Option<f64>,
-    #[serde(default, deserialize_with = "parse::number")]
+    #[serde(default, deserialize_with = "super::number")]
     max: Option<f64>,
-    #[serde(default, deserialize_with = "parse::number")]
+    #[serde(default, deserialize_with = "super::number")]
     mean: Option<f64>,
     #[serde(borrow, default)]
-    pub(super) labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
+    pub(crate) labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
 }
 
-pub(super) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
+pub(crate) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
     if body.starts_with(b"{\"error\"") {
         return Err(Trouble::new(TroubleKind::ServerError, String::from_utf8_lossy(body).into_owned()));
     }
-    let page: MetricsPage<'_> = parse::parse_json(body, "the page of metrics")?;
+    let page: MetricsPage<'_> = super::parse_answer(body, "the page of metrics", "the server")?;
     let mut metrics = ConsulMetrics { interval: page.timestamp, ..ConsulMetrics::default() };
     for gauge in page.gauges {
         if let (Some(name), Some(value)) = (find_known_name(&gauge.name, GAUGES), gauge.value) {
@@ -131,12 +130,12 @@ pub(super) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
 }
 
 /// The known name that `name` ends with after a dot.
-pub(super) fn find_known_name(name: &str, names: &[&'static str]) -> Option<&'static str> {
+pub(crate) fn find_known_name(name: &str, names: &[&'static str]) -> Option<&'static str> {
     names.iter().find(|known| name.strip_suffix(**known).is_some_and(|before| before.ends_with('.'))).copied()
 }
 
 /// The slowest write of the log in the interval; `None` when nothing was written. One interval has no percentiles.
-pub(super) fn sync_latency(metrics: &ConsulMetrics) -> Option<SyncLatency> {
+pub(crate) fn sync_latency(metrics: &ConsulMetrics) -> Option<SyncLatency> {
     let (_, sample) = metrics.log_sync_sample()?;
     Some(SyncLatency {
         p99_low_ms: sample.max,
