@@ -1,0 +1,111 @@
+//! What only Vault has: the seal and the state of each server, and what the active one knows of the others. Its autopilot and its
+//! metrics come from the same libraries as those of Consul, and have their types.
+
+use super::{AutopilotConfig, AutopilotHealth, CommonFacts, ConsulMetrics, Member, Observed, TermGrowth};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Everything that Vault's servers reported.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct VaultFacts {
+    /// One for each address that answered.
+    pub servers: Vec<VaultServer>,
+    /// `sys/storage/raft/autopilot/configuration`.
+    pub autopilot: Observed<AutopilotConfig>,
+    /// `sys/storage/raft/autopilot/state`, which is some seconds old.
+    pub health: Observed<AutopilotHealth>,
+    pub has_token: bool,
+    /// Paths for which the token was refused, with the reason.
+    pub denied: BTreeMap<String, String>,
+    /// Since each earlier run that is remembered.
+    pub term_growth: Vec<TermGrowth>,
+}
+
+/// What one server reports about itself. Only its metrics need a token.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct VaultServer {
+    /// The address that was asked.
+    pub endpoint: String,
+    pub state: VaultState,
+    pub version: String,
+    /// A sealed server does not tell it.
+    pub cluster_id: Option<String>,
+    pub seal: VaultSeal,
+    /// Whether the heartbeats of a standby to the active server fail. Older versions do not report it.
+    pub is_cut_off: bool,
+    /// Its last active server, which it still names when that is gone.
+    pub leader: Option<VaultLeader>,
+    pub committed_index: Option<u64>,
+    pub applied_index: Option<u64>,
+    /// `sys/metrics`: the last complete interval of 10 s.
+    pub metrics: Observed<ConsulMetrics>,
+    /// Whether `raft/peers.json` is in its data directory; `None` unless that is on this machine.
+    pub has_peers_file: Option<bool>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(rename_all = "kebab-case")]
+pub enum VaultState {
+    Active,
+    Standby,
+    /// Raft does not run in it. It has data, or has begun to join a cluster.
+    #[default]
+    Sealed,
+    /// It has no data, and has joined no cluster.
+    Uninitialized,
+    /// It knows that it was removed from the cluster.
+    Removed,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct VaultSeal {
+    /// `shamir`, or the service that unseals it, such as `transit`.
+    pub kind: String,
+    /// Whether a service unseals it. The keys are then recovery keys, which cannot.
+    pub is_automatic: bool,
+    /// How many keys it takes.
+    pub threshold: u64,
+    pub shares: u64,
+    /// How many keys it has been given.
+    pub progress: u64,
+    /// Whether its settings have another seal than its data.
+    pub is_migrating: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct VaultLeader {
+    /// Its `api_addr`, which can be a load balancer.
+    pub api_address: String,
+    /// `HOST:PORT`, as in Raft's configuration.
+    pub cluster_address: String,
+}
+
+impl VaultState {
+    pub fn is_unsealed(self) -> bool {
+        matches!(self, VaultState::Active | VaultState::Standby)
+    }
+}
+
+impl VaultFacts {
+    pub fn find_answer(&self, member: &Member) -> Option<&VaultServer> {
+        self.servers
+            .iter()
+            .find(|server| member.reachable && Some(&server.endpoint) == member.endpoint.as_ref())
+    }
+
+    /// Each server that answered once: the members in their order, then the others.
+    pub fn list_answers<'a>(
+        &'a self,
+        common: &'a CommonFacts,
+    ) -> impl Iterator<Item = (&'a Member, &'a VaultServer)> {
+        common.answering_servers().filter_map(|member| Some((member, self.find_answer(member)?)))
+    }
+
+    pub fn find_active<'a>(&'a self, common: &'a CommonFacts) -> Option<(&'a Member, &'a VaultServer)> {
+        self.list_answers(common).find(|(_, server)| server.state == VaultState::Active)
+    }
+}
