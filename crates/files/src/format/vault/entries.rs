@@ -1,0 +1,122 @@
+//! What the stored entries of a snapshot or a database add up to.
+
+use crate::facts::{Landmark, Landmarks, SampleLimits, StoredSeal, VaultData};
+use crate::format::prefixes::{KeyChange, PrefixTally};
+use sha2::{Digest, Sha256};
+
+/// The key that quorate writes in the cubbyhole of its token.
+pub const PROBE_KEY: &str = "quorate.probe";
+const KEYRING: &str = "core/keyring";
+const SEAL_CONFIG: &str = "core/seal-config";
+/// Encrypted by the seal.
+const ROOT_KEY: &str = "core/hsm/barrier-unseal-keys";
+/// It is made when a cluster first serves, and never written again.
+const WRAPPING_KEY: &str = "core/wrapping/jwtkey";
+const LEASES: &str = "sys/expire/id/";
+const MAX_SEAL_NAME_BYTES: usize = 32;
+
+/// What an active server writes without a client: its lock and address, the certificate of Raft, counters, and the keyring with
+/// its count of encryptions. A rotation of the keyring also writes `core/upgrade/`, and a rekey `core/seal-config`.
+const HOUSEKEEPING: [&str; 10] = [
+    "core/lock",
+    "core/leader/",
+    "core/raft/tls",
+    "core/raft/autopilot/state",
+    "core/keyring",
+    "core/master",
+    "core/versions/",
+    "core/seal-gen-info",
+    "core/cluster/feature-flags",
+    "sys/counters/",
+];
+
+/// Also true for the probe of quorate.
+pub fn is_housekeeping(path: &str) -> bool {
+    let is_listed = |listed: &&str| path == *listed || listed.ends_with('/') && path.starts_with(listed);
+    HOUSEKEEPING.iter().any(is_listed) || path.rsplit('/').next() == Some(PROBE_KEY)
+}
+
+/// Further parts of a path can be the name of a secret.
+pub(super) fn shorten_path(path: &str) -> &str {
+    path.match_indices('/').nth(1).map_or(path, |(at, _)| &path[..=at])
+}
+
+#[derive(Default)]
+pub(super) struct EntryTally {
+    data: VaultData,
+    prefixes: PrefixTally,
+    fingerprint: Sha256,
+    has_keyring: bool,
+    /// By which two states are known to be of one cluster.
+    origin: Option<u32>,
+}
+
+impl EntryTally {
+    pub(super) fn add_entry(&mut self, path: &[u8], value: &[u8]) {
+        let path = &*String::from_utf8_lossy(path);
+        self.prefixes.add_key(
+            shorten_path(path).as_bytes(),
+            (path.len() + value.len()) as u64,
+            KeyChange::Other,
+        );
+        self.data.leases += u64::from(path.starts_with(LEASES));
+        if !is_housekeeping(path) {
+            self.fingerprint.update(path);
+            self.fingerprint.update(crc32c::crc32c(value).to_be_bytes());
+        }
+        match path {
+            KEYRING => self.has_keyring = true,
+            SEAL_CONFIG => self.data.seal = parse_seal(value),
+            ROOT_KEY => self.data.root_key_hash = Some(Sha256::digest(value).into()),
+            WRAPPING_KEY => self.origin = Some(crc32c::crc32c(value)),
+            _ => {}
+        }
+    }
+
+    pub(super) fn into_data(self, term: u64, index: u64) -> VaultData {
+        let needed = [(KEYRING, self.has_keyring), (SEAL_CONFIG, self.data.seal.is_some())];
+        let mark = |hash: u32| Landmark {
+            created: 1,
+            modified: 1,
+            tag: hash | Landmark::UNIQUE,
+            ..Landmark::default()
+        };
+        VaultData {
+            index,
+            term,
+            entries: self.prefixes.finish(),
+            missing: needed
+                .iter()
+                .filter(|(_, is_there)| !is_there)
+                .map(|(path, _)| (*path).to_owned())
+                .collect(),
+            fingerprint: self.fingerprint.finalize().into(),
+            // An entry does not tell when it was written, so no other one is a landmark.
+            landmarks: Landmarks {
+                position: index,
+                limits: SampleLimits::ALL,
+                marks: self.origin.map(mark).into_iter().collect(),
+                has_other_data: self.has_keyring,
+                ..Landmarks::default()
+            },
+            ..self.data
+        }
+    }
+}
+
+fn parse_seal(value: &[u8]) -> Option<StoredSeal> {
+    #[derive(serde::Deserialize)]
+    struct SealConfig {
+        #[serde(default)]
+        r#type: String,
+        secret_shares: u64,
+        secret_threshold: u64,
+    }
+    let stored: SealConfig = serde_json::from_slice(value).ok()?;
+    let kind = if stored.r#type.is_empty() { "shamir".to_owned() } else { stored.r#type };
+    (kind.len() <= MAX_SEAL_NAME_BYTES).then_some(StoredSeal {
+        kind,
+        shares: stored.secret_shares,
+        threshold: stored.secret_threshold,
+    })
+}

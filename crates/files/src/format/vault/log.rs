@@ -1,0 +1,105 @@
+//! The commands in Raft's log: puts and deletes of stored entries.
+
+use super::entries::{is_housekeeping, shorten_path};
+use crate::facts::ConsulLog;
+use crate::format::consul::{COMMAND_PART, ConsulChange, ConsulEntry, TERM_JUMP};
+use crate::format::raft::log_entries::{NewEntry, StoredEntry};
+use crate::format::raft::log_store::{LogCopy, LogStore, read_log_entries, read_sound_log, scan_log_entries};
+use crate::format::source::Damages;
+use prost::Message;
+
+/// Values of `op_type` (physical/raft/fsm.go).
+const DELETE: u32 = 1;
+const PUT: u32 = 2;
+const GET: u32 = 8;
+/// The whole command of a checkpoint of log verification.
+const CHECKPOINT: [u8; 1] = [16];
+
+#[derive(Clone, PartialEq, Message)]
+struct LogData {
+    #[prost(message, repeated, tag = "1")]
+    operations: Vec<LogOperation>,
+}
+
+/// Without its value.
+#[derive(Clone, PartialEq, Message)]
+struct LogOperation {
+    #[prost(uint32, tag = "1")]
+    op_type: u32,
+    #[prost(string, tag = "3")]
+    key: String,
+}
+
+/// `None` if it is a command that cannot be taken apart.
+fn list_operations(entry: &StoredEntry) -> Option<Vec<LogOperation>> {
+    if entry.kind != 0 || entry.command == CHECKPOINT {
+        return Some(Vec::new());
+    }
+    let command = LogData::decode(entry.command.as_slice()).ok().filter(|_| !entry.chunk)?;
+    Some(command.operations.into_iter().filter(|operation| operation.op_type != GET).collect())
+}
+
+/// `each` sees the term and the beginning of the path of each write after the index that may come from a client. Fails if the log
+/// is damaged.
+pub fn read_log_writes(
+    store: &LogStore<'_>,
+    after: u64,
+    each: &mut dyn FnMut(u64, &str),
+) -> Result<ConsulLog, String> {
+    read_sound_log(store, after, &mut |entry| {
+        let term = entry.term.unwrap_or(u64::MAX);
+        let Some(operations) = list_operations(entry) else { return each(term, "a large value") };
+        operations
+            .iter()
+            .filter(|one| !is_housekeeping(&one.key))
+            .for_each(|one| each(term, shorten_path(&one.key)));
+    })
+}
+
+/// The entries after the index, in order, with their whole paths.
+pub fn play_back_entries(store: &LogStore<'_>, after: u64, each: &mut dyn FnMut(ConsulEntry)) -> Damages {
+    read_log_entries(store, after, &mut |entry| each(describe_entry(entry, |path| path))).1
+}
+
+/// Those of them that can be read while a server writes, in no order, and without the names of secrets.
+pub fn scan_recent_entries(store: &LogStore<'_>, after: u64, each: &mut dyn FnMut(ConsulEntry)) {
+    scan_log_entries(store, after, &mut |entry| each(describe_entry(entry, shorten_path)));
+}
+
+fn describe_entry(entry: &StoredEntry, show: fn(&str) -> &str) -> ConsulEntry {
+    let changes = list_operations(entry).into_iter().flatten().map(|LogOperation { op_type, key }| {
+        let operation = match op_type {
+            DELETE => "delete".to_owned(),
+            PUT => "put".to_owned(),
+            other => format!("operation {other}"),
+        };
+        ConsulChange { operation, key: show(&key).to_owned() }
+    });
+    ConsulEntry {
+        index: entry.index.unwrap_or_default(),
+        term: entry.term.unwrap_or_default(),
+        r#type: match entry.kind {
+            0 if entry.chunk => COMMAND_PART.to_owned(),
+            0 => "command".to_owned(),
+            _ => entry.name_kind(),
+        },
+        bytes: entry.command.len() as u64,
+        changes: changes.collect(),
+    }
+}
+
+/// A log with one more entry, which changes nothing and has a term of its own. No lost server has an entry of that term, so Raft
+/// never takes its log for a part of this one. Only for a server that becomes the only voter.
+pub fn append_empty_command<'s>(
+    store: &LogStore<'s>,
+    applied_index: u64,
+    term: Option<u64>,
+) -> Result<LogCopy<'s>, String> {
+    let log = read_sound_log(store, u64::MAX, &mut |_| {})?;
+    let index = log.last.unwrap_or_default().max(applied_index).saturating_add(1);
+    let own = log.current_term.max(log.last_term).unwrap_or_default();
+    let term = term.filter(|term| *term > own).unwrap_or(own.saturating_add(TERM_JUMP));
+    store
+        .copy_with_entry(log.last, &NewEntry { index, term, command: Vec::new() })
+        .map_err(|damage| damage.to_string())
+}

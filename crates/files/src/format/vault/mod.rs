@@ -1,0 +1,18 @@
+//! Vault's files: snapshots, `vault.db`, the commands in Raft's log, and its settings. Paths are in clear text, values are not.
+
+mod database;
+mod entries;
+mod log;
+mod settings;
+mod snapshot;
+#[cfg(test)]
+mod tests;
+
+pub use super::raft::configuration::read_last_configuration;
+pub use database::{
+    AppliedPosition, DATABASE_FILE, build_database, is_database, read_database, read_position,
+};
+pub use entries::{PROBE_KEY, is_housekeeping};
+pub use log::{append_empty_command, play_back_entries, read_log_writes, scan_recent_entries};
+pub use settings::{JoinTarget, TcpListener, VaultSettings};
+pub use snapshot::read_archive;

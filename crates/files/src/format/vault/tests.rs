@@ -1,0 +1,120 @@
+use super::snapshot::StorageEntry;
+use super::*;
+use crate::facts::ConsulStoredServer;
+use crate::format::bbolt::Database;
+use crate::format::raft::tar::handmade::encode_file;
+use crate::value::format_hex;
+use prost::Message;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use std::io::{Cursor, Write};
+
+fn encode_state(secrets: usize, lock: &str) -> Vec<u8> {
+    let core = [
+        ("core/keyring", "k"),
+        ("core/lock", lock),
+        ("core/seal-config", r#"{"type":"shamir","secret_shares":5,"secret_threshold":3}"#),
+    ];
+    let secrets =
+        (0..secrets).map(|number| (format!("logical/mount/payroll-{number:06}"), "v".repeat(number % 9000)));
+    let entries = core.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).chain(secrets);
+    entries
+        .flat_map(|(key, value)| {
+            StorageEntry { key: key.into(), value: value.into() }.encode_length_delimited_to_vec()
+        })
+        .collect()
+}
+
+fn pack(state: &[u8], sealed_sums: &[u8]) -> Vec<u8> {
+    let meta = format!(r#"{{"ID":"bolt-snapshot","Index":7,"Term":2,"Size":{}}}"#, state.len());
+    let sums = format!(
+        "{}  meta.json\n{}  state.bin\n",
+        format_hex(&Sha256::digest(&meta)),
+        format_hex(&Sha256::digest(state))
+    );
+    let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
+    for (name, content) in [
+        ("meta.json", meta.as_bytes()),
+        ("state.bin", state),
+        ("SHA256SUMS", sums.as_bytes()),
+        ("SHA256SUMS.sealed", sealed_sums),
+    ] {
+        packed.write_all(&encode_file(name, b'0', content)).expect("memory");
+    }
+    packed.write_all(&[0; 1024]).expect("memory");
+    packed.finish().expect("memory")
+}
+
+#[test]
+fn a_built_database_has_the_entries_of_its_snapshot() {
+    let archive = pack(&encode_state(5000, "n1"), b"sealed");
+    let (saved, damages) = read_archive(&archive).expect("an archive");
+    assert_eq!((damages.first, saved.entries.total.count, saved.index), (vec![], 5003, 7));
+    assert_eq!(saved.seal.as_ref().expect("a seal").describe_keys(), "3 of its 5 unseal keys");
+    assert!(!format!("{saved:?}").contains("payroll"));
+
+    let servers =
+        vec![ConsulStoredServer { id: "n1".into(), name: None, address: "a:8201".into(), voter: true }];
+    let position = AppliedPosition { term: 9, index: 100, servers };
+    let mut file = Cursor::new(Vec::new());
+    build_database(&archive, &saved.sha256, &position, &mut file).expect("a database");
+    let database = Database::open(file.get_ref()).expect("bbolt");
+    let (built, damages) = read_database(&database);
+    assert_eq!((damages.first, built.fingerprint, built.entries), (vec![], saved.fingerprint, saved.entries));
+    assert_eq!(read_position(&database), Ok(position.clone()));
+    assert!(build_database(&archive, "another", &position, &mut Cursor::new(Vec::new())).is_err());
+}
+
+#[test]
+fn damage_with_right_checksums_is_found() {
+    let state = encode_state(3, "n1");
+    let cases: [(&[u8], &[u8], &str); 4] = [
+        (&state, b"", "SHA256SUMS.sealed"),
+        (&state[..state.len() - 1], b"sealed", "is cut"),
+        (&state.repeat(2), b"sealed", "order"),
+        (&[0xff; 9], b"sealed", "no length"),
+    ];
+    for (state, sealed_sums, expected) in cases {
+        let (_, damages) = read_archive(&pack(state, sealed_sums)).expect("an archive");
+        assert!(damages.first[0].what.contains(expected), "{damages:?}");
+    }
+}
+
+#[test]
+fn an_election_leaves_the_fingerprint() {
+    let read = |secrets, lock| {
+        read_archive(&pack(&encode_state(secrets, lock), b"sealed")).expect("an archive").0.fingerprint
+    };
+    assert_eq!(read(3, "n1"), read(3, "n2"));
+    assert_ne!(read(3, "n1"), read(4, "n1"));
+}
+
+#[test]
+fn repeated_blocks_stay_apart_in_hcl_and_json() {
+    let hcl = r#"
+        listener "tcp" { address = "127.0.0.1:8100" tls_disable = 1 }
+        listener "tcp" { address = "[::]:8200" telemetry { unauthenticated_metrics_access = true } }
+        storage "raft" {
+          retry_join { leader_api_addr = "https://a:8200" } # path = "/old"
+          retry_join { auto_join = "provider=aws" }
+          path = "/data"
+          node_id = "a"
+        }
+        seal "awskms" { disabled = "true" }
+        api_addr = "https://b:8200""#;
+    let json = r#"{"listener": [{"tcp": {"address": "127.0.0.1:8100", "tls_disable": true}}, {"tcp": [{"address": "[::]:8200"}]}],
+        "storage": {"raft": {"retry_join": [{"leader_api_addr": "https://a:8200"}, {"auto_join": "x"}], "path": "/data"}},
+        "api_addr": "https://b:8200"}"#;
+    let variables = BTreeMap::from([("BAO_RAFT_NODE_ID".to_owned(), "b".to_owned())]);
+    let [settings, same] = [hcl, json].map(|text| VaultSettings::parse(&[text.to_owned()], &variables));
+    assert_eq!(settings, same);
+    assert_eq!(
+        settings.listeners.iter().map(|listener| listener.uses_tls).collect::<Vec<_>>(),
+        [false, true]
+    );
+    assert_eq!(
+        (settings.path.as_deref(), settings.node_id.as_deref(), settings.joins.len()),
+        (Some("/data"), Some("b"), 2)
+    );
+    assert_eq!((settings.api_address.as_deref(), settings.seal), (Some("https://b:8200"), None));
+}
