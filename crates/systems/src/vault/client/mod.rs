@@ -1,0 +1,106 @@
+//! Vault servers. Tested with 2.0; older versions and OpenBao follow the documented API.
+
+mod connect;
+mod discover;
+mod identify;
+mod keys;
+mod membership;
+mod merge;
+mod query;
+mod recovery;
+mod snapshots;
+mod usage;
+
+pub(super) use connect::ServerApi;
+pub use keys::SecretClient;
+pub use recovery::JoinRequest;
+
+use crate::backend::commit_probe::CommitProbe;
+use crate::backend::connection::Connection;
+use crate::backend::membership::Membership;
+use crate::backend::memory::Kept;
+use crate::backend::snapshots::Snapshots;
+use crate::backend::upkeep_mark::MarkStore;
+use crate::backend::usage::UsageSource;
+use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::facts::{BackendKind, Facts, Listener, Trouble};
+use crate::target::Target;
+use crate::transport::Deadline;
+use crate::transport::address::Address;
+use async_trait::async_trait;
+use std::sync::Arc;
+
+/// A cluster of Vault servers.
+#[derive(Debug)]
+pub struct Vault {
+    connection: Connection,
+    kept_listeners: Kept<Address, Option<Listener>>,
+}
+
+impl Vault {
+    /// Reads the target's TLS files and its endpoints' addresses.
+    pub fn open(target: Target) -> Result<Vault, OpenError> {
+        Ok(Vault { connection: Connection::open(target, parse_address)?, kept_listeners: Kept::default() })
+    }
+}
+
+pub(super) fn parse_address(endpoint: &str) -> Result<Address, String> {
+    Address::parse(endpoint, false, 8200)
+}
+
+/// An `api_addr` is a URL like any other: without a port, it means that of its scheme.
+pub(super) fn parse_api_address(url: &str) -> Option<Address> {
+    let address = Address::parse(url, false, if url.starts_with("https://") { 443 } else { 80 }).ok();
+    address.filter(|address| !address.is_socket() && !address.is_unspecified())
+}
+
+pub(super) fn parse_cluster_address(text: &str) -> Option<Address> {
+    Address::parse(text, true, 8201).ok().filter(|address| !address.is_socket())
+}
+
+#[async_trait(?Send)]
+impl Backend for Vault {
+    fn kind(&self) -> BackendKind {
+        BackendKind::Vault
+    }
+
+    fn sends_credentials_to(&self, endpoint: &str) -> bool {
+        self.connection.sends_credentials_to(parse_address(endpoint))
+    }
+
+    async fn check_recovery_login(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
+        self.require_recovery_rights(endpoint, deadline).await
+    }
+
+    async fn observe(&self, options: &ObserveOptions) -> Facts {
+        discover::observe_cluster(self, options).await
+    }
+
+    fn keep_state(&mut self, memory: Arc<RunMemory>) {
+        self.connection.memory = Some(memory);
+    }
+
+    fn close_connections(&self) {
+        self.connection.close_http();
+    }
+
+    fn marks(&self) -> &dyn MarkStore {
+        self
+    }
+
+    fn usage(&self) -> &dyn UsageSource {
+        self
+    }
+
+    fn commit_probe(&self) -> Option<&dyn CommitProbe> {
+        Some(self)
+    }
+
+    fn membership(&self) -> Option<&dyn Membership> {
+        Some(self)
+    }
+
+    fn snapshots(&self) -> Option<&dyn Snapshots> {
+        Some(self)
+    }
+}

@@ -1,0 +1,379 @@
+//! The queries to one server. A query that fails costs only its own fact. Without a token, nothing is asked that an audit log would
+//! record as denied.
+
+use super::connect::{REDIRECT, ServerApi, is_token_refusal, require_success};
+use super::{Vault, parse_cluster_address};
+use crate::backend::connection::is_settled;
+use crate::backend::hashicorp::metrics::parse_metrics;
+use crate::backend::hashicorp::{parse_answer, parse_duration_ms, recognise_other_product};
+use crate::backend::membership::ListedMembers;
+use crate::backend::{ObserveOptions, clock};
+use crate::facts::*;
+use crate::port_probe::anonymous::{Socket, probe_socket};
+use crate::transport::Deadline;
+use crate::transport::address::Address;
+use crate::transport::diagnose::ExpectedService;
+use crate::transport::http::HttpResponse;
+use crate::transport::limits::check_member_list;
+use jiff::Timestamp;
+use serde::Deserialize;
+use std::cell::Cell;
+use std::collections::BTreeMap;
+
+const VAULT: ExpectedService =
+    ExpectedService { name: "Vault", path: "/v1/sys/seal-status", word: "\"sealed\"" };
+pub(super) const CONFIGURATION: &str = "sys/storage/raft/configuration";
+pub(super) const METRICS: &str = "sys/metrics";
+const HA_STATUS: &str = "sys/ha-status";
+const AUTOPILOT_STATE: &str = "sys/storage/raft/autopilot/state";
+const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
+
+/// What came from one address.
+#[derive(Debug)]
+pub(super) struct Answer {
+    pub(super) address: Address,
+    pub(super) origin: EndpointOrigin,
+    pub(super) ms: f64,
+    pub(super) server: Result<VaultServer, Trouble>,
+    pub(super) details: Details,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Details {
+    pub(super) clock: Observed<ClockOffset>,
+    pub(super) listener: Option<Listener>,
+    /// A standby passes the request on, so this is the list of its active server.
+    pub(super) configuration: Observed<ListedMembers>,
+    pub(super) read: Observed<QuorumRead>,
+    /// Only one server is asked for it.
+    pub(super) cluster: Option<ClusterView>,
+    pub(super) denied: BTreeMap<String, String>,
+}
+
+/// What the active server knows of the others.
+#[derive(Debug, Default)]
+pub(super) struct ClusterView {
+    /// By cluster address. It lacks servers that are sealed or down.
+    pub(super) api_addresses: BTreeMap<String, String>,
+    pub(super) health: Observed<AutopilotHealth>,
+    pub(super) autopilot: Observed<AutopilotConfig>,
+}
+
+impl Details {
+    fn observe<T>(&mut self, path: &str, result: Result<T, Trouble>) -> Observed<T> {
+        let refusal = result.as_ref().err().filter(|trouble| is_token_refusal(trouble));
+        self.denied.extend(refusal.map(|trouble| (path.to_owned(), trouble.detail.clone())));
+        Observed::from_result(result)
+    }
+}
+
+#[derive(Deserialize)]
+struct HealthPage {
+    initialized: bool,
+    sealed: bool,
+    standby: bool,
+    #[serde(default)]
+    version: String,
+    cluster_id: Option<String>,
+    removed_from_cluster: Option<bool>,
+    ha_connection_healthy: Option<bool>,
+}
+
+#[derive(Deserialize)]
+struct SealPage {
+    r#type: String,
+    t: u64,
+    n: u64,
+    progress: u64,
+    #[serde(default)]
+    migration: bool,
+    #[serde(default)]
+    recovery_seal: bool,
+    #[serde(default)]
+    storage_type: String,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+struct LeaderPage {
+    leader_address: String,
+    leader_cluster_address: String,
+    raft_committed_index: Option<u64>,
+    raft_applied_index: Option<u64>,
+}
+
+/// `is_cluster_asked` is shared by the queries of one observation.
+pub(super) async fn query_server(
+    vault: &Vault,
+    api: ServerApi,
+    origin: EndpointOrigin,
+    is_cluster_asked: &Cell<bool>,
+    options: &ObserveOptions,
+    deadline: Deadline,
+) -> Answer {
+    let connection = &vault.connection;
+    let mut details = Details::default();
+    let sent = deadline.elapsed_ms();
+    let health = api.get_open("sys/health", deadline).await;
+    let ms = deadline.elapsed_ms() - sent;
+    let mut server = match health {
+        Err(trouble) => Err(connection.refine_trouble(trouble, &api.address, VAULT, deadline).await),
+        Ok(health) => {
+            details.clock = clock::measure_clock_offset(&health, options.now, sent, sent + ms);
+            read_status(&api, health, deadline).await
+        }
+    };
+    if let Ok(server) = &mut server {
+        let socket = Socket::new(ListenerKind::Client, api.address.clone(), VAULT.path);
+        let probe =
+            || probe_socket(&connection.credentials.dialer, &socket, &api.address, options.deep, deadline);
+        let listener = connection.reuse(
+            &vault.kept_listeners,
+            api.address.clone(),
+            |found| found.iter().all(is_settled),
+            probe,
+        );
+        let queries = async {
+            match explain_no_queries(vault, &api, server) {
+                Some(why) => {
+                    (server.metrics, details.configuration, details.read) =
+                        (Observed::unknown(&why), Observed::unknown(&why), Observed::unknown(why))
+                }
+                None => {
+                    query_with_token(&api, server, &mut details, is_cluster_asked, options.now, deadline)
+                        .await
+                }
+            }
+        };
+        details.listener = tokio::join!(listener, queries).0;
+        // A server stays active only while it hears from a majority.
+        if server.state == VaultState::Active && details.read.known().is_none() {
+            details.read = Observed::Known(QuorumRead::Served { ms });
+        }
+    }
+    Answer { address: api.address, origin, ms, server, details }
+}
+
+fn explain_no_queries(vault: &Vault, api: &ServerApi, server: &VaultServer) -> Option<String> {
+    let credentials = &vault.connection.credentials;
+    match credentials.withheld_reason(&api.address) {
+        _ if !server.state.is_unsealed() => Some("it is sealed".to_owned()),
+        _ if !api.tokens.is_empty() => None,
+        Some(withheld) if credentials.has_login() => Some(withheld.detail),
+        _ => Some("it needs a token".to_owned()),
+    }
+}
+
+/// The status of `health` is one of seven, and its page says the same.
+pub(super) async fn read_status(
+    api: &ServerApi,
+    health: HttpResponse,
+    deadline: Deadline,
+) -> Result<VaultServer, Trouble> {
+    let health: HealthPage = match parse_answer(&health.body, "/v1/sys/health", "Vault") {
+        Ok(page) => page,
+        Err(garbage) => {
+            let other = recognise_other_product(&api.http, &api.address, "Vault", deadline).await;
+            return Err(other.or(require_success(health).err()).unwrap_or(garbage));
+        }
+    };
+    let seal: SealPage = api.read_open("sys/seal-status", deadline).await?;
+    if seal.storage_type != "raft" {
+        let detail = format!(
+            "this Vault has no Raft: its storage is {:.40}. Check that storage instead",
+            seal.storage_type
+        );
+        return Err(Trouble::new(TroubleKind::WrongService, detail));
+    }
+    let state = match health {
+        HealthPage { removed_from_cluster: Some(true), .. } => VaultState::Removed,
+        HealthPage { initialized: false, .. } => VaultState::Uninitialized,
+        HealthPage { sealed: true, .. } => VaultState::Sealed,
+        HealthPage { standby: true, .. } => VaultState::Standby,
+        HealthPage { .. } => VaultState::Active,
+    };
+    let page: LeaderPage = if state.is_unsealed() {
+        api.read_open("sys/leader", deadline).await?
+    } else {
+        LeaderPage::default()
+    };
+    Ok(VaultServer {
+        endpoint: api.address.url(),
+        state,
+        version: health.version,
+        cluster_id: health.cluster_id.filter(|id| !id.is_empty()),
+        seal: VaultSeal {
+            kind: seal.r#type,
+            is_automatic: seal.recovery_seal,
+            threshold: seal.t,
+            shares: seal.n,
+            progress: seal.progress,
+            is_migrating: seal.migration,
+        },
+        is_cut_off: state == VaultState::Standby && health.ha_connection_healthy == Some(false),
+        leader: parse_cluster_address(&page.leader_cluster_address)
+            .map(|at| VaultLeader { api_address: page.leader_address, cluster_address: at.authority() }),
+        committed_index: page.raft_committed_index,
+        applied_index: page.raft_applied_index,
+        ..VaultServer::default()
+    })
+}
+
+async fn query_with_token(
+    api: &ServerApi,
+    server: &mut VaultServer,
+    details: &mut Details,
+    is_cluster_asked: &Cell<bool>,
+    now: Timestamp,
+    deadline: Deadline,
+) {
+    let began = deadline.elapsed_ms();
+    // A standby waits for an active server that hangs. The rest of the time is for the addresses that are found later.
+    let configuration = read_configuration(api, deadline.limited_to(deadline.remaining().mul_f64(0.7))).await;
+    let ms = deadline.elapsed_ms() - began;
+    details.read = match &configuration {
+        Ok(_) => Observed::Known(QuorumRead::Served { ms }),
+        Err(trouble) if is_token_refusal(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::Known(QuorumRead::Failed {
+            why: trouble.detail.clone(),
+            after_ms: ms,
+            refused: trouble.kind == TroubleKind::ServerError,
+        }),
+    };
+    details.configuration = details.observe(CONFIGURATION, configuration);
+    if let Some(why) = details.configuration.reason() {
+        server.metrics = Observed::unknown(why);
+        return;
+    }
+    let is_first = !is_cluster_asked.replace(true);
+    server.metrics =
+        details.observe(METRICS, fetch_metrics(api, deadline).await.and_then(|body| parse_metrics(&body)));
+    if is_first {
+        let api_addresses = details
+            .observe(HA_STATUS, read_api_addresses(api, deadline).await)
+            .known()
+            .cloned()
+            .unwrap_or_default();
+        let health = details.observe(AUTOPILOT_STATE, read_health(api, now, deadline).await);
+        let autopilot = details.observe(AUTOPILOT_CONFIGURATION, read_autopilot(api, deadline).await);
+        details.cluster = Some(ClusterView { api_addresses, health, autopilot });
+    }
+}
+
+pub(super) async fn fetch_metrics(api: &ServerApi, deadline: Deadline) -> Result<Vec<u8>, Trouble> {
+    match api.get(METRICS, deadline).await? {
+        answer if answer.status == REDIRECT => Err(Trouble::new(
+            TroubleKind::ServerError,
+            "a standby shows them only with unauthenticated_metrics_access",
+        )),
+        answer => Ok(require_success(answer)?.body),
+    }
+}
+
+/// By node id, which is also the name.
+pub(super) async fn read_configuration(
+    api: &ServerApi,
+    deadline: Deadline,
+) -> Result<ListedMembers, Trouble> {
+    #[derive(Deserialize)]
+    struct Page {
+        config: Servers,
+    }
+    #[derive(Deserialize)]
+    struct Servers {
+        servers: Vec<Server>,
+    }
+    #[derive(Deserialize)]
+    struct Server {
+        node_id: String,
+        address: String,
+        voter: bool,
+    }
+    let servers = api.read_data::<Page>(CONFIGURATION, deadline).await?.config.servers;
+    check_member_list(servers.len(), servers.len())?;
+    let listed = servers.into_iter().map(|Server { node_id, address, voter }| {
+        (
+            node_id.clone(),
+            ListedMember { name: node_id, voter, peer_urls: vec![address], client_urls: Vec::new() },
+        )
+    });
+    Ok(listed.collect())
+}
+
+async fn read_api_addresses(
+    api: &ServerApi,
+    deadline: Deadline,
+) -> Result<BTreeMap<String, String>, Trouble> {
+    #[derive(Deserialize)]
+    struct Page {
+        nodes: Vec<Node>,
+    }
+    #[derive(Deserialize)]
+    struct Node {
+        api_address: String,
+        cluster_address: String,
+    }
+    let nodes = api.read_data::<Page>(HA_STATUS, deadline).await?.nodes.into_iter();
+    Ok(nodes
+        .filter_map(|node| {
+            Some((parse_cluster_address(&node.cluster_address)?.authority(), node.api_address))
+        })
+        .collect())
+}
+
+async fn read_health(
+    api: &ServerApi,
+    now: Timestamp,
+    deadline: Deadline,
+) -> Result<AutopilotHealth, Trouble> {
+    #[derive(Deserialize)]
+    struct Page {
+        healthy: bool,
+        failure_tolerance: u64,
+        servers: BTreeMap<String, Server>,
+    }
+    #[derive(Deserialize)]
+    struct Server {
+        healthy: bool,
+        status: String,
+        last_contact: String,
+        last_term: u64,
+        last_index: u64,
+        stable_since: String,
+    }
+    let page: Page = api.read_data(AUTOPILOT_STATE, deadline).await?;
+    let describe = |server: Server| ServerHealth {
+        healthy: server.healthy,
+        voter: matches!(server.status.as_str(), "leader" | "voter"),
+        last_contact_ms: parse_duration_ms(&server.last_contact),
+        last_term: server.last_term,
+        last_index: server.last_index,
+        stable_seconds: server
+            .stable_since
+            .parse()
+            .ok()
+            .map(|since| now.duration_since(since).as_secs_f64().max(0.0)),
+    };
+    let servers = page.servers.into_iter().map(|(id, server)| (id, describe(server))).collect();
+    Ok(AutopilotHealth { healthy: page.healthy, failure_tolerance: page.failure_tolerance, servers })
+}
+
+async fn read_autopilot(api: &ServerApi, deadline: Deadline) -> Result<AutopilotConfig, Trouble> {
+    #[derive(Deserialize)]
+    struct Page {
+        cleanup_dead_servers: bool,
+        min_quorum: u64,
+        max_trailing_logs: u64,
+        last_contact_threshold: String,
+        server_stabilization_time: String,
+    }
+    let page: Page = api.read_data(AUTOPILOT_CONFIGURATION, deadline).await?;
+    Ok(AutopilotConfig {
+        cleanup_dead_servers: page.cleanup_dead_servers,
+        min_quorum: page.min_quorum,
+        max_trailing_logs: page.max_trailing_logs,
+        last_contact_ms: parse_duration_ms(&page.last_contact_threshold),
+        stabilization_ms: parse_duration_ms(&page.server_stabilization_time),
+        redundancy_zone_tag: String::new(),
+    })
+}
