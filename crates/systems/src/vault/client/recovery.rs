@@ -1,0 +1,105 @@
+//! What only recoveries and replacements ask. No request has an unseal key: the key holders give those to Vault themselves.
+
+use super::Vault;
+use super::connect::parse_data;
+use super::identify::add_named_addresses;
+use super::keys::PROBE_PATH;
+use super::query::{CONFIGURATION, read_status};
+use super::snapshots::SNAPSHOT;
+use crate::backend::ObserveOptions;
+use crate::backend::last_run::LastRun;
+use crate::backend::membership::ListedMembers;
+use crate::consent::Consent;
+use crate::facts::{Trouble, TroubleKind, VaultServer};
+use crate::transport::Deadline;
+use serde_json::json;
+use std::collections::BTreeMap;
+
+const RECOVERY_RIGHTS: [(&str, &str); 3] =
+    [(CONFIGURATION, "read"), (SNAPSHOT, "read"), (PROBE_PATH, "create")];
+
+/// Whom an empty server is to join.
+#[derive(Debug, Clone, Copy)]
+pub struct JoinRequest<'a> {
+    /// The address at which quorate reaches the active server.
+    pub endpoint: &'a str,
+    /// The `api_addr` of that server.
+    pub advertised: Option<&'a str>,
+}
+
+impl Vault {
+    /// From now on, these are the members while no server reports any.
+    pub fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
+        for (id, member) in &mut members {
+            member.name = Some(std::mem::take(&mut member.name))
+                .filter(|name| !name.is_empty())
+                .unwrap_or_else(|| id.clone());
+        }
+        add_named_addresses(self, &mut members);
+        self.connection.save_last_run(
+            options,
+            LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
+            None,
+        );
+    }
+
+    /// What a server tells without a token.
+    pub async fn fetch_status(&self, endpoint: &str, deadline: Deadline) -> Result<VaultServer, Trouble> {
+        let api = self.open_api(endpoint)?;
+        read_status(&api, api.get_open("sys/health", deadline).await?, deadline).await
+    }
+
+    /// The server then waits to be unsealed. It gets the CA of the target, but not our client certificate and its key: a cluster that
+    /// requires one needs `retry_join`.
+    pub async fn join_cluster(
+        &self,
+        _: &Consent,
+        endpoint: &str,
+        active: JoinRequest<'_>,
+        deadline: Deadline,
+    ) -> Result<(), Trouble> {
+        let api = self.open_api(endpoint)?;
+        let tls = &self.connection.target.tls;
+        let ca = tls.ca.as_ref().and_then(|path| match tls.in_memory.get(path) {
+            Some(content) => Some(String::from_utf8_lossy(content).into_owned()),
+            None => crate::trust::read_text(path).ok(),
+        });
+        // The file of a CA can have a key too.
+        let blocks = ca.iter().flat_map(|text| text.split_inclusive("-----END CERTIFICATE-----"));
+        let ca: Vec<&str> =
+            blocks.filter_map(|block| block.get(block.rfind("-----BEGIN CERTIFICATE-----")?..)).collect();
+        let join = async |address: &str, deadline| {
+            let body = json!({ "leader_api_addr": address, "leader_ca_cert": ca.join("\n"), "leader_tls_servername": tls.server_name });
+            api.write("sys/storage/raft/join", &body, deadline).await.map(drop)
+        };
+        // Ours can be of use only on this machine, and the advertised one can be a load balancer that has not seen the server yet.
+        match active.advertised.filter(|advertised| *advertised != active.endpoint) {
+            Some(advertised)
+                if join(advertised, deadline.limited_to(deadline.remaining() / 2)).await.is_ok() =>
+            {
+                Ok(())
+            }
+            _ => join(active.endpoint, deadline).await,
+        }
+    }
+
+    pub(super) async fn require_recovery_rights(
+        &self,
+        endpoint: &str,
+        deadline: Deadline,
+    ) -> Result<(), Trouble> {
+        let path = "sys/capabilities-self";
+        let asked = json!({ "paths": RECOVERY_RIGHTS.map(|(path, _)| path) });
+        let granted: BTreeMap<String, Vec<String>> =
+            parse_data(self.open_api(endpoint)?.write(path, &asked, deadline).await?, path)?;
+        let has = |path: &str, right: &str| {
+            granted.get(path).is_some_and(|all| all.iter().any(|one| one == right || one == "root"))
+        };
+        match RECOVERY_RIGHTS.iter().find(|(path, right)| !has(path, right)) {
+            Some((path, right)) => {
+                Err(Trouble::new(TroubleKind::PermissionDenied, format!("the token may not {right} {path}")))
+            }
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Vault's metrics and data in the common terms.
+
+use super::Vault;
+use super::query::{METRICS, fetch_metrics};
+use crate::backend::hashicorp::metrics::{MetricsPage, Sample, find_known_name};
+use crate::backend::hashicorp::{fetch_unnamed_snapshot, parse_answer};
+use crate::backend::snapshots::SnapshotSource;
+use crate::backend::usage::{AskedMember, UsageSource};
+use crate::facts::Trouble;
+use crate::facts::activity::{Counter, Gauge, Reading, StoredKeys};
+use crate::offline::vault::verify_archive;
+use crate::transport::Deadline;
+use async_trait::async_trait;
+
+const GAUGES: [(Gauge, &str); 4] = [
+    (Gauge::Sessions, "expire.num_leases"),
+    (Gauge::Queued, "core.in_flight_requests"),
+    (Gauge::HeapBytes, "runtime.alloc_bytes"),
+    (Gauge::Goroutines, "runtime.num_goroutines"),
+];
+const COUNTERS: [(Counter, &str); 6] = [
+    (Counter::Commits, "raft.apply"),
+    (Counter::WrittenBytes, "raft.boltdb.logBatchSize"),
+    (Counter::WrittenBytes, "raft.wal.log_entry_bytes_written"),
+    (Counter::Refusals, "quota.rate_limit.violation"),
+    (Counter::Refusals, "quota.lease_count.violation"),
+    (Counter::Expiries, "expire.lease_expiration"),
+];
+/// The name, the kind, and whether it is a part of another kind.
+const REQUESTS: [(&str, &str, bool); 3] = [
+    ("core.handle_request", "request", false),
+    ("core.handle_login_request", "login", false),
+    ("audit.log_request", "entry in the audit log", true),
+];
+
+#[async_trait(?Send)]
+impl UsageSource for Vault {
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+        let read = async {
+            Ok(to_reading(&parse_answer(
+                &fetch_metrics(&self.open_api(at.endpoint)?, deadline).await?,
+                METRICS,
+                "Vault",
+            )?))
+        };
+        read.await.map_err(|trouble: Trouble| trouble.detail)
+    }
+
+    async fn measure_keys(
+        &self,
+        at: AskedMember<'_>,
+        deep: bool,
+        deadline: Deadline,
+    ) -> Result<StoredKeys, String> {
+        let source =
+            fetch_unnamed_snapshot(self, at.endpoint, SnapshotSource::Cluster, deep, deadline).await?;
+        let read = tokio::task::spawn_blocking(move || verify_archive(&source)).await;
+        Ok(StoredKeys { is_complete: true, keys: read.map_err(|error| error.to_string())??.entries })
+    }
+}
+
+fn to_reading(page: &MetricsPage<'_>) -> Reading {
+    let mut reading = page.start_reading(&GAUGES, &COUNTERS);
+    page.samples.iter().for_each(|sample| add_request(sample, &mut reading));
+    for failed in page
+        .counters
+        .iter()
+        .filter(|counter| find_known_name(&counter.name, &["core.response_status_code"]).is_some())
+    {
+        // A standby answers its health with 429, and a missing key is no fault.
+        if let Some(code) = failed.labels.get("code").filter(|code| code.starts_with('5') || *code == "403") {
+            let requests = reading.requests.entry("request".to_owned()).or_default();
+            *requests.failed.entry(format!("HTTP {code}")).or_default() += failed.sum.unwrap_or_default();
+        }
+    }
+    reading
+}
+
+/// A route is `vault.route.OPERATION.MOUNT`, with hyphens for the slashes of the mount.
+fn add_request(sample: &Sample<'_>, reading: &mut Reading) {
+    let known = REQUESTS.iter().find(|(name, ..)| find_known_name(&sample.name, &[name]).is_some());
+    let route = sample.name.split_once(".route.").and_then(|(_, rest)| rest.split_once('.'));
+    let (kind, is_detail) = match (known, route) {
+        (Some((_, kind, is_detail)), _) => ((*kind).to_owned(), *is_detail),
+        (None, Some((operation, mount))) if operation != "rollback" => {
+            (format!("{operation} {}/", mount.trim_end_matches('-')), true)
+        }
+        _ => return,
+    };
+    let totals = reading.requests.entry(kind).or_default();
+    totals.is_detail = is_detail;
+    totals.count += sample.count as f64;
+    totals.timed += sample.count as f64;
+    totals.seconds += sample.sum.unwrap_or_default() / 1000.0;
+}
