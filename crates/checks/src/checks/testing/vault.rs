@@ -1,0 +1,35 @@
+//! Facts of Vault.
+use super::{TestFacts, consul_cluster};
+use crate::facts::*;
+
+/// Unsealed servers `n1`…, of which `n1` is active. Autopilot and metrics are as those of Consul.
+pub fn vault_cluster(n: usize) -> TestFacts {
+    let mut facts = consul_cluster(n).0;
+    let consul = facts.native.consul().expect("facts of Consul").clone();
+    let leader = VaultLeader {
+        api_address: consul.members[0].endpoint.clone(),
+        cluster_address: facts.common.members[0].peer_urls.concat(),
+    };
+    let servers = consul.members.into_iter().map(|member| VaultServer {
+        state: if member.endpoint == leader.api_address { VaultState::Active } else { VaultState::Standby },
+        endpoint: member.endpoint,
+        version: "2.0.1".into(),
+        cluster_id: Some("c1".into()),
+        seal: VaultSeal { kind: "shamir".into(), threshold: 3, shares: 5, ..VaultSeal::default() },
+        leader: Some(leader.clone()),
+        committed_index: Some(1000),
+        applied_index: Some(1000),
+        metrics: member.metrics,
+        has_peers_file: Some(false),
+        is_cut_off: false,
+    });
+    let vault = VaultFacts {
+        servers: servers.collect(),
+        autopilot: consul.autopilot,
+        health: consul.health,
+        has_token: true,
+        ..VaultFacts::default()
+    };
+    (facts.common.backend, facts.native) = (BackendKind::Vault, NativeFacts::Vault(vault));
+    TestFacts(facts)
+}
