@@ -1,0 +1,263 @@
+use crate::backend::vault::JoinRequest;
+use crate::facts::{VaultSeal, VaultServer, VaultState};
+use crate::plan::prelude::*;
+use crate::plan::server_logs::is_present;
+use crate::{diagnostic, interrupt, quote};
+use futures_util::future::join_all;
+use std::time::Duration;
+
+/// In a recovery, key holders may have to be woken up.
+const KEY_HOLDER_LIMIT: Duration = Duration::from_secs(3600);
+const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
+/// A delay that needs no person is reported once it has lasted for this long.
+const QUIET_TIME: Duration = Duration::from_secs(3);
+
+/// Waits until a Vault server is unsealed and serves. Its key holders or its seal service unseal it: quorate gets no key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AwaitUnseal {
+    /// Name of the member.
+    pub name: String,
+    /// Its client URL.
+    pub endpoint: String,
+    /// Client URLs of the cluster that it is told to join; none if it is the only voter.
+    pub through: Vec<String>,
+    /// The cluster address that the plan has assumed for the only voter.
+    pub address: Option<String>,
+    /// File for what was found, on this machine.
+    pub record: Option<PathBuf>,
+}
+
+/// Why the server does not serve yet, as a phrase.
+#[derive(Debug, PartialEq)]
+enum Wait {
+    ForKeys(String),
+    ForServer(String),
+    InVain(String),
+}
+
+#[async_trait(?Send)]
+impl Operation for AwaitUnseal {
+    fn commands(&self) -> Vec<Vec<String>> {
+        let address = format!("-address={}", self.endpoint);
+        let join = self
+            .through
+            .first()
+            .map(|active| to_argv(["vault", "operator", "raft", "join", &address, active]));
+        join.into_iter().chain([unseal_command(&self.endpoint)]).collect()
+    }
+
+    fn resources(&self) -> Vec<Resource<'_>> {
+        let record = self.record.iter().map(|record| Resource::Path(LOCAL_HOST, record));
+        record.chain([Resource::Member(&self.endpoint)]).collect()
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        self.wait(driver, consent).await?;
+        match &self.record {
+            Some(record) if !is_present(driver.local_host()?, record).await? => {
+                driver.write_record(record, &serde_json::json!({ "endpoint": self.endpoint }), consent).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.unseal(&self.endpoint, &self.through)?;
+        model.paths.extend(self.record.clone().map(|record| (record, String::new())));
+        Ok(())
+    }
+}
+
+impl AwaitUnseal {
+    async fn wait(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let limit = Deadline::after(driver.supervisor().map_or(KEY_HOLDER_LIMIT, |_| driver.limits.ready));
+        let mut server_limit = Deadline::after(driver.limits.ready);
+        let mut quiet = Deadline::after(QUIET_TIME);
+        let (mut goal, mut said) = (None, String::new());
+        loop {
+            let (why, needs_keys) = match self.advance(driver, consent, &mut goal).await {
+                Ok(()) => return Ok(()),
+                Err(Wait::InVain(why)) => return Err(why),
+                Err(Wait::ForKeys(why)) => (why, true),
+                Err(Wait::ForServer(why)) => (why, false),
+            };
+            if interrupt::is_requested() {
+                return Err(format!("interrupted while waiting: {why}"));
+            }
+            if needs_keys {
+                (server_limit, quiet) = (Deadline::after(driver.limits.ready), Deadline::after(QUIET_TIME));
+            }
+            if limit.remaining().min(server_limit.remaining()).is_zero() || driver.needs_member_back.get() {
+                return Err(why);
+            }
+            if why != said && (needs_keys || quiet.remaining().is_zero()) {
+                driver.notify(&format!("waiting: {why}"));
+                (said, quiet) = (why, Deadline::after(QUIET_TIME));
+            }
+            diagnostic::pause(limit.poll_interval(POLL_INTERVAL / 2)).await;
+        }
+    }
+
+    /// `goal`: the index of the active server when this one first followed it. A busy cluster is always a little ahead.
+    async fn advance(
+        &self,
+        driver: &LiveDriver,
+        consent: &Consent,
+        goal: &mut Option<u64>,
+    ) -> Result<(), Wait> {
+        let (vault, name) = (driver.vault().map_err(Wait::InVain)?, &self.name);
+        let fetch = |endpoint| vault.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT));
+        let (own, others) =
+            tokio::join!(fetch(&self.endpoint), join_all(self.through.iter().map(|url| fetch(url))));
+        let own =
+            own.map_err(|trouble| Wait::ForServer(format!("{name} does not answer ({})", trouble.name())))?;
+        let others: Vec<VaultServer> = others.into_iter().flatten().collect();
+        if let Some(active) = find_active(&others).filter(|_| own.state == VaultState::Uninitialized) {
+            let advertised = active.leader.as_ref().map(|leader| leader.api_address.as_str());
+            let request = JoinRequest { endpoint: &active.endpoint, advertised };
+            let joined =
+                vault.join_cluster(consent, &self.endpoint, request, Deadline::after(JOIN_TIMEOUT)).await;
+            return Err(Wait::ForServer(match joined {
+                Ok(()) => format!("{name} is joining"),
+                Err(trouble) => format!(
+                    "{name} cannot join: {trouble}. Its log says why; `vault operator raft join` there works too"
+                ),
+            }));
+        }
+        if self.through.is_empty() {
+            self.judge_only_voter(&own)
+        } else {
+            self.judge_joiner(&own, &others, goal)
+        }
+    }
+
+    fn judge_only_voter(&self, own: &VaultServer) -> Result<(), Wait> {
+        let name = &self.name;
+        let found = own.leader.as_ref().map(|leader| &leader.cluster_address);
+        match (own.state, self.address.as_ref().zip(found)) {
+            (VaultState::Active, Some((assumed, found))) if assumed != found => Err(Wait::InVain(format!(
+                "{name} has the cluster address {found}, not {assumed}. Roll back, start it without data, and make a new plan"
+            ))),
+            (VaultState::Active, _) => Ok(()),
+            (VaultState::Sealed, _) => Err(wait_for_seal(name, own)),
+            (VaultState::Standby, _) => {
+                Err(Wait::ForServer(format!("{name} is unsealed, but not active yet")))
+            }
+            (VaultState::Removed, _) => Err(Wait::InVain(format!("{name} was removed from its cluster"))),
+            (VaultState::Uninitialized, _) => Err(Wait::InVain(format!(
+                "{name} has started without the data: its `data_dir` is not the `path` of its storage"
+            ))),
+        }
+    }
+
+    fn judge_joiner(
+        &self,
+        own: &VaultServer,
+        others: &[VaultServer],
+        goal: &mut Option<u64>,
+    ) -> Result<(), Wait> {
+        let name = &self.name;
+        if others.iter().any(|other| {
+            other.cluster_id.as_ref().zip(own.cluster_id.as_ref()).is_some_and(|(one, two)| one != two)
+        }) {
+            return Err(Wait::InVain(format!(
+                "{name} is in another cluster, as after `vault operator init`: stop it"
+            )));
+        }
+        let has_same_leader = |other: &VaultServer| own.leader.is_some() && other.leader == own.leader;
+        match (own.state, find_active(others)) {
+            (VaultState::Active, None) if others.iter().any(has_same_leader) => Ok(()),
+            (VaultState::Removed, _) => Err(Wait::InVain(format!("{name} was removed from the cluster"))),
+            (VaultState::Sealed, Some(_)) => Err(wait_for_seal(name, own)),
+            (VaultState::Standby, Some(active)) if has_same_leader(active) => {
+                *goal = goal.or(active.applied_index);
+                let has_caught_up = goal.is_some() && own.applied_index >= *goal;
+                if has_caught_up { Ok(()) } else { Err(Wait::ForServer(format!("{name} is catching up"))) }
+            }
+            (_, Some(active)) => {
+                Err(Wait::ForServer(format!("{name} does not follow {} yet", active.endpoint)))
+            }
+            (_, None) => {
+                Err(match others.iter().chain([own]).find(|server| server.state == VaultState::Sealed) {
+                    Some(sealed) => wait_for_seal("a voter", sealed),
+                    None => Wait::ForServer("no server is active".to_owned()),
+                })
+            }
+        }
+    }
+}
+
+fn find_active(servers: &[VaultServer]) -> Option<&VaultServer> {
+    servers.iter().find(|server| server.state == VaultState::Active)
+}
+
+fn wait_for_seal(name: &str, server: &VaultServer) -> Wait {
+    let why = describe_sealed(name, &server.endpoint, Some(&server.seal));
+    if server.seal.is_automatic { Wait::ForServer(why) } else { Wait::ForKeys(why) }
+}
+
+fn unseal_command(endpoint: &str) -> Vec<String> {
+    to_argv(["vault", "operator", "unseal", &format!("-address={endpoint}")])
+}
+
+pub(crate) fn describe_sealed(name: &str, endpoint: &str, seal: Option<&VaultSeal>) -> String {
+    let command = quote::shell_join(&unseal_command(endpoint));
+    match seal {
+        Some(seal) if seal.is_automatic => format!("{name} is sealed until its {} seal answers", seal.kind),
+        Some(seal) => {
+            format!("{name} is sealed, and has {} of {} keys: `{command}`", seal.progress, seal.threshold)
+        }
+        None => format!("{name} is sealed. Unless it has auto-unseal: `{command}`"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::VaultLeader;
+
+    fn server(state: VaultState, leader: &str, index: u64) -> VaultServer {
+        let leader = Some(VaultLeader { cluster_address: leader.into(), ..Default::default() });
+        VaultServer {
+            state,
+            leader,
+            applied_index: Some(index),
+            cluster_id: Some("one".into()),
+            ..Default::default()
+        }
+    }
+
+    fn step() -> AwaitUnseal {
+        AwaitUnseal {
+            name: "n2".into(),
+            endpoint: String::new(),
+            through: Vec::new(),
+            address: Some("n2:1".into()),
+            record: None,
+        }
+    }
+
+    #[test]
+    fn a_joiner_serves_only_behind_the_active_server_of_its_cluster() {
+        let judge = |own| step().judge_joiner(&own, &[server(VaultState::Active, "n1:1", 9)], &mut None);
+        assert_eq!(judge(server(VaultState::Standby, "n1:1", 9)), Ok(()));
+        assert!(matches!(judge(server(VaultState::Standby, "n1:1", 8)), Err(Wait::ForServer(_))));
+        assert!(matches!(judge(server(VaultState::Standby, "old:1", 99)), Err(Wait::ForServer(_))));
+        assert!(matches!(judge(server(VaultState::Active, "n2:1", 99)), Err(Wait::ForServer(_))));
+        assert!(matches!(judge(VaultServer::default()), Err(Wait::ForKeys(_))));
+        let initialized =
+            VaultServer { cluster_id: Some("two".into()), ..server(VaultState::Active, "n2:1", 9) };
+        assert!(matches!(judge(initialized), Err(Wait::InVain(_))));
+    }
+
+    #[test]
+    fn an_assumed_address_is_verified() {
+        assert_eq!(step().judge_only_voter(&server(VaultState::Active, "n2:1", 9)), Ok(()));
+        assert!(matches!(
+            step().judge_only_voter(&server(VaultState::Active, "n2:2", 9)),
+            Err(Wait::InVain(_))
+        ));
+    }
+}

@@ -1,0 +1,62 @@
+//! The files of Vault servers. Without an active server, only they list the members.
+use super::Hosts;
+use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks, Observed};
+use crate::format::bbolt::Database;
+use crate::format::landmarks::LandmarkSampler;
+use crate::format::vault::{DATABASE_FILE, read_database, read_last_configuration};
+use crate::host::{FileKind, Host};
+use crate::plan::Ownership;
+use crate::plan::consul_log::open_consul_log;
+use crate::plan::server_logs::open_host_file;
+use crate::plan::vault_files::read_applied;
+use crate::site::Site;
+use crate::transport::Deadline;
+use std::collections::BTreeMap;
+
+pub(super) async fn inspect_vault(site: &mut Site, host: &dyn Host, deadline: Deadline) {
+    if let Some(id) = site.vault.setup.as_ref().and_then(|setup| setup.node_id.clone()) {
+        site.identity = Observed::Known(Some(id));
+    }
+    let dir = host.stat(&site.data_dir.join("."), deadline).await.ok().flatten();
+    site.vault.dir_owner = dir.map(|dir| Ownership { uid: dir.uid, gid: dir.gid, mode: 0o700 });
+    let path = site.data_dir.join(DATABASE_FILE);
+    let why = match host.stat(&path, deadline).await {
+        Ok(found) if found.as_ref().is_none_or(|found| found.kind == FileKind::File) => {
+            return site.vault.database_bytes = found.map(|found| found.size);
+        }
+        Ok(_) => format!("{} is not a plain file", path.display()),
+        Err(error) => error.to_string(),
+    };
+    (site.disk, site.vault.database_bytes) = (Observed::unknown(why), Some(0));
+}
+
+/// Empty for a server that has joined no cluster.
+pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<Vec<ConsulStoredServer>> {
+    let applied = read_applied(host, &site.data_part()).await.ok()?;
+    if applied.index == 0 {
+        return Some(Vec::new());
+    }
+    let log = open_consul_log(host, &site.data_part()).await.ok()?;
+    read_last_configuration(&log.open_store().ok()?, applied.index, applied.servers).ok()
+}
+
+/// Of each server that runs.
+pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
+    for site in sites.values_mut().filter(|site| site.running.known() == Some(&true)) {
+        site.consul.landmarks =
+            Some(read_landmarks(hosts, site).await.map(|state| (state, KeyWrites::default())));
+    }
+}
+
+async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<Landmarks, String> {
+    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+    if read_applied(host.as_ref(), &site.data_part()).await?.index == 0 {
+        return Ok(LandmarkSampler::default().into_landmarks(0));
+    }
+    let source = open_host_file(host.as_ref(), &site.data_dir.join(DATABASE_FILE)).await?;
+    let (data, damages) = read_database(&Database::open(&source).map_err(|damage| damage.to_string())?);
+    damages
+        .first
+        .first()
+        .map_or(Ok(data.landmarks), |damage| Err(format!("its database is damaged: {damage}")))
+}
