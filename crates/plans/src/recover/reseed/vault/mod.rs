@@ -1,0 +1,157 @@
+//! Vault: a server without data has no keys for Raft, so it cannot vote in the place of a lost one. One server starts as the only
+//! voter, with its own data or that of a backup. Once it is unsealed, the others join it.
+mod seed;
+mod steps;
+
+use super::alone::StoppedSurvivor;
+use super::rollback::UNTIL_WRITE;
+use super::{ReseedChoice, liveness};
+use crate::facts::{Member, StoredSeal};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{MemberOutcome, MemberPlan, Plan};
+use crate::quorum::have_quorum;
+use crate::recover::lost_members::{describe_assumed_dead, describe_unusable_hosts};
+use crate::site::Site;
+use crate::site::startable::check_startable;
+use seed::Seed;
+
+type Place<'a> = (&'a Member, &'a Site);
+
+pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusal> {
+    let (situation, common) = (chosen.situation, chosen.common);
+    let places = list_places(&chosen)?;
+    let seed = seed::choose_seed(&chosen, &places)?;
+    check_startable(places.iter().copied(), common)?;
+    check_token(&chosen)?;
+    let position = format!("index {}", seed.end.index);
+    let loss = chosen.expected_loss(seed.member, &position, seed.backup.is_some());
+
+    let has_place = |member: &&Member| places.iter().any(|(placed, _)| placed == member);
+    chosen.left_out = common.members.iter().filter(|member| !has_place(member)).collect();
+    chosen.survivors.retain(|member| *member == seed.member);
+    chosen.joiners =
+        places.iter().copied().filter(|(member, _)| !chosen.survivors.contains(member)).collect();
+    chosen.alone = Some(StoppedSurvivor { member: seed.member, site: seed.site });
+    let others: Vec<Place<'_>> =
+        places.iter().copied().filter(|(member, _)| *member != seed.member).collect();
+    let joining = if situation.alone { &[][..] } else { &others };
+
+    let id = &chosen.cluster_id;
+    let steps = steps::build_steps(&chosen, &seed, &others, joining);
+    let members = common.members.iter().map(|member| {
+        let becomes = match joining.iter().any(|(joiner, _)| *joiner == member) {
+            true => MemberOutcome::Rejoins,
+            false if member == seed.member => MemberOutcome::Alone,
+            false => MemberOutcome::LeftOut,
+        };
+        MemberPlan { becomes, ..chosen.member_plan(member) }
+    });
+    let members: Vec<MemberPlan> = members.collect();
+    let mut plan = Plan {
+        source: Some(describe_source(&chosen, &seed, &position)),
+        rollback_limit: Some(UNTIL_WRITE.to_owned()),
+        statements: describe_assumed_dead(&chosen.assumed),
+        notes: list_notes(&chosen, &seed, &members),
+        members,
+        ..situation.new_plan(id, id, situation.name_newer_copies(loss, Some(seed.end)), steps)
+    };
+    situation.describe_replacement(&mut plan, common, &position);
+    situation.confirm_backup_origin(&mut plan)?;
+    Ok(plan.with_hash())
+}
+
+/// Every server that answers is stopped: with a lost one that returns, it could form the old cluster again.
+fn list_places<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<Place<'a>>, Refusal> {
+    let situation = chosen.situation;
+    let mut places = Vec::new();
+    for member in &chosen.common.members {
+        let name = member.label();
+        let site = situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
+        if member.reachable && site.is_none_or(|site| site.running.known() == Some(&false)) {
+            let why = format!("it is not known how to stop and start {name}");
+            return Err(Refusal::new(RefusalRule::NoSite, why, situation.advise_to_declare(&member.name)));
+        }
+        if site.is_some() && chosen.client_url(member).is_empty() {
+            let why = format!("the address of the API of {name} is not known");
+            return Err(Refusal::new(
+                RefusalRule::NoSite,
+                why,
+                "Add `endpoint` of that member to the config file.",
+            ));
+        }
+        places.extend(site.map(|site| (member, site)));
+    }
+    Ok(places)
+}
+
+fn check_token(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
+    if chosen.situation.facts.native.vault().is_some_and(|vault| vault.has_token) {
+        return Ok(());
+    }
+    Err(Refusal::new(
+        RefusalRule::NoLogin,
+        "the run verifies the recovered cluster with a token, and none is given",
+        "Give one with --token-file. If it has expired, the run stops once a server is active: then log in, and resume with the new one.",
+    ))
+}
+
+/// It is shown at the confirmation: a server that is stopped forgets its keys.
+fn describe_source(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, position: &str) -> String {
+    let (data, seal) = match seed.backup {
+        Some((backup, data)) => (format!("the backup {}", backup.path.display()), data.seal.clone()),
+        None => {
+            let server =
+                chosen.situation.facts.native.vault().and_then(|vault| vault.find_answer(seed.member));
+            let seal = server.map(|server| server.seal.clone());
+            let seal = seal.map(|seal| StoredSeal {
+                kind: seal.kind,
+                shares: seal.shares,
+                threshold: seal.threshold,
+            });
+            (format!("that of {}", seed.member.label()), seal)
+        }
+    };
+    let keys = seal.map_or("its unseal keys".to_owned(), |seal| seal.describe_keys());
+    format!(
+        "The data is {data}, up to {position}. Each server starts sealed, and the data opens only with {keys}."
+    )
+}
+
+fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]) -> Vec<String> {
+    let name = seed.member.label();
+    let with_outcome = |outcome| {
+        members.iter().filter(move |member| member.becomes == outcome).map(|member| member.name.as_str())
+    };
+    let mut notes = vec![
+        match with_outcome(MemberOutcome::Rejoins).next() {
+            Some(_) => format!("{name} starts as the only voter. The others then join it, empty."),
+            None => format!("{name} becomes the only voter. Until other servers join, the cluster stops if it fails."),
+        },
+        "The run waits until each server is unsealed, and can be interrupted and resumed there. quorate gets no unseal key.".to_owned(),
+        match seed.backup {
+            Some(_) => "Tokens that were revoked after the backup are valid again. Vault does not know the credentials that it has \
+                        issued or rotated since, and will not revoke them.",
+            None => "Writes that the survivor has and that were never acknowledged can become visible.",
+        }
+        .to_owned(),
+        UNTIL_WRITE.to_owned(),
+        "A login and the end of a lease are writes too. After a rollback, the servers are sealed.".to_owned(),
+    ];
+    notes.extend(seed.is_address_assumed.then(|| {
+        format!("The `cluster_addr` of {name} was not found. The run stops unless it is {}.", seed.address)
+    }));
+    notes.extend(liveness::describe_liveness_probes(chosen.situation));
+    notes.extend(describe_unusable_hosts(chosen.situation));
+    if have_quorum(chosen.common, chosen.left_out.iter().copied().filter(|member| member.voter)) {
+        notes.push(
+            "First detach the disks of the lost servers. If a majority of them is started and unsealed, they serve old data, and can \
+             overwrite that of the recovered cluster."
+                .to_owned(),
+        );
+    }
+    let left_out = with_outcome(MemberOutcome::LeftOut).collect::<Vec<_>>().join(", ");
+    notes.extend((!left_out.is_empty()).then(|| {
+        format!("Not recovered: {left_out}. Add each with `quorate member add`, without its old data.")
+    }));
+    notes
+}

@@ -1,0 +1,53 @@
+//! A snapshot of Vault serves only once it is unsealed, and quorate has no keys. It is compared with the data that it replaces.
+use super::{Trial, TrialFiles, TrialReport};
+use crate::facts::VaultData;
+use crate::failure::Failure;
+use crate::files::FileSource;
+use crate::offline::vault::verify_archive;
+use crate::value::format_count;
+use std::path::Path;
+
+impl Trial<'_> {
+    pub(super) async fn try_vault(
+        &self,
+        files: &TrialFiles,
+        report: &mut TrialReport,
+    ) -> Result<(), Failure> {
+        let backup = read_data(files.backup.path()).map_err(|why| self.refuse(&why))?;
+        report.changes.push(format!(
+            "The backup has {}. Vault revokes those that have expired, also in other systems.",
+            describe_data(&backup)
+        ));
+        report.notes.push(
+            "The backup is undamaged. Without its keys, it is not proven that it unseals (`quorate drill run restore` tries that), or \
+             that it has your token. If it does not, the run stops once a server is active: log in, and resume with the new token."
+                .to_owned(),
+        );
+        if self.situation.find_present_source(&self.situation.facts.common).is_none() {
+            return Ok(());
+        }
+        let present = self
+            .copy_present_data(files)
+            .await
+            .map_err(|why| why.to_string())
+            .and_then(|present| read_data(&present.path));
+        let present = present.map_err(|why| {
+            Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped"))
+        })?;
+        report.changes.push(format!("The cluster has {}.", describe_data(&present)));
+        if present.root_key_hash == backup.root_key_hash {
+            return Ok(());
+        }
+        Err(self
+            .refuse("its root key is not sealed like that of the cluster, as after a rekey, so the present keys may not unseal it")
+            .hint("if you have the keys from the time of the backup, add --skip-trial"))
+    }
+}
+
+fn read_data(path: &Path) -> Result<VaultData, String> {
+    verify_archive(&FileSource::open(path).map_err(|error| error.to_string())?)
+}
+
+fn describe_data(data: &VaultData) -> String {
+    format!("{} stored entries and {}", data.entries.total.count, format_count(data.leases, "lease"))
+}
