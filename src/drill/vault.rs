@@ -1,0 +1,292 @@
+//! Drills of Vault. The lab unseals its own servers; a backup of the user is unsealed by its key holders.
+use super::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
+use super::oracle::WriteOperation;
+use super::report::ExpectationResult;
+use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys};
+use crate::backend::vault::{SecretClient, Vault};
+use crate::consent::Consent;
+use crate::facts::{
+    ConsulLogStore, ConsulStoredServer, FileFacts, Trouble, TroubleKind, VaultData, VaultServer, VaultState,
+};
+use crate::files::FileSource;
+use crate::format::bbolt::{Cursor, Database};
+use crate::format::consul::build_empty_log;
+use crate::format::vault::{AppliedPosition, DATABASE_FILE, build_database, read_database};
+use crate::lab::state::LabMember;
+use crate::offline::vault::NO_SINGLE_KEYS;
+use crate::target::Target;
+use crate::transport::Deadline;
+use crate::value::format_hex;
+use crate::{lab, private, quote, trust};
+use async_trait::async_trait;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
+const UNSEALS: &str = "its keys unseal the backup";
+
+pub(super) struct VaultSystem;
+
+#[async_trait(?Send)]
+impl DrillSystem for VaultSystem {
+    async fn open_client(
+        &self,
+        target: &Target,
+        consent: &Consent,
+        endpoint: &str,
+        _: Deadline,
+    ) -> Result<Box<dyn KeyValueClient>, String> {
+        let vault = Vault::open(target.clone()).map_err(|error| error.to_string())?;
+        let secrets = vault.open_secrets(consent, endpoint).map_err(|trouble| trouble.to_string())?;
+        let member = target.members.values().find(|member| member.endpoint.as_deref() == Some(endpoint));
+        let dir =
+            member.and_then(|member| member.data_dir.as_ref()).ok_or("it is not a member of the lab")?;
+        Ok(Box::new(VaultClient { secrets, database: dir.join(DATABASE_FILE) }))
+    }
+
+    fn explain_unsuited(&self, scenario: &str) -> Option<&'static str> {
+        match scenario {
+            "singleton-job" | "naive-lock" => Some("it has no locks"),
+            "corrupt-survivor" => Some("only its keys show whether a value is damaged"),
+            "minority-partition" | "slow-disk" => {
+                Some("a standby shows neither its own data nor its own metrics")
+            }
+            _ => None,
+        }
+    }
+
+    fn list_client_variables(&self, target: &Target) -> Vec<(&'static str, String)> {
+        let address = target.endpoints.first().cloned().unwrap_or_default();
+        let ca = target.tls.ca.as_ref().map(|path| path.display().to_string()).unwrap_or_default();
+        // The others would lead the client to the user's own cluster, or make it refuse this one.
+        let unset = ["VAULT_AGENT_ADDR", "VAULT_PROXY_ADDR", "VAULT_TLS_SERVER_NAME", "BAO_AGENT_ADDR"]
+            .map(|name| (name, String::new()));
+        let set = [
+            ("VAULT_ADDR", address.clone()),
+            ("BAO_ADDR", address),
+            ("VAULT_CACERT", ca.clone()),
+            ("BAO_CACERT", ca),
+        ];
+        set.into_iter().chain(unset).collect()
+    }
+
+    /// As a recovery does. The server is sealed afterwards.
+    async fn restore(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+        snapshot: &FileFacts,
+    ) -> Result<(), ScenarioError> {
+        let data =
+            find_data(snapshot).ok_or_else(|| ScenarioError("it is not a snapshot of Vault".into()))?;
+        let own =
+            await_status(drill, member, Deadline::after(EVENT_TIMEOUT), |server| server.leader.is_some())
+                .await?;
+        let address = own.leader.unwrap_or_default().cluster_address;
+        let (one, dir) = (std::slice::from_ref(&member.name), &member.data_dir);
+        drill.lock_lab()?.kill(one, lab::KILL)?;
+        std::fs::rename(dir, dir.with_extension("empty"))?;
+        private::create_private_dir(&dir.join("raft"))?;
+        let peers = serde_json::json!([{ "id": member.name, "address": address }]);
+        private::write_private_file(&dir.join("raft/peers.json"), peers.to_string().as_bytes())?;
+        private::write_private_file(
+            &dir.join("raft/raft.db"),
+            &build_empty_log(ConsulLogStore::BoltDb, data.term),
+        )?;
+        let servers = vec![ConsulStoredServer { id: member.name.clone(), name: None, address, voter: true }];
+        let (position, path) =
+            (AppliedPosition { term: data.term, index: data.index, servers }, dir.join(DATABASE_FILE));
+        private::write_private_file(&path, b"")?;
+        let mut output = std::io::BufWriter::new(File::options().write(true).open(&path)?);
+        build_database(&FileSource::open(Path::new(snapshot.path()))?, &data.sha256, &position, &mut output)?;
+        let (restored, damages) = read_database(&Database::open(&FileSource::open(&path)?)?);
+        let is_same = damages.is_empty() && restored.fingerprint == data.fingerprint;
+        drill.expect(
+            "the restored database has exactly the entries of the backup",
+            is_same,
+            format!("{} compared", data.entries.total.count),
+        );
+        drill.start_members(one).await?;
+        await_status(drill, member, Deadline::after(EVENT_TIMEOUT), |server| {
+            server.state == VaultState::Sealed
+        })
+        .await
+        .map(drop)
+    }
+
+    async fn read_member_keys(
+        &self,
+        _: &DrillContext<'_>,
+        _: &LabMember,
+    ) -> Result<SnapshotKeys, ScenarioError> {
+        Err(ScenarioError(NO_SINGLE_KEYS.into()))
+    }
+
+    fn lock_timing(&self) -> LockTiming {
+        LockTiming { ttl: Duration::ZERO, takeover: Duration::ZERO, arguments: &[] }
+    }
+}
+
+pub(super) fn find_data(files: &FileFacts) -> Option<&VaultData> {
+    let FileFacts::Vault(files) = files else { return None };
+    files.data.as_ref()
+}
+
+/// A drill reaches nothing real, and a seal service is real.
+pub(super) fn check_seal(data: &VaultData) -> Result<(), ScenarioError> {
+    let Some(seal) = data.seal.as_ref().filter(|seal| seal.is_automatic()) else { return Ok(()) };
+    Err(ScenarioError(format!(
+        "the backup is undamaged, but it opens only with {}, to which a drill has no route",
+        seal.describe_keys()
+    )))
+}
+
+async fn await_status(
+    drill: &DrillContext<'_>,
+    member: &LabMember,
+    deadline: Deadline,
+    is_wanted: impl Fn(&VaultServer) -> bool,
+) -> Result<VaultServer, ScenarioError> {
+    let vault = Vault::open(drill.target.clone())?;
+    loop {
+        let why = match vault.fetch_status(&member.endpoint, Deadline::after(STATUS_TIMEOUT)).await {
+            Ok(server) if is_wanted(&server) => return Ok(server),
+            Ok(VaultServer { state: VaultState::Sealed, seal, .. }) => {
+                format!("it is sealed, and has {} of {} keys", seal.progress, seal.threshold)
+            }
+            Ok(_) => "it is not active: its log in the evidence says why".to_owned(),
+            Err(trouble) => trouble.to_string(),
+        };
+        if deadline.remaining().is_zero() {
+            return Err(ScenarioError(why));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+impl DrillContext<'_> {
+    /// To become active, a server decrypts its mounts and commits a write. So no token of the backup is needed.
+    pub(super) async fn unseal_backup(
+        &self,
+        member: &LabMember,
+        data: &VaultData,
+        began: u64,
+    ) -> Result<(), ScenarioError> {
+        let unsealed = self.timeline.time_phase("unseal", self.await_key_holders(member)).await;
+        if let Err(ScenarioError(why)) = unsealed {
+            let held = if self.request.unseal_with.is_some() {
+                ExpectationResult::No
+            } else {
+                ExpectationResult::Unseen
+            };
+            self.record_expectation(UNSEALS, held, why);
+            return Ok(());
+        }
+        self.expect(UNSEALS, true, "it is unsealed");
+        let has_written = |server: &VaultServer| {
+            server.state == VaultState::Active && server.applied_index > Some(data.index)
+        };
+        let limit = self.request.max_outage;
+        let active = self
+            .timeline
+            .time_phase("serve", await_status(self, member, Deadline::after(limit), has_written))
+            .await;
+        let took = self.timeline.clock().elapsed_ms() - began;
+        let what =
+            format!("the restored server is active at most {} s after the restore begins", limit.as_secs());
+        if let Err(ScenarioError(why)) = active {
+            self.expect(&what, false, why);
+            return Ok(());
+        }
+        self.results.borrow_mut().times.service_ms = Some(took);
+        self.expect(&what, u128::from(took) <= limit.as_millis(), format!("after {took} ms"));
+        self.run_verify_command().await
+    }
+
+    async fn await_key_holders(&self, member: &LabMember) -> Result<VaultServer, ScenarioError> {
+        let mut deadline = Deadline::after(self.request.max_outage);
+        if let Some(line) = &self.request.unseal_with {
+            // Neither the line nor its output is kept: both can contain a key.
+            let mut command = trust::async_command("sh");
+            command
+                .arg("-c")
+                .arg(line)
+                .envs(self.system.list_client_variables(&self.target))
+                .stdout(Stdio::null())
+                .kill_on_drop(true);
+            let status = deadline
+                .run(command.status())
+                .await
+                .ok_or_else(|| ScenarioError("the --unseal-with command has not ended".into()))??;
+            if !status.success() {
+                return Err(ScenarioError(format!("the --unseal-with command failed ({status})")));
+            }
+            deadline = Deadline::after(STATUS_TIMEOUT);
+        } else {
+            let ca = self.target.tls.ca.iter().map(|path| format!("-ca-cert={}", path.display()));
+            let options: Vec<String> = ca.chain([format!("-address={}", member.endpoint)]).collect();
+            let limit = humantime::format_duration(self.request.max_outage);
+            self.log(&format!(
+                "waiting {limit} for the key holders: vault operator unseal {}",
+                quote::shell_join(&options)
+            ));
+        }
+        await_status(self, member, deadline, |server| server.state.is_unsealed()).await
+    }
+}
+
+struct VaultClient {
+    secrets: SecretClient,
+    database: PathBuf,
+}
+
+#[async_trait(?Send)]
+impl KeyValueClient for VaultClient {
+    async fn write(
+        &mut self,
+        key: &str,
+        operation: &WriteOperation,
+        deadline: Deadline,
+    ) -> Result<u64, Trouble> {
+        match operation {
+            WriteOperation::Put(value) => self.secrets.write(key, Some(value), deadline).await,
+            WriteOperation::Delete => self.secrets.write(key, None, deadline).await,
+        }
+    }
+
+    async fn read_prefix(
+        &mut self,
+        prefix: &str,
+        deadline: Deadline,
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        self.secrets.read_prefix(prefix, deadline).await
+    }
+
+    /// A standby passes reads on, so these are the encrypted entries in its file.
+    async fn read_own_copy(
+        &mut self,
+        prefix: &str,
+        _: Deadline,
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        read_entries(&self.database, prefix)
+            .map_err(|ScenarioError(why)| Trouble::new(TroubleKind::ServerError, why))
+    }
+}
+
+fn read_entries(path: &Path, prefix: &str) -> Result<BTreeMap<String, String>, ScenarioError> {
+    let source = FileSource::open(path)?;
+    let database = Database::open(&source)?;
+    let mut entries =
+        Cursor::open_bucket(&database, b"data")?.ok_or_else(|| ScenarioError("it has no data".into()))?;
+    entries.seek(b"logical/")?;
+    let mut found = BTreeMap::new();
+    while let Some(entry) = entries.next()? {
+        let key = String::from_utf8_lossy(entry.key);
+        found.extend(key.contains(prefix).then(|| (key.into_owned(), format_hex(entry.value))));
+    }
+    Ok(found)
+}
