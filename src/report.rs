@@ -95,7 +95,7 @@ pub struct RecoveryPointReport {
 pub struct ClusterReport {
     /// Target's name.
     pub name: String,
-    /// `etcd`, `zookeeper`, `consul`; from `quorate merge` also `unknown`, for a part that is missing.
+    /// `etcd`, `zookeeper`, `consul`, `vault`; from `quorate merge` also `unknown`, for a part that is missing.
     #[serde(deserialize_with = "words::read_word")]
     pub backend: Word,
     /// Hex cluster id; `null` if no member reported it.

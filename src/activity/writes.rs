@@ -188,6 +188,8 @@ async fn count_raft_entries(
     let mut opened = open_files(server, &dir, &wanted, run).await?.into_iter();
     let names: Vec<String> = wanted.iter().skip(1).map(|(name, _)| name.replacen("wal/", "", 1)).collect();
     let here = server.place.is_here().then(|| dir.join(store.database_path()));
+    let has_database = run.facts.common.backend.profile().files.database.is_some();
+    let scan = if has_database { crate::format::vault::scan_recent_entries } else { scan_recent_entries };
     count_blocking(move || {
         let mut open = || -> std::io::Result<ConsulLogFiles> {
             let Some(database) = opened.next().filter(|_| here.is_none()) else {
@@ -201,7 +203,7 @@ async fn count_raft_entries(
         };
         let files = open().map_err(|error| error.to_string())?;
         let mut tally = PrefixTally::default();
-        scan_recent_entries(&files.open_store().map_err(|damage| damage.to_string())?, after, &mut |entry| {
+        scan(&files.open_store().map_err(|damage| damage.to_string())?, after, &mut |entry| {
             if entry.changes.is_empty() {
                 tally.add_key(format!("({})", entry.r#type).as_bytes(), entry.bytes, KeyChange::Other);
             }

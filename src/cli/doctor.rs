@@ -48,7 +48,7 @@ pub(super) struct DoctorReport {
 /// One server, found or missing.
 #[derive(Debug, Serialize, JsonSchema)]
 struct ServerReport {
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     server: &'static str,
     /// Its version; `null` if it is missing or does not report one.
     version: Option<String>,

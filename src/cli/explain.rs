@@ -72,7 +72,7 @@ struct CheckExplanation {
 /// A check on one backend.
 #[derive(Debug, Serialize, JsonSchema)]
 struct BackendExplanation {
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     backend: &'static str,
     /// How to fix a finding.
     remedy: &'static str,

@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 ///
 /// etcd: data directories, logs, snapshots and databases. --log prints the write-ahead log; --survivors ranks
 /// several copies for a recovery. ZooKeeper: data directories, snapshots and transaction logs, with what a server
-/// loads when it starts and what it loses; give its zoo.cfg to check that file too. Consul: snapshots and data
+/// loads when it starts and what it loses; give its zoo.cfg to check that file too. Consul and Vault: snapshots and data
 /// directories; secrets are counted, never shown. Files inside gzip, zstd, zip or tar are unpacked in $TMPDIR, and
 /// removed again.
 ///
@@ -180,7 +180,7 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
         return Err(Failure::usage("--to-index is below --from-index"));
     }
     let played = match offline::detect_backend(backup.path()) {
-        Some(BackendKind::Consul) => consul::play_back_log(args, backup.path(), context),
+        Some(BackendKind::Consul | BackendKind::Vault) => consul::play_back_log(args, backup.path(), context),
         Some(BackendKind::Zookeeper) => zookeeper::play_back_log(args, backup.path(), context),
         Some(BackendKind::Etcd) | None => play_back_log(args, backup.path(), context),
     };
@@ -257,8 +257,10 @@ fn print_hints(unread_reasons: &[&str], context: &Context) {
 
 /// What is not offered for files of Consul is refused, not passed over.
 fn reject_for_consul(flag: &str) -> Failure {
-    Failure::usage(format!("{flag} works only with files of etcd and ZooKeeper; these are from Consul"))
-        .hint("leave it out")
+    Failure::usage(format!(
+        "{flag} works only with files of etcd and ZooKeeper; these are from Consul or Vault"
+    ))
+    .hint("leave it out")
 }
 
 /// Output that is gathered before it is written.

@@ -32,7 +32,7 @@ enum LabCommand {
     /// Start a cluster and wait until every member is ready
     #[command(
         after_long_help = "Examples:\n  quorate lab up etcd\n  quorate lab up etcd --nodes 5 --tls --name five\n  quorate lab up zookeeper --isolated\n\n\
-                           The lab uses the servers of this machine: $QUORATE_ETCD, $QUORATE_CONSUL or $QUORATE_ZOOKEEPER (a directory of \
+                           The lab uses the servers of this machine: $QUORATE_ETCD, $QUORATE_CONSUL, $QUORATE_VAULT or $QUORATE_ZOOKEEPER (a directory of \
                            jars), else those on PATH, else Debian's ZooKeeper. `quorate doctor` lists them.\n\n\
                            The servers use ports from 20000 to 31999; QUORATE_LAB_PORTS=FIRST-LAST changes this."
     )]
@@ -68,7 +68,7 @@ enum LabCommand {
 #[derive(Debug, Args)]
 struct UpArgs {
     /// System to run
-    #[arg(value_name = "BACKEND", value_parser = ["etcd", "zookeeper", "consul"])]
+    #[arg(value_name = "BACKEND", value_parser = ["etcd", "zookeeper", "consul", "vault"])]
     backend: String,
     /// Number of members
     #[arg(long, default_value = "3", value_name = "N", value_parser = clap::value_parser!(u8).range(1..=9))]

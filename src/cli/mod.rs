@@ -57,7 +57,7 @@ use fleet::observe_each_cluster;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-/// Operations toolkit for consensus clusters: etcd, ZooKeeper, Consul
+/// Operations toolkit for consensus clusters: etcd, ZooKeeper, Consul, Vault
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version = env!("QUORATE_VERSION"),  arg_required_else_help = true)]
 #[command(after_long_help = "Examples:\n  \

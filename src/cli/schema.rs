@@ -8,7 +8,8 @@ use crate::lab::state::Lab;
 use crate::nearest::closest_match;
 use crate::offline::zookeeper::ZookeeperLogLine;
 use crate::offline::{
-    ConsulFilesReport, InspectReport, LogLine, SnapshotReport, SurvivorsReport, ZookeeperFilesReport,
+    ConsulFilesReport, InspectReport, LogLine, SnapshotReport, SurvivorsReport, VaultFilesReport,
+    ZookeeperFilesReport,
 };
 use crate::probe::commit::CommitReport;
 use crate::probe::disk::DiskReport;
@@ -76,13 +77,18 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(ZookeeperLogLine),
     },
     KnownSchema {
+        name: "inspect-vault",
+        about: "quorate inspect -o json, for Vault files",
+        make: || schema_for!(VaultFilesReport<'_>),
+    },
+    KnownSchema {
         name: "inspect-consul",
         about: "quorate inspect -o json, for Consul files",
         make: || schema_for!(ConsulFilesReport<'_>),
     },
     KnownSchema {
         name: "inspect-consul-log",
-        about: "one line of quorate inspect --log -o json, for Consul",
+        about: "one line of quorate inspect --log -o json, for Consul and Vault",
         make: || schema_for!(super::inspect::consul::ConsulLogLine),
     },
     KnownSchema {

@@ -6,6 +6,7 @@ mod credentials;
 mod jaas;
 mod local;
 mod tunnels;
+mod vault;
 
 pub(super) use containers::open_api_server;
 pub(super) use credentials::{read_secret, token_auth};
@@ -40,14 +41,15 @@ pub struct TargetArgs {
     /// Separate the endpoints of a cluster with commas: etcd://HOST:PORT,HOST:PORT. With TLS:
     /// etcd+https://HOST:PORT. In pods: k8s://NAMESPACE/STATEFULSET, k8s://NAMESPACE or k8s://. In containers: docker://PROJECT or
     /// docker://CONTAINER. Without TARGET: the only cluster in the config file, else the endpoints in
-    /// $ETCDCTL_ENDPOINTS or $CONSUL_HTTP_ADDR, else the server that runs on this machine.
+    /// $ETCDCTL_ENDPOINTS or $CONSUL_HTTP_ADDR, else the server that runs on this machine. Vault comes last,
+    /// by $VAULT_ADDR or its server, unless you give --backend vault.
     #[arg(value_name = "TARGET")]
     pub targets: Vec<String>,
     /// All clusters in the config file
     #[arg(long, conflicts_with_all = ["targets", "endpoints"])]
     pub all: bool,
     /// System at --endpoints [default: that of the scheme or the port, else etcd]
-    #[arg(long, value_name = "etcd|zookeeper|consul", hide_short_help = true, help_heading = CONNECTION)]
+    #[arg(long, value_name = "etcd|zookeeper|consul|vault", hide_short_help = true, help_heading = CONNECTION)]
     pub backend: Option<String>,
     /// Client URLs of one cluster, separated by commas; instead of TARGET
     #[arg(long, value_delimiter = ',', value_name = "URL,…", conflicts_with = "targets", hide_short_help = true, help_heading = CONNECTION)]
@@ -82,7 +84,7 @@ pub struct TargetArgs {
     /// JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["user", "password_file", "token_file"], hide_short_help = true, help_heading = CONNECTION)]
     pub jaas_file: Option<PathBuf>,
-    /// File that contains the Consul token, or - for stdin
+    /// File that contains the token of Consul or Vault, or - for stdin
     #[arg(long, value_name = "FILE", conflicts_with = "user", hide_short_help = true, help_heading = CONNECTION)]
     pub token_file: Option<PathBuf>,
     /// Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod's own account]
@@ -354,14 +356,21 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
     if let Some(only) = config.clusters.iter().next().filter(|_| config.clusters.len() == 1) {
         return Ok(vec![declared(only)?]);
     }
-    for backend in BackendKind::ALL {
+    let asked = args
+        .backend
+        .as_deref()
+        .and_then(BackendKind::from_name)
+        .filter(|backend| vault::is_found_last(*backend));
+    for backend in
+        BackendKind::ALL.into_iter().filter(|backend| asked.is_none() && !vault::is_found_last(*backend))
+    {
         if let Some(endpoints) = credentials::find_endpoints(backend, context) {
             return Ok(vec![ad_hoc::parse_endpoints(Some(backend), &endpoints, args, context)?]);
         }
     }
     let names: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
-    let Some(first) = names.first() else {
-        return Ok(vec![local::find_local_target(args, context, search)?]);
+    let Some(first) = names.first().filter(|_| asked.is_none()) else {
+        return Ok(vec![local::find_local_target(asked, args, context, search)?]);
     };
     Err(Failure::usage(format!("no target, and the config file has several clusters: {}", names.join(", ")))
         .hint(format!(
@@ -372,7 +381,7 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
 
 fn no_target_hint() -> &'static str {
     "name a cluster in the config file, give a URL such as etcd://HOST:2379, zk://HOST:2181, consul://HOST:8500 (also of a \
-     client agent) or k8s://NAMESPACE, or start a temporary cluster with \
+     client agent), vault+https://HOST:8200 or k8s://NAMESPACE, or start a temporary cluster with \
      `quorate lab up etcd`. For a server that does not start: `quorate inspect LOGFILE`"
 }
 

@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 8);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 9);
 
 /// A checked config file.
 #[derive(Debug, Default)]

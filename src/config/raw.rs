@@ -30,7 +30,7 @@ pub(super) struct RawConfig {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawCluster {
-    /// `etcd`, `zookeeper` or `consul`
+    /// `etcd`, `zookeeper`, `consul` or `vault`
     #[schemars(with = "String")]
     pub(super) backend: Spanned<String>,
     /// Client addresses, such as `https://10.0.0.1:2379`; for ZooKeeper `HOST:2181`, with TLS `zk+tls://HOST:2281`. Or one
@@ -132,7 +132,7 @@ pub(super) struct RawAuth {
     /// JAAS file whose section `Client` has the SASL login of ZooKeeper; instead of `user`
     #[schemars(with = "Option<PathBuf>")]
     pub(super) jaas_file: Option<Spanned<PathBuf>>,
-    /// File that contains the ACL token of Consul
+    /// File that contains the token of Consul or Vault
     #[schemars(with = "Option<PathBuf>")]
     pub(super) token_file: Option<Spanned<PathBuf>>,
 }

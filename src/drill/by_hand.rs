@@ -49,6 +49,12 @@ impl DrillContext<'_> {
         let [goal, patience] = [self.request.max_outage, patience].map(humantime::format_duration);
         self.log(&format!("your turn: bring back all {} members, and lose no write", self.request.nodes));
         self.log(&format!("clients must write again within {goal}; the drill waits for {patience}"));
+        if self.request.backend.profile().members.starts_sealed {
+            self.log(&format!(
+                "the unseal key is in {}",
+                self.entry.dir.join(crate::lab::UNSEAL_KEY_FILE).display()
+            ));
+        }
         self.log(&format!("begin in another terminal with: {check}"));
         Ok(())
     }

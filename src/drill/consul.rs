@@ -40,6 +40,11 @@ impl DrillSystem for ConsulSystem {
         Ok(Box::new(client) as Box<dyn KeyValueClient>)
     }
 
+    fn explain_unsuited(&self, scenario: &str) -> Option<&'static str> {
+        (scenario == "corrupt-survivor")
+            .then_some("its recovery reads no files of the survivors: their servers send the data themselves")
+    }
+
     async fn restore(
         &self,
         drill: &DrillContext<'_>,
@@ -75,7 +80,9 @@ impl DrillSystem for ConsulSystem {
         let stream = consul.open_stream(&member.endpoint, SnapshotSource::Cluster, connect, idle).await;
         let path = member.data_dir.with_extension("after-restore");
         let dir = path.parent().unwrap_or(&path);
-        let received = receive_archive(stream.map_err(describe)?.as_mut(), dir, &mut |_, _| {}).await?;
+        let received =
+            receive_archive(drill.target.backend, stream.map_err(describe)?.as_mut(), dir, &mut |_, _| {})
+                .await?;
         received.save_at(&path)?;
         Ok(Box::new(ConsulKeys(FileSource::open(&path)?)) as SnapshotKeys)
     }

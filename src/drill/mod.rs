@@ -24,6 +24,7 @@ pub mod scenarios;
 mod steps;
 mod system;
 pub mod timeline;
+mod vault;
 mod writer;
 mod zookeeper;
 

@@ -17,7 +17,6 @@ pub const SCENARIO: Scenario = Scenario {
             backup. Expected: no obstacle.",
     nodes: 1,
     needs: &[Requirement::Cluster],
-    unsuited: &[],
     run: None,
 };
 

@@ -211,7 +211,7 @@ pub struct DrillReport {
     pub id: String,
     /// Name of the scenario.
     pub scenario: String,
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     pub backend: String,
     /// Version of the servers.
     pub server_version: String,

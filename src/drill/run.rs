@@ -56,6 +56,8 @@ pub struct DrillRequest {
     pub keep: bool,
     /// A command for `sh -c` that checks the recovered cluster.
     pub verify_with: Option<String>,
+    /// A command for `sh -c` that unseals a restored Vault.
+    pub unseal_with: Option<String>,
     /// Clients must be able to write again this long after the fault.
     pub max_outage: Duration,
     /// This program, for the lab's config file.
@@ -123,8 +125,10 @@ pub async fn run(
         };
         run_scenario(&drill, &mut writes).await
     };
+    let holds_keys = request.snapshot.is_none() && !request.by_hand;
     let ended = tokio::select! {
         ended = scenario => Some(ended),
+        Err(error) = lab::keep_unsealed(&lab), if holds_keys => Some(Err(error.into())),
         () = stop => None,
     };
     if let Some(Err(ScenarioError(why))) = &ended {

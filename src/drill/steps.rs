@@ -262,6 +262,7 @@ impl DrillContext<'_> {
         let mut child = trust::async_command("sh");
         child.arg("-c").arg(command).kill_on_drop(true).stdin(std::process::Stdio::null());
         child.env("QUORATE_CONFIG", &lab.config).env("QUORATE_DRILL_ENDPOINTS", lab.endpoints().join(","));
+        child.envs(self.system.list_client_variables(&self.target));
         let limit = Deadline::after(VERIFY_WITH_TIMEOUT);
         let ran = self.timeline.time_phase("verify-with", limit.run(child.output())).await;
         const WHAT: &str = "the --verify-with command succeeds";

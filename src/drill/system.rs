@@ -5,6 +5,7 @@ use super::consul::ConsulSystem;
 use super::context::{DrillContext, ScenarioError};
 use super::etcd::EtcdSystem;
 use super::oracle::WriteOperation;
+use super::vault::VaultSystem;
 use super::zookeeper::ZookeeperSystem;
 use crate::consent::Consent;
 use crate::facts::{BackendKind, FileFacts, Trouble};
@@ -30,6 +31,16 @@ pub(super) trait DrillSystem: Sync {
         endpoint: &str,
         deadline: Deadline,
     ) -> Result<Box<dyn KeyValueClient>, String>;
+
+    /// Why the scenario with this name means nothing for it, as a sentence fragment.
+    fn explain_unsuited(&self, _scenario: &str) -> Option<&'static str> {
+        None
+    }
+
+    /// What leads its own client to the lab, in commands of the user.
+    fn list_client_variables(&self, _: &Target) -> Vec<(&'static str, String)> {
+        Vec::new()
+    }
 
     /// Arguments for servers that get a user's data: what listens must ask for a login.
     fn closing_arguments(&self) -> &'static [&'static str] {
@@ -101,6 +112,7 @@ pub(super) fn find_system(backend: BackendKind) -> &'static dyn DrillSystem {
         BackendKind::Etcd => &EtcdSystem,
         BackendKind::Zookeeper => &ZookeeperSystem,
         BackendKind::Consul => &ConsulSystem,
+        BackendKind::Vault => &VaultSystem,
     }
 }
 

@@ -1,14 +1,13 @@
 //! `quorate inspect` on files of Consul, for people: damage first, then the snapshot, what goes with it, and the log.
 
 use super::Page;
-use super::files::{MAX_ROWS, write_stored_damages, write_verdict};
+use super::files::{MAX_ROWS, write_remarks, write_stored_damages, write_verdict};
 use super::text::escape;
 use crate::facts::{
     ConsulChecksum, ConsulDataDir, ConsulFiles, ConsulLog, ConsulRaftSnapshot, ConsulSecrets, ConsulSnapshot,
     ConsulVaultStorage, FilesVerdict,
 };
 use crate::value::{format_bytes, format_count};
-use anstyle::AnsiColor;
 
 /// Writes what the files hold.
 pub(super) fn write_consul_files(files: &ConsulFiles, page: &mut Page) {
@@ -43,12 +42,7 @@ fn write_title(files: &ConsulFiles, page: &mut Page) {
 
 fn write_troubles(files: &ConsulFiles, page: &mut Page) {
     write_stored_damages(&files.damages, files.more_damages, page);
-    for unread in &files.unread {
-        page.hanging("  unread", AnsiColor::Magenta, &escape(unread));
-    }
-    for note in &files.notes {
-        page.hanging("  note", AnsiColor::Cyan, &escape(note));
-    }
+    write_remarks(&files.unread, &files.notes, page);
 }
 
 fn write_snapshot_details(snapshot: &ConsulSnapshot, files: &ConsulFiles, page: &mut Page) {

@@ -4,6 +4,7 @@ use super::Page;
 use super::consul_files::write_consul_files;
 use super::etcd_files::write_etcd_files;
 use super::text::escape;
+use super::vault_files::write_vault_files;
 use super::zookeeper_files::write_zookeeper_files;
 use crate::facts::{FileFacts, FilesVerdict, StoredDamage};
 use anstyle::AnsiColor;
@@ -25,6 +26,7 @@ pub fn write_files(files: &FileFacts, detail: FilesDetail, page: &mut Page) {
         FileFacts::Etcd(files) => write_etcd_files(files, detail, page),
         FileFacts::Zookeeper(files) => write_zookeeper_files(files, page),
         FileFacts::Consul(files) => write_consul_files(files, page),
+        FileFacts::Vault(files) => write_vault_files(files, detail, page),
     }
 }
 
@@ -55,4 +57,13 @@ pub(super) fn write_damages(damages: impl ExactSizeIterator<Item = String>, more
 
 pub(super) fn write_stored_damages(damages: &[StoredDamage], more: u64, page: &mut Page) {
     write_damages(damages.iter().map(|damage| format!("{}: {}", damage.at, damage.what)), more, page);
+}
+
+pub(super) fn write_remarks(unread: &[String], notes: &[String], page: &mut Page) {
+    for unread in unread {
+        page.hanging("  unread", AnsiColor::Magenta, &escape(unread));
+    }
+    for note in notes {
+        page.hanging("  note", AnsiColor::Cyan, &escape(note));
+    }
 }

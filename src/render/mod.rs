@@ -31,6 +31,7 @@ mod survivors;
 mod table;
 mod text;
 mod consul_files;
+mod vault_files;
 mod zookeeper_files;
 
 pub use consul_files::{write_consul_log_header, write_consul_log_line};

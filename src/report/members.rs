@@ -72,6 +72,14 @@ fn store_numbers(member: &Member, native: &NativeFacts) -> StoreNumbers {
         NativeFacts::Zookeeper(zookeeper) => {
             zookeeper.members.iter().filter_map(|m| Some((&m.id, *m.zxid.known()?))).collect()
         }
+        NativeFacts::Vault(vault) => {
+            let highest = vault.servers.iter().filter_map(|server| server.applied_index).max();
+            let own = vault.find_answer(member).and_then(|server| server.applied_index);
+            return StoreNumbers {
+                applied_lag: highest.zip(own).map(|(highest, own)| highest - own),
+                ..StoreNumbers::default()
+            };
+        }
         NativeFacts::Consul(consul) => {
             consul.members.iter().filter_map(|m| Some((&m.id, *m.applied_index.known()?))).collect()
         }

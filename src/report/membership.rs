@@ -19,7 +19,7 @@ pub struct MemberListReport {
     pub taken_at: String,
     /// Target's name.
     pub cluster: String,
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     pub backend: &'static str,
     /// Hex cluster id; `null` if no member reported it.
     pub cluster_id: Option<String>,
@@ -108,7 +108,7 @@ pub struct ChangeReport {
     pub taken_at: String,
     /// Target's name.
     pub cluster: String,
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     pub backend: &'static str,
     /// Hex cluster id.
     pub cluster_id: Option<String>,

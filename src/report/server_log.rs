@@ -15,7 +15,7 @@ pub struct ServerLogReport {
     pub path: String,
     /// All that were given.
     pub paths: Vec<String>,
-    /// `etcd`, `zookeeper`, `consul`; `null` if no line shows it.
+    /// `etcd`, `zookeeper`, `consul`, `vault`; `null` if no line shows it.
     pub backend: Option<&'static str>,
     /// Whether only the end of a log was searched for causes. `history` covers all of it.
     pub truncated: bool,

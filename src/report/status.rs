@@ -25,7 +25,7 @@ pub struct StatusReport {
 pub struct ClusterStatus {
     /// Target's name.
     pub name: String,
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     pub backend: &'static str,
     /// Hex cluster id; `null` if no member reported it.
     pub cluster_id: Option<String>,

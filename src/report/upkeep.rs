@@ -15,7 +15,7 @@ pub struct UpkeepReport {
     pub taken_at: String,
     /// Target's name.
     pub cluster: String,
-    /// `etcd`, `zookeeper`, `consul`.
+    /// `etcd`, `zookeeper`, `consul`, `vault`.
     pub backend: &'static str,
     /// Hex cluster id; `null` if the system has none.
     pub cluster_id: Option<String>,

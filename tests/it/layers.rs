@@ -169,15 +169,14 @@ const REGISTRIES: [&str; 17] = [
     "src/drill/system.rs",
 ];
 
-/// They only say of which system a file or a drill is, and decide nothing by it.
-const LABELLERS: [&str; 7] = [
+/// They only say of which system a file is, and decide nothing by it.
+const LABELLERS: [&str; 6] = [
     "files/src/offline/manifest.rs",
     "files/src/offline/recognise.rs",
     "backups/src/snapshot/identify.rs",
     "backups/src/snapshot/receive.rs",
     "backups/src/snapshot/server_files.rs",
     "src/cli/snapshot/compared.rs",
-    "src/drill/scenarios/corrupt_survivor.rs",
 ];
 
 /// Fails with the lines outside tests that `is_wrong` finds. It gets the path in the repository, and the line.

@@ -1,6 +1,7 @@
 //! Quorum arithmetic. Pure numbers in, numbers and one verdict out; everything that decides about quorum uses this file.
 
 mod forming;
+mod sealed;
 #[cfg(test)]
 mod verdict_tests;
 mod votes;
@@ -86,7 +87,8 @@ pub struct Quorum {
 /// no leader; or when a majority refuses the read. Everything else is unknown.
 pub fn assess_quorum(facts: &CommonFacts) -> Quorum {
     let seen = VoterCounts::from_facts(facts);
-    let (state, mut failures_until_stuck, mut why) = judge_quorum(facts, &seen);
+    let (state, mut failures_until_stuck, mut why) =
+        sealed::adjust_verdict(facts, judge_quorum(facts, &seen));
     if has_unknown_voters(facts) && failures_until_stuck.is_some_and(|margin| margin > 0) {
         failures_until_stuck = None;
         why.push_str("; no server reports the member list, so there may be more voters");
@@ -140,7 +142,10 @@ pub fn list_serving_voters(facts: &CommonFacts) -> impl Iterator<Item = &Member>
     let leader = agreed_leader(facts);
     facts.voters().filter(move |voter| {
         voter.is_vouched_for
-            || voter.reachable && !voter.fails_clients && follows_leader(facts, voter, leader.as_deref())
+            || voter.reachable
+                && !voter.fails_clients
+                && !voter.role.is_inactive()
+                && follows_leader(facts, voter, leader.as_deref())
     })
 }
 
@@ -167,7 +172,7 @@ impl<'a> VoterCounts<'a> {
         let leader = agreed_leader(facts);
 
         let voters = facts.voters().count();
-        let answering = || facts.voters().filter(|m| m.reachable);
+        let answering = || facts.voters().filter(|m| m.reachable && !m.role.is_inactive());
         let serving = || list_serving_voters(facts);
         let gone = |by: fn(TroubleKind) -> bool| {
             facts.voters().filter(|m| m.trouble.as_ref().is_some_and(|t| by(t.kind))).count()
@@ -191,6 +196,7 @@ impl<'a> VoterCounts<'a> {
         let out = |m: &&Member| {
             let trouble = m.trouble.as_ref().map(|t| t.kind).filter(|_| !m.reachable);
             waits(m)
+                || m.role.is_inactive()
                 || trouble.is_some_and(|kind| {
                     kind.proves_down()
                         || kind == TroubleKind::PeerCertificateExpired

@@ -9,7 +9,7 @@ use quorate_files::{files, format, offline, os, private, trust};
 use quorate_model::{
     address, consent, facts, failure, membership, profile, quorum, quote, start, stored, value,
 };
-use quorate_reach::{deadline, diagnostic, dialer, host, service, suggest, target, transport};
+use quorate_reach::{deadline, diagnostic, dialer, host, interrupt, service, suggest, target, transport};
 use quorate_systems::{backend, discovery, lab};
 
 pub mod plan;

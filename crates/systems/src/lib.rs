@@ -24,3 +24,4 @@ mod system;
 mod etcd;
 mod zookeeper;
 mod consul;
+mod vault;

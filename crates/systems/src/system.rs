@@ -24,5 +24,6 @@ pub(crate) fn find_system(kind: BackendKind) -> &'static dyn System {
         BackendKind::Etcd => &crate::etcd::EtcdSystem,
         BackendKind::Zookeeper => &crate::zookeeper::ZookeeperSystem,
         BackendKind::Consul => &crate::consul::ConsulSystem,
+        BackendKind::Vault => &crate::vault::VaultSystem,
     }
 }

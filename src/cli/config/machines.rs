@@ -161,6 +161,7 @@ mod tests {
             peers: Default::default(),
             java_properties: Default::default(),
             consul: None,
+            vault: None,
             found_as: String::new(),
         };
         let at =

@@ -65,7 +65,7 @@ pub(in crate::cli) struct DueArgs {
     scenario: Vec<String>,
     /// Count only drills of this system
     ///
-    /// etcd, zookeeper or consul. Default: etcd; if no cluster of the config file is etcd, each of its systems.
+    /// etcd, zookeeper, consul or vault. Default: etcd; if no cluster of the config file is etcd, each of its systems.
     #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
     backend: Option<String>,
     /// Count only drills with this server version, such as 3.6 or 3.6.16

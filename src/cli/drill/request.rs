@@ -189,6 +189,11 @@ pub(super) fn prepare_drill(
     if given.or(saved).is_none() && !list_other_systems(context).is_empty() {
         context.notify(&format!("warning: this drills {}, which no cluster of the config file runs: name a cluster after the scenario", backend.name()));
     }
+    if args.unseal_with.is_some() && !(snapshot.is_some() && backend.profile().members.starts_sealed) {
+        return Err(Failure::usage(
+            "--unseal-with works only with the scenario `restore`, for a backup of Vault",
+        ));
+    }
     let version = args.version.clone().or_else(|| target.as_ref()?.choose_version(context));
     let voters = args.nodes.map(u64::from).or_else(|| target.as_ref()?.cluster.voters);
     if let Some(target) =
@@ -228,6 +233,7 @@ pub(super) fn prepare_drill(
         allow_network: args.allow_network,
         keep: args.keep,
         verify_with: args.verify_with.clone(),
+        unseal_with: args.unseal_with.clone(),
         max_outage: args.max_outage.unwrap_or(if args.by_hand { MAX_OUTAGE_BY_HAND } else { MAX_OUTAGE }),
         quorate: std::env::current_exe()?,
     })

@@ -84,11 +84,12 @@ pub(in crate::cli) struct RunArgs {
     pub(super) keys: IdentityArgs,
     /// Run `restore` even if its server cannot be isolated
     ///
-    /// A restored Consul connects to its peers and its Vault, and changes them. Use this only on a machine that cannot
+    /// A restored Consul connects to its peers and its Vault, and changes them. A restored Vault revokes real credentials.
+    /// Use this only on a machine that cannot
     /// reach production. The record of the drill says that it was not isolated.
     #[arg(long, hide_short_help = true)]
     pub(super) allow_network: bool,
-    /// System: etcd, zookeeper or consul [default: etcd]
+    /// etcd, zookeeper, consul or vault [default: etcd]
     #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
     pub(super) backend: Option<String>,
     /// Server version [default: first one found]
@@ -111,6 +112,12 @@ pub(in crate::cli) struct RunArgs {
     /// fails.
     #[arg(long, value_name = "COMMAND")]
     pub(super) verify_with: Option<String>,
+    /// With `restore` of Vault: a command that unseals it
+    ///
+    /// A shell command (`sh -c`) that gets $VAULT_ADDR and $VAULT_CACERT. Let it read the keys: other users can see its text.
+    /// Without it, the drill waits for the key holders.
+    #[arg(long, value_name = "COMMAND", hide_short_help = true)]
+    pub(super) unseal_with: Option<String>,
     /// Longest outage allowed [default: 5m; by hand 30m]
     ///
     /// The drill fails if clients cannot write again this long after the fault, or after the start of the restore. By hand,

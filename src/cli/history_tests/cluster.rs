@@ -168,8 +168,8 @@ impl Cluster {
             servers.iter_mut().zip(&mut self.logs).filter(|(one, _)| one.process == Process::Running)
         {
             own.clone_from(&log);
-            // Autopilot.
-            if self.backend == BackendKind::Consul {
+            // Autopilot. Vault has `retry_join` and auto-unseal here.
+            if matches!(self.backend, BackendKind::Consul | BackendKind::Vault) {
                 server.listing = Listing::Voter;
             }
         }

@@ -179,6 +179,7 @@ impl Laptop<'_> {
                 cluster().seed(find_server(&one.joiner.name))
             }
             AnyOperation::JoinGossip(_) => {}
+            AnyOperation::AwaitUnseal(one) => return cluster().serves(find_server(&one.name)),
             other => unreachable!("the model does not know {other:?}"),
         }
         true

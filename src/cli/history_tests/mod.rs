@@ -412,4 +412,9 @@ mod matrix {
     fn ten_thousand_histories_of_consul() {
         assert_all_end_whole(BackendKind::Consul, 10_000);
     }
+
+    #[test]
+    fn ten_thousand_histories_of_vault() {
+        assert_all_end_whole(BackendKind::Vault, 10_000);
+    }
 }

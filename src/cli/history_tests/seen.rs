@@ -1,7 +1,7 @@
 //! The model as facts and sites, and what the real planners, guards and checks say about them.
 
 use super::cluster::{Listing, Process, Server, View, name};
-use crate::checks::testing::{consul_cluster, etcd_cluster, zookeeper_ensemble};
+use crate::checks::testing::{consul_cluster, etcd_cluster, vault_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
 use crate::cli::check::prefer_open_runs;
 use crate::facts::*;
@@ -34,6 +34,7 @@ pub(super) fn build_facts(backend: BackendKind, view: &View) -> Facts {
         BackendKind::Etcd => etcd_cluster(size),
         BackendKind::Zookeeper => zookeeper_ensemble(size),
         BackendKind::Consul => consul_cluster(size),
+        BackendKind::Vault => vault_cluster(size),
     };
     for (at, server) in view.servers.iter().enumerate() {
         sample = match server.process {
@@ -65,14 +66,14 @@ pub(super) fn build_facts(backend: BackendKind, view: &View) -> Facts {
 }
 
 pub(super) fn build_start(backend: BackendKind, at: usize, server: Server) -> StartFacts {
-    let is_consul = backend == BackendKind::Consul;
+    let reads_peers_file = matches!(backend, BackendKind::Consul | BackendKind::Vault);
     StartFacts {
         data_dir: format!("/data/{}", name(at)),
         has_data: Observed::Known(server.has_data),
-        has_peers_file: server.leaves_others && is_consul,
+        has_peers_file: server.leaves_others && reads_peers_file,
         settings: Observed::Known(StartSettings {
             place: "its settings".into(),
-            serves_alone: server.leaves_others && !is_consul,
+            serves_alone: server.leaves_others && !reads_peers_file,
             bootstraps_alone: server.bootstraps_alone,
             ..StartSettings::default()
         }),
@@ -102,7 +103,10 @@ fn build_site(backend: BackendKind, at: usize, server: Server) -> Site {
 /// `None` if it is refused.
 pub(super) fn make_plan(backend: BackendKind, view: &View, work: Work) -> Option<Plan> {
     let facts = build_facts(backend, view);
-    let target = Target::new("sample".into(), backend, Vec::new());
+    let mut target = Target::new("sample".into(), backend, Vec::new());
+    for at in (0..view.servers.len()).filter(|_| backend == BackendKind::Vault) {
+        target.members.entry(name(at)).or_default().endpoint = Some(format!("https://{}:8200", name(at)));
+    }
     let upkeep = Upkeep { target: &target, facts: &facts, run_id: "r".into(), run_dir: "/state".into() };
     let site = |at: usize| build_site(backend, at, view.servers[at]);
     let Work::Replace(at) = work else {

@@ -1,4 +1,4 @@
-//! `quorate inspect --log` on files of Consul.
+//! `quorate inspect --log` on files of Consul and Vault.
 
 use super::{InspectArgs, OUTPUT_CHUNK_BYTES, reject_for_consul};
 use crate::cli::{Context, OutputFormat};
@@ -11,7 +11,7 @@ use serde::Serialize;
 use std::io;
 use std::path::Path;
 
-/// One line of `quorate inspect --log -o json` for Consul.
+/// One line of `quorate inspect --log -o json` for Consul and Vault.
 #[derive(Serialize, JsonSchema)]
 pub(in crate::cli) struct ConsulLogLine {
     /// `quorate.inspect-consul-log/v1`.
@@ -25,7 +25,7 @@ pub(super) fn play_back_log(args: &InspectArgs, path: &Path, context: &Context) 
         return Err(reject_for_consul("--wal-dir"));
     }
     if args.values {
-        return Err(Failure::usage("--values works only with files of etcd; these are from Consul")
+        return Err(Failure::usage("--values works only with files of etcd; these are from Consul or Vault")
             .hint("leave it out"));
     }
     let mut page = Page::new(context.style());

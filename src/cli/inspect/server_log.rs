@@ -1,6 +1,6 @@
 //! `quorate inspect LOGFILE…`: why a server failed, and what happened in its cluster, by text logs.
 
-use crate::causes::{LoggedServer, read_any_log};
+use crate::causes::{LoggedServer, is_nomad_log, read_any_log};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::{Failure, FailureKind};
 use crate::log_files::{LogText, strip_rotation};
@@ -125,7 +125,7 @@ fn read_path(path: &Path, context: &Context) -> Result<Option<ReadLog>, Failure>
             context.notify("Paste the log, then press Ctrl-D.");
         }
         let text = LogText::open(io::stdin().lock())?.ok_or_else(|| {
-            Failure::usage("standard input is not a log of etcd, ZooKeeper or Consul")
+            Failure::usage("standard input is not a log of etcd, ZooKeeper, Consul or Vault")
                 .hint("servers log to stderr: add 2>&1 to the command before the pipe")
         })?;
         return read_text(text, path, context).map(Some);
@@ -203,6 +203,12 @@ fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<Re
     let tail = tail.bytes.make_contiguous();
     // The first line of a tail is incomplete.
     let start = tail.iter().position(|byte| *byte == b'\n').filter(|_| is_truncated).unwrap_or(0);
+    if is_nomad_log(tail) {
+        return Err(Failure::usage(format!(
+            "{}: this is a log of Nomad, which quorate does not support",
+            path.display()
+        )));
+    }
     let servers = read_any_log(&tail[start..]).map_err(fail)?;
     Ok(ReadLog { digests, servers, is_truncated, is_incomplete: ending.is_err() || reader.has_left_out })
 }

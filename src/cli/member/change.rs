@@ -48,7 +48,7 @@ impl ChangeOptions {
 /// It joins as a learner, which receives the log but does not vote. If the config file has `host`, `data_dir` and `service`
 /// of NAME, quorate starts it there, waits until it has caught up, and gives it a vote. Old data there is renamed and kept.
 ///
-/// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`. A Consul server adds
+/// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`. A Consul or Vault server adds
 /// itself when it starts, and autopilot gives it a vote.
 #[derive(Debug, Args)]
 #[command(
@@ -69,7 +69,7 @@ pub(in crate::cli) struct AddArgs {
     target: TargetArgs,
     /// Peer URLs of the new member
     ///
-    /// ZooKeeper: HOST:2888,HOST:3888, and HOST:2181 if its client port is not that of the others. Consul needs none.
+    /// ZooKeeper: HOST:2888,HOST:3888, and HOST:2181 if its client port is not that of the others. Consul and Vault need none.
     #[arg(long, value_delimiter = ',', value_name = "URL,…")]
     peer_urls: Vec<String>,
     /// Add it as a voter at once
@@ -247,7 +247,7 @@ pub(super) fn check_peer_urls(backend: BackendKind, urls: &[String]) -> Result<(
     let (form, valid, least): (_, fn(&str) -> bool, _) = match backend.profile().members.joining {
         JoinMethod::AsLearner => ("http://HOST:PORT or https://HOST:PORT", is_peer_url, 1),
         JoinMethod::ByNumber => ("HOST:2888,HOST:3888", is_host_port, 2),
-        JoinMethod::ByGossip => return Ok(()),
+        JoinMethod::ByGossip | JoinMethod::ByRequest => return Ok(()),
     };
     let enough = urls.len() >= least;
     match urls.iter().find(|url| !valid(url)) {

@@ -165,7 +165,14 @@ pub(super) fn change_with_machine(
     let joining = Joining {
         name: new.name,
         server_id: machines.server_id.as_deref(),
-        peer_urls: if subject.facts.native.consul().is_some() { &[] } else { new.peer_urls },
+        peer_urls: if matches!(
+            subject.target.backend.profile().members.joining,
+            JoinMethod::ByGossip | JoinMethod::ByRequest
+        ) {
+            &[]
+        } else {
+            new.peer_urls
+        },
         machine: &machines.new,
         old: new.old,
         old_machine: machines.old.as_ref(),
@@ -268,7 +275,7 @@ async fn find_machines(
         .into());
     }
     let server_id = match target.backend.profile().members.joining {
-        JoinMethod::AsLearner | JoinMethod::ByGossip => None,
+        JoinMethod::AsLearner | JoinMethod::ByGossip | JoinMethod::ByRequest => None,
         JoinMethod::ByNumber => {
             let same = new.find_same_member().map(|old| old.id.clone());
             let id = same.or_else(|| machine.find_server_id(new.peer_urls.first()?));

@@ -6,7 +6,7 @@ use super::machine::{MachineOptions, NewServer, change_with_machine, declare_con
 use super::{ObservedCluster, member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, TargetArgs};
-use crate::facts::Member;
+use crate::facts::{Member, Role};
 use crate::failure::Failure;
 use crate::profile::JoinMethod;
 use crate::suggest::suggest_command;
@@ -57,7 +57,7 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     let mut subject = ObservedCluster::observe_with_machines(&target, context)?;
     declare_containers(&mut subject, &args.machine)?;
     let member = subject.find_member(&word).map_err(|failure| advise_to_add(failure, &word, &subject))?;
-    if member.reachable && !args.even_if_alive {
+    if member.reachable && member.role != Role::Uninitialized && !args.even_if_alive {
         return Err(live_member_failure(member, &subject));
     }
     if member.reachable {
@@ -66,7 +66,7 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     let own_name = match subject.target.backend.profile().members.joining {
         // Its number is its identity, and goes to the server that takes its place.
         JoinMethod::ByNumber => format!("server.{}", member.id),
-        JoinMethod::AsLearner | JoinMethod::ByGossip => member.name.clone(),
+        JoinMethod::AsLearner | JoinMethod::ByGossip | JoinMethod::ByRequest => member.name.clone(),
     };
     let Some(name) = args.name.clone().or_else(|| Some(own_name).filter(|n| !n.is_empty())) else {
         return Err(Failure::usage(format!("{} has no name", member.label())).hint(format!(
@@ -110,6 +110,11 @@ fn own_addresses(member: &Member, subject: &ObservedCluster) -> Vec<String> {
 fn live_member_failure(member: &Member, subject: &ObservedCluster) -> Failure {
     let label = member.label();
     let target = &subject.target;
+    if member.role == Role::Sealed {
+        return Failure::refused(format!("{label} is only sealed"))
+            .hint("unseal it: `quorate runbook show vault-sealed`")
+            .hint("if its data cannot be unsealed, give --even-if-alive");
+    }
     Failure::refused(format!("{label} still answers"))
         .hint(format!(
             "keep it until its successor votes: `{}`, start that one, `{}`, then `{}`",

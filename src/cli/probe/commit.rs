@@ -124,17 +124,21 @@ fn choose_member<'f>(
 }
 
 fn describe_writes(target: &Target, api: &dyn CommitProbe, through: &Member, plan: CommitPlan) -> String {
-    let held_by = api.expires_with();
+    let end = match api.expires_with() {
+        Some(held_by) => format!(
+            ", under a {held_by} of {} s; then the key and the {held_by} are removed",
+            SCRATCH_TTL.as_secs()
+        ),
+        None => "; then the key is removed".to_owned(),
+    };
     escape(&format!(
-        "{} writes of {VALUE_BYTES} bytes to one key {}… of {}, through {} ({}) at {}, under a {held_by} of {} s; then \
-         the key and the {held_by} are removed",
+        "{} writes of {VALUE_BYTES} bytes to one key {}… of {}, through {} ({}) at {}{end}",
         plan.writes,
         api.key_prefix(),
         target.name,
         through.label(),
         through.role.name(),
         through.endpoint.as_deref().unwrap_or_default(),
-        SCRATCH_TTL.as_secs(),
     ))
 }
 
@@ -193,7 +197,8 @@ async fn remove_scratch(scratch: &mut dyn ScratchKey, plan: CommitPlan) -> Resul
     }
 }
 
-fn scratch_failure(held_by: &str, target: &Target, trouble: Trouble) -> Failure {
+fn scratch_failure(held_by: Option<&str>, target: &Target, trouble: Trouble) -> Failure {
+    let Some(held_by) = held_by else { return Failure::failed(format!("cannot write the key: {trouble}")) };
     let failure = Failure::failed(format!("cannot create the {held_by}: {trouble}"));
     match trouble.kind {
         TroubleKind::Unauthenticated | TroubleKind::PermissionDenied
@@ -221,7 +226,7 @@ fn progress_bar(plan: CommitPlan, context: &Context) -> ProgressBar {
     }
 }
 
-fn write_table(report: &CommitReport, held_by: &str, page: &mut Page) {
+fn write_table(report: &CommitReport, held_by: Option<&str>, page: &mut Page) {
     writeln!(
         page,
         "{}  {}  through {} ({}) at {}",
@@ -256,9 +261,11 @@ fn write_table(report: &CommitReport, held_by: &str, page: &mut Page) {
         render::write_histogram(&report.histogram, page);
     }
     let key = escape(&report.key);
-    match &report.not_removed {
-        None => writeln!(page, "\nremoved {key} and its {held_by}"),
-        Some(why) => writeln!(
+    match (&report.not_removed, held_by) {
+        (None, None) => writeln!(page, "\nremoved {key}"),
+        (Some(why), None) => writeln!(page, "\n{key} could not be removed ({})", escape(why)),
+        (None, Some(held_by)) => writeln!(page, "\nremoved {key} and its {held_by}"),
+        (Some(why), Some(held_by)) => writeln!(
             page,
             "\n{key} could not be removed ({}); its {held_by} removes it {} s after the cluster has a quorum again",
             escape(why),

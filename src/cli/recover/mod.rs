@@ -116,7 +116,7 @@ struct PlanningArgs {
     skip_trial: bool,
     #[command(flatten)]
     backup_login: trial::BackupLoginArgs,
-    /// ZooKeeper and Consul: make the server that is left the only voter
+    /// Except for etcd: make the server that is left the only voter
     ///
     /// Use it if new servers get other addresses. Add them afterwards with `quorate member add`. The old data of lost
     /// members is set aside where their hosts are known.

@@ -32,7 +32,7 @@ pub(super) struct BackupLoginArgs {
     /// etcd: the user of --backup-password-file [default: that of the usual login]
     #[arg(long, value_name = "NAME", requires = "backup_password_file", hide_short_help = true)]
     backup_user: Option<String>,
-    /// Consul: file with a management token at the time of the backup
+    /// Consul, Vault: file with a token from the time of the backup
     ///
     /// Needed if the backup does not contain the usual token, which is for the cluster as it is now.
     #[arg(long, value_name = "FILE", conflicts_with = "backup_password_file", hide_short_help = true)]
@@ -96,7 +96,7 @@ impl BackupLoginArgs {
                 Err(Failure::usage("--backup-password-file is only for etcd").hint("leave it out"))
             }
             (None, Some(_), ..) => {
-                Err(Failure::usage("--backup-token-file is only for Consul").hint("leave it out"))
+                Err(Failure::usage("--backup-token-file is only for Consul and Vault").hint("leave it out"))
             }
         }
     }

@@ -1,5 +1,6 @@
 //! Targets that are given by their addresses, and not by a name in the config file.
 
+use super::vault::is_found_last;
 use super::{TargetArgs, credentials, parse_backend};
 use crate::address::{redact_argument, redact_credentials};
 use crate::cli::Context;
@@ -62,7 +63,7 @@ fn parse_entries(list: &str) -> Result<Vec<Entry>, Failure> {
         let message = format!("a URL must not contain credentials, or a query: {}", redact_credentials(list));
         return Err(Failure::usage(message).hint("write only HOST:PORT").hint(
             "give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; \
-             for Consul, --token-file FILE",
+             for Consul and Vault, --token-file FILE",
         ));
     }
     let entries: Vec<Entry> = split_list(list).map(parse_entry).collect::<Result<_, _>>()?;
@@ -111,7 +112,7 @@ pub(super) fn parse_target(text: &str, args: &TargetArgs, context: &Context) -> 
             None => format!("://{shown}"),
         };
         return Err(Failure::usage(format!("`{shown}` does not say which backend runs there"))
-            .hint(format!("write etcd{rest}, or the same with zk or consul")));
+            .hint(format!("write etcd{rest}, or the same with zk, consul or vault")));
     };
     // A CA or a client certificate means TLS, as it does for etcdctl. For ZooKeeper, its own settings decide.
     let wants_tls =
@@ -132,7 +133,10 @@ pub(super) fn parse_endpoints(
     context: &Context,
 ) -> Result<Target, Failure> {
     let mut entries = parse_entries(list)?;
-    let backend = choose_backend(given, &entries)?.unwrap_or(BackendKind::DEFAULT);
+    let is_named = given.is_some() || entries.iter().any(|entry| entry.backend.is_some());
+    let backend = choose_backend(given, &entries)?
+        .filter(|backend| is_named || !is_found_last(*backend))
+        .unwrap_or(BackendKind::DEFAULT);
     let files = credentials::ad_hoc_tls(backend, args, context);
     if backend.profile().client.protocol == ClientProtocol::Http
         && (files.ca.is_some() || files.cert.is_some())

@@ -1,6 +1,6 @@
 //! Targets in pods and containers.
 
-use super::{TargetArgs, credentials};
+use super::{TargetArgs, credentials, vault};
 use crate::cli::{Context, block_on};
 use crate::config::ClusterConfig;
 use crate::containers::docker::DockerSearch;
@@ -46,7 +46,7 @@ impl<'a> ContainerSearch<'a> {
             self.search(url, &self.args.api_access(self.context), None, self.args.token_file.is_none())?;
         found.clusters.retain(|cluster| wanted.is_none_or(|wanted| cluster.target.backend == wanted));
         if found.clusters.is_empty() {
-            let systems = wanted.map_or("etcd, ZooKeeper or Consul", BackendKind::name);
+            let systems = wanted.map_or("etcd, ZooKeeper, Consul or Vault", BackendKind::name);
             let failure = Failure::usage(format!("no server of {systems} was found in {text}"));
             let failure = found.unused.into_iter().fold(failure, Failure::hint);
             return Err(match url {
@@ -54,12 +54,19 @@ impl<'a> ContainerSearch<'a> {
                 PlatformUrl::Docker { .. } => failure,
             });
         }
+        for skipped in vault::drop_beside_others(&mut found.clusters, |cluster| cluster.target.backend) {
+            found.unused.push(format!(
+                "{}: name it, or give --backend {}",
+                skipped.target.name,
+                skipped.target.backend.name()
+            ));
+        }
         found.unused.iter().for_each(|why| self.context.notify(&format!("skipped {why}")));
         found.clusters.into_iter().map(|cluster| self.complete_ad_hoc(cluster)).collect()
     }
 
     /// The clusters in the containers of this machine. None if it has no engine, or one that this user may not ask.
-    pub(super) fn find_local_targets(&mut self) -> Result<Vec<Target>, Failure> {
+    pub(super) fn find_local_targets(&mut self, asked: Option<BackendKind>) -> Result<Vec<Target>, Failure> {
         let found = ["docker", "podman"].into_iter().find_map(|program| {
             let found = self
                 .search(&PlatformUrl::Docker { program, name: None }, &ApiAccess::default(), None, false)
@@ -70,7 +77,10 @@ impl<'a> ContainerSearch<'a> {
             };
             (!found.clusters.is_empty() && found.clusters.iter().all(is_here)).then_some(found.clusters)
         });
-        found.into_iter().flatten().map(|cluster| self.complete_ad_hoc(cluster)).collect()
+        let mut found = found.unwrap_or_default();
+        found.retain(|cluster| asked.is_none_or(|asked| cluster.target.backend == asked));
+        vault::drop_beside_others(&mut found, |cluster| cluster.target.backend);
+        found.into_iter().map(|cluster| self.complete_ad_hoc(cluster)).collect()
     }
 
     /// `declared` has what the config file and the options say; that comes before what the containers have.

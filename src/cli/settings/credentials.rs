@@ -13,16 +13,34 @@ use crate::target::{Auth, LockScope, Secret, Target, TlsFiles};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+/// The one that is set, of the system's own variable and that of its fork. If both have an address, they mean two clusters.
+fn choose_variable(names: &ClientVariables, name: Option<&str>, context: &Context) -> Option<String> {
+    let list_set = |name: Option<&str>| {
+        let of_fork = name.zip(names.fork_prefix).map(|(name, (own, fork))| name.replacen(own, fork, 1));
+        [name.map(str::to_owned), of_fork].map(|name| name.filter(|name| context.var(name).is_some()))
+    };
+    let [own, of_fork] = list_set(name);
+    match list_set(names.endpoints) {
+        [Some(_), Some(_)] => own,
+        [None, Some(_)] => of_fork.or(own),
+        [_, None] => own.or(of_fork),
+    }
+}
+
 /// TLS files of a target that no config file declares. The variables are those of the system's own client.
 pub(super) fn ad_hoc_tls(backend: BackendKind, args: &TargetArgs, context: &Context) -> TlsFiles {
     let names = &backend.profile().variables;
-    let file = |name: Option<&str>| context.var(name?).map(PathBuf::from);
+    let read = |name| context.var(&choose_variable(names, name, context)?);
+    let file = |name| read(name).map(PathBuf::from);
+    let skips = choose_variable(names, names.skips_verification, context)
+        .is_some_and(|name| is_env_flag(context, &name, true));
     let from_environment = TlsFiles {
         ca: file(names.ca_file).or_else(|| file(names.ca_dir)),
         cert: file(names.cert),
         key: file(names.key),
-        server_name: names.server_name.and_then(|name| context.var(name)).map(str::to_owned),
-        insecure_skip_verify: names.verifies_tls.is_some_and(|name| is_env_flag(context, name, false)),
+        server_name: read(names.server_name).map(str::to_owned),
+        insecure_skip_verify: skips
+            || names.verifies_tls.is_some_and(|name| is_env_flag(context, name, false)),
         ..TlsFiles::default()
     };
     args.list_tls_files().or(&from_environment)
@@ -51,7 +69,18 @@ fn jaas_auth(backend: BackendKind, file: Option<&PathBuf>) -> Option<Result<Opti
 /// In the order of Consul's client: the file, unless it is empty, then the token. Releases have ignored a missing file beside a token.
 fn token_from_environment(names: &ClientVariables, context: &Context) -> Result<Option<Auth>, Failure> {
     let read = |name: Option<&str>| context.var(name?);
-    let token = read(names.token).map(|text| Auth::Token { token: Secret::new(text), file: None });
+    let variable = choose_variable(names, names.token, context);
+    variable
+        .iter()
+        .filter(|_| names.saved_token.is_some())
+        .for_each(|name| crate::trust::withhold_token_variable(name));
+    let token = read(variable.as_deref()).map(|text| Auth::Token { token: Secret::new(text), file: None });
+    let saved = names.saved_token.zip(context.var("HOME")).map(|(name, home)| Path::new(home).join(name));
+    if let Some(saved) =
+        saved.filter(|path| token.is_none() && path.metadata().is_ok_and(|found| found.len() > 0))
+    {
+        return token_auth(&saved).map(Some);
+    }
     let Some(file) = read(names.token_file).map(Path::new) else { return Ok(token) };
     let is_empty =
         input::read_input(file, InputPurpose::Token).map_or(true, |bytes| bytes.trim_ascii().is_empty());
@@ -70,7 +99,7 @@ pub(super) fn ad_hoc_auth(
     let names = &backend.profile().variables;
     match backend.profile().client.login {
         Login::Token => {
-            refuse_password(args)?;
+            refuse_password(args, backend)?;
             match &args.token_file {
                 Some(file) => token_auth(file).map(Some),
                 None => token_from_environment(names, context),
@@ -111,7 +140,7 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
             .map_err(|failure| blame(Some("auth.jaas_file"), failure));
     }
     if cluster.backend.profile().client.login == Login::Token {
-        refuse_password(args)?;
+        refuse_password(args, cluster.backend)?;
         if let Some(place) = cluster.places.get("auth.user").or(cluster.places.get("auth.password_file")) {
             return Err(Failure::usage(format!(
                 "{place}: {} takes a token, not a user and a password",
@@ -144,7 +173,7 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
 /// Where the system's own client would connect; `None` when the environment does not say.
 pub(super) fn find_endpoints(backend: BackendKind, context: &Context) -> Option<String> {
     let names = &backend.profile().variables;
-    let text = context.var(names.endpoints?)?;
+    let text = context.var(&choose_variable(names, names.endpoints, context)?)?;
     // Without a variable for the scheme, the TLS files decide it later.
     if names.uses_tls.is_none() {
         return Some(text.to_owned());
@@ -179,12 +208,13 @@ fn is_env_flag(context: &Context, name: &str, wanted: bool) -> bool {
     context.var(name).is_some_and(|text| words.contains(&text.to_ascii_lowercase().as_str()))
 }
 
-fn refuse_password(args: &TargetArgs) -> Result<(), Failure> {
+fn refuse_password(args: &TargetArgs, backend: BackendKind) -> Result<(), Failure> {
     if args.user.is_none() && args.password_file.is_none() {
         return Ok(());
     }
-    Err(Failure::usage("Consul takes a token, not a user and a password")
-        .hint("give --token-file FILE, or CONSUL_HTTP_TOKEN"))
+    Err(Failure::usage(format!("{} takes a token, not a user and a password", backend.profile().title)).hint(
+        format!("give --token-file FILE, or {}", backend.profile().variables.token.unwrap_or_default()),
+    ))
 }
 
 fn refuse_token(args: &TargetArgs, backend: BackendKind) -> Result<(), Failure> {

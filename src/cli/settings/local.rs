@@ -1,9 +1,10 @@
 //! The target without a target: the server of this machine.
 
 use super::containers::ContainerSearch;
-use super::{TargetArgs, credentials, no_target_hint};
+use super::{TargetArgs, credentials, no_target_hint, vault};
 use crate::cli::{Context, block_on};
 use crate::discovery::{self, InstalledServer};
+use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::host::local::LocalHost;
@@ -18,40 +19,50 @@ const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Finds the server that runs, or is to run, on this machine. Of several clusters, none is chosen.
 pub(super) fn find_local_target(
+    asked: Option<BackendKind>,
     args: &TargetArgs,
     context: &Context,
     containers: &mut ContainerSearch<'_>,
 ) -> Result<Target, Failure> {
     let search =
         discovery::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
-    let found = match crate::os::IS_LINUX {
+    let mut found = match crate::os::IS_LINUX {
         true => block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?,
         false => {
             discovery::Inventory { servers: Vec::new(), unused: vec![crate::os::NO_LOCAL_SERVERS.to_owned()] }
         }
     };
+    found.servers.retain(|server| asked.is_none_or(|asked| server.backend == asked));
     // A server in a container is found as a process too, if root runs it, but then without its peers and its log.
-    if found
-        .servers
-        .iter()
-        .all(|server| server.member.service.is_none() && server.paths != PathMap::default())
-    {
-        match containers.find_local_targets()?.as_slice() {
-            [] => {}
-            [only] => {
-                context.notify(&format!("this machine has {} in {}", only.backend.name(), only.name));
-                return Ok(only.clone());
-            }
-            several => {
-                let failure = Failure::usage(format!(
-                    "no target, and containers of {} clusters were found here",
-                    several.len()
-                ));
-                let hint = |target: &Target| {
-                    format!("for {}: `{}`", target.backend.name(), suggest_command("check", target, &[]))
-                };
-                return Err(several.iter().map(hint).fold(failure, Failure::hint));
-            }
+    let is_contained =
+        |server: &InstalledServer| server.member.service.is_none() && server.paths != PathMap::default();
+    let is_last = |server: &InstalledServer| vault::is_found_last(server.backend);
+    vault::drop_beside_others(&mut found.servers, |server| server.backend);
+    let has_only_last = found.servers.iter().all(is_last);
+    let are_contained = found.servers.iter().all(is_contained);
+    let mut contained =
+        if are_contained || has_only_last { containers.find_local_targets(asked)? } else { Vec::new() };
+    if contained.iter().all(|target| vault::is_found_last(target.backend)) {
+        if has_only_last && let Some(target) = vault::find_target_of_variables(args, context) {
+            return target;
+        }
+        contained.retain(|_| has_only_last && are_contained);
+    }
+    match contained.as_slice() {
+        [] => {}
+        [only] => {
+            context.notify(&format!("this machine has {} in {}", only.backend.name(), only.name));
+            return Ok(only.clone());
+        }
+        several => {
+            let failure = Failure::usage(format!(
+                "no target, and containers of {} clusters were found here",
+                several.len()
+            ));
+            let hint = |target: &Target| {
+                format!("for {}: `{}`", target.backend.name(), suggest_command("check", target, &[]))
+            };
+            return Err(several.iter().map(hint).fold(failure, Failure::hint));
         }
     }
     let mut targets: Vec<(Target, Vec<InstalledServer>)> = Vec::new();
@@ -61,7 +72,7 @@ pub(super) fn find_local_target(
     match targets.as_slice() {
         [] => {
             let failure =
-                Failure::usage("no target, and no server of etcd, ZooKeeper or Consul was found here");
+                Failure::usage("no target, and no server of etcd, ZooKeeper, Consul or Vault was found here");
             Err(found.unused.into_iter().fold(failure, Failure::hint).hint(no_target_hint()))
         }
         [(target, servers)] => {

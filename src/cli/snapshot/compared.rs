@@ -62,6 +62,7 @@ impl ComparedFile {
             FileFacts::Etcd(files) => read_etcd(*files)?,
             _ if verdict == FilesVerdict::Damaged => None,
             FileFacts::Consul(files) => read_consul(&name, backup.path(), *files)?,
+            FileFacts::Vault(_) => return Err(Failure::refused(crate::offline::vault::NO_SINGLE_KEYS)),
             FileFacts::Zookeeper(files) => read_zookeeper(backup.path(), &files),
         };
         let (position, keys, content) = compared.ok_or_else(|| {

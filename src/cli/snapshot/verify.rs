@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 /// Verify a snapshot: digest, all pages, all records
 ///
-/// Reads a snapshot or data directory of etcd, ZooKeeper or Consul completely and changes nothing. For etcd, also
+/// Reads a snapshot or data directory of etcd, ZooKeeper, Consul or Vault completely and changes nothing. For etcd, also
 /// shows what else a restore brings back: alarms, users, leases, and the encryption keys that Kubernetes needs.
 ///
 /// A snapshot inside gzip, zstd, zip or tar is unpacked in $TMPDIR, and removed again. So is one that is encrypted
@@ -91,7 +91,7 @@ fn verify_files(
     let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),
-        FileFacts::Zookeeper(_) | FileFacts::Consul(_) => FilesReport::new(&files, now),
+        FileFacts::Zookeeper(_) | FileFacts::Consul(_) | FileFacts::Vault(_) => FilesReport::new(&files, now),
     };
     print_files(&files, &document, detail, args.output, context)?;
     if verifies && fetched.rebuilt.is_some() {

@@ -3,7 +3,7 @@
 use super::Scenario;
 use crate::drill::context::{DrillContext, ScenarioError};
 use crate::drill::oracle::ClientWrite;
-use crate::facts::BackendKind;
+
 use std::time::Duration;
 
 const DAMAGED_COPY_NOT_USED: &str = "the damaged copy is not used for the new cluster";
@@ -17,10 +17,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             used.",
     nodes: 5,
     needs: &[],
-    unsuited: &[(
-        BackendKind::Consul,
-        "its recovery reads no files of the survivors: their servers send the data themselves",
-    )],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 

@@ -3,7 +3,7 @@
 //!
 //! Where the cluster goes on as the same one, they are members of it: one after the other returns to its old address, and
 //! must take the data of the others. Two at once, without the others, could still form the old quorum: no recovery of
-//! ZooKeeper or Consul can prevent that, so its plan says to keep them off.
+//! these systems can prevent that, so its plan says to keep them off.
 
 use super::Scenario;
 use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError, lost_data_dir};
@@ -28,11 +28,10 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) const SCENARIO: Scenario = Scenario {
     slug: "dead-return",
     about: "After the recovery, the lost members return with their old data. Expected for etcd: `check` \
-            reports them, and they cannot join, vote or serve. For ZooKeeper and Consul: they join, and take the \
+            reports them, and they cannot join, vote or serve. For the other systems: they join, and take the \
             data of the others.",
     nodes: 3,
     needs: &[],
-    unsuited: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
@@ -252,7 +251,7 @@ async fn check_members_unchanged(drill: &DrillContext<'_>, recovery: &RecoverySu
 
 impl DrillContext<'_> {
     /// Starts members of the lab without waiting for them.
-    pub(super) async fn start_members(&self, names: &[String]) -> Result<(), ScenarioError> {
+    pub(in crate::drill) async fn start_members(&self, names: &[String]) -> Result<(), ScenarioError> {
         self.lock_lab()?.start(names, None, &mut |_| {}).await?;
         Ok(())
     }

@@ -25,7 +25,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             others continue, and no write is lost.",
     nodes: 3,
     needs: &[Requirement::Namespaces],
-    unsuited: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 

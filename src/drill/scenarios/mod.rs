@@ -25,8 +25,6 @@ pub struct Scenario {
     pub nodes: usize,
     /// What it needs besides the servers.
     pub needs: &'static [Requirement],
-    /// Systems for which it means nothing, each with the reason as a sentence fragment.
-    pub unsuited: &'static [(BackendKind, &'static str)],
     /// `None` if it has no lab.
     pub(super) run: Option<RunScenario>,
 }
@@ -34,7 +32,7 @@ pub struct Scenario {
 impl Scenario {
     /// Why it means nothing for this system; `None` if it does.
     pub fn unsuited_reason(&self, backend: BackendKind) -> Option<&'static str> {
-        self.unsuited.iter().find(|(system, _)| *system == backend).map(|(_, why)| *why)
+        super::system::find_system(backend).explain_unsuited(self.slug)
     }
 
     /// Whether a drill of it proves something only for the cluster that it names.

@@ -39,7 +39,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Redis, and with a lock of the cluster, but not if PostgreSQL checks the token.",
     nodes: 1,
     needs: &[Requirement::Redis, Requirement::Postgres],
-    unsuited: &[],
     run: Some(|drill, _| Box::pin(run(drill))),
 };
 

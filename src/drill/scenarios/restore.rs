@@ -6,6 +6,7 @@ use crate::drill::backup::describe_backup;
 use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
 use crate::drill::oracle::{ClientWrite, WriteOperation};
 use crate::drill::system::SnapshotKeys;
+use crate::drill::vault;
 use crate::drill::writer::PREFIX;
 use crate::facts::{
     ConsulFilesKind, EtcdFilesKind, FileFacts, FilesVerdict, Trouble, TroubleKind, ZookeeperFilesKind,
@@ -41,7 +42,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             keys of the backup and accepts writes.",
     nodes: 1,
     needs: &[Requirement::Snapshot],
-    unsuited: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
@@ -75,6 +75,8 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     drill.check_manifest(&saved);
     let lab = drill.read_lab()?;
     check_version(&saved.files, &lab.version)?;
+    let sealed = vault::find_data(&saved.files);
+    sealed.map_or(Ok(()), vault::check_seal)?;
     let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
     let name =
         drill.request.snapshot_name.clone().unwrap_or_else(|| saved.backup.relabel_text(saved.files.path()));
@@ -88,6 +90,9 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
         return Ok(());
     }
     drill.expect(STARTS, true, format!("{} {} runs", lab.backend, lab.version));
+    if let Some(data) = sealed {
+        return drill.unseal_backup(member, data, began).await;
+    }
     // Not `check`: what it would find through the restored member list are the user's own servers.
     if drill.timeline.time_phase("serve", drill.write_until_answered(member, &saved, began, writes)).await? {
         drill.compare_restored_keys(member, saved).await?;
@@ -127,6 +132,7 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
         FileFacts::Consul(files) => {
             files.snapshot.as_ref().map(|data| (data.keys.count, data.index.unwrap_or_default()))
         }
+        FileFacts::Vault(files) => files.data.as_ref().map(|data| (data.entries.total.count, data.index)),
         FileFacts::Zookeeper(files) => {
             let zxid = |text: &str| u64::from_str_radix(text.trim_start_matches("0x"), 16).ok();
             let last = files.start.as_ref().and_then(|start| zxid(&start.last_zxid));
@@ -142,11 +148,12 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
     Ok(Ok(SavedData { files, backup, keys, position, manifest }))
 }
 
-/// Of etcd and Consul one file, of ZooKeeper a copied data directory.
+/// Of ZooKeeper a copied data directory, else one file.
 fn is_backup(files: &FileFacts) -> bool {
     match files {
         FileFacts::Etcd(files) => matches!(files.kind, EtcdFilesKind::Snapshot | EtcdFilesKind::Database),
         FileFacts::Consul(files) => files.kind == ConsulFilesKind::Archive,
+        FileFacts::Vault(files) => files.is_snapshot,
         FileFacts::Zookeeper(files) => files.kind == ZookeeperFilesKind::DataDirectory,
     }
 }
@@ -158,6 +165,7 @@ fn open_saved_keys(files: &FileFacts) -> Result<SnapshotKeys, ScenarioError> {
             Box::new(EtcdKeys(FileSource::open(Path::new(path))?))
         }
         FileFacts::Consul(files) => Box::new(ConsulKeys(FileSource::open(Path::new(&files.path))?)),
+        FileFacts::Vault(_) => return Err(ScenarioError(crate::offline::vault::NO_SINGLE_KEYS.into())),
         FileFacts::Zookeeper(files) => Box::new(ZookeeperNodes { dir: PathBuf::from(&files.path) }),
     })
 }

@@ -40,7 +40,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             another one takes over in time, and the writes of two leaders never overlap.",
     nodes: 3,
     needs: &[Requirement::Postgres],
-    unsuited: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 

@@ -39,7 +39,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             continue.",
     nodes: 3,
     needs: &[Requirement::Strace],
-    unsuited: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 

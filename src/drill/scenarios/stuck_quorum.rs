@@ -10,7 +10,6 @@ pub(super) const SCENARIO: Scenario = Scenario {
             acknowledged write is lost.",
     nodes: 3,
     needs: &[],
-    unsuited: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 

@@ -142,6 +142,7 @@ async fn wake_one_of_many(cluster: &Cluster, backend: BackendKind) {
     let pause = Duration::from_secs(2);
     assert!(tokio::time::timeout(pause, waiting.next()).await.is_err(), "the lock is held");
     let count_requests = async || match backend {
+        BackendKind::Vault => unreachable!("it has no locks"),
         BackendKind::Consul => count_log_entries(cluster).await,
         BackendKind::Etcd => count_reads(cluster).await,
         BackendKind::Zookeeper => count_fired_watches(cluster).await,
@@ -161,6 +162,7 @@ async fn wake_one_of_many(cluster: &Cluster, backend: BackendKind) {
     let requests = count_requests().await - before;
     // Consul: two for the release, two for the next holder, and those of the servers themselves.
     let expected = match backend {
+        BackendKind::Vault => unreachable!("it has no locks"),
         BackendKind::Consul => 4..20,
         BackendKind::Etcd => 1..5,
         BackendKind::Zookeeper => 1..2,

@@ -40,6 +40,12 @@ pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::
                 unknown.get_or_insert(other);
                 backups.passed_over.push(entry.describe());
             }
+            // Consul and Vault name their snapshots alike, and often share a directory.
+            Content::Backup(other)
+                if other.profile().client.is_found_last || backend.profile().client.is_found_last =>
+            {
+                backups.passed_over.push(entry.describe())
+            }
             Content::Backup(_) | Content::Other(_) if is_meant_as_snapshot(&entry, backend) => {
                 backups.broken.push(entry.name);
             }

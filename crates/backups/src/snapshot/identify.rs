@@ -140,9 +140,7 @@ fn identify_plain(signature: Signature) -> Content {
     match signature {
         Signature::Bbolt => Content::Backup(BackendKind::Etcd),
         Signature::RaftSnapshot(RaftProduct::Consul) => Content::Backup(BackendKind::Consul),
-        Signature::RaftSnapshot(RaftProduct::Vault) | Signature::RaftTar(RaftProduct::Vault) => {
-            Content::Excluded("a snapshot of Vault")
-        }
+        Signature::RaftSnapshot(RaftProduct::Vault) => Content::Backup(BackendKind::Vault),
         Signature::RaftSnapshot(RaftProduct::Nomad) | Signature::RaftTar(RaftProduct::Nomad) => {
             Content::Excluded("a snapshot of Nomad")
         }
@@ -159,7 +157,7 @@ pub(super) fn describe_unreadable(error: &io::Error) -> Content {
     }
 }
 
-/// The data directory of etcd or Consul that a relative path is in, and what it is. Its database is not a snapshot: that of a
+/// The data directory that a relative path is in, and what it is. Its database is not a snapshot: that of a
 /// running server would always look fresh.
 pub(super) fn find_data_directory(path: &Path) -> Option<(PathBuf, &'static str)> {
     let parts: Vec<&OsStr> = path.iter().collect();
@@ -169,6 +167,7 @@ pub(super) fn find_data_directory(path: &Path) -> Option<(PathBuf, &'static str)
             ("raft", Some("raft.db" | "snapshots" | "wal")) | ("raft.db", None) => {
                 "a data directory of Consul, not a snapshot"
             }
+            ("vault.db", None) => "a data directory of Vault, not a snapshot",
             _ => return None,
         };
         Some((parts[..at].iter().collect(), what))

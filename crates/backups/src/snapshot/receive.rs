@@ -7,11 +7,11 @@ use super::placement::{UnnamedSnapshot, rename_into_place};
 use super::stream::{RESERVED_FREE_BYTES, StreamError, check_free_space, stream_to_file};
 use super::temporary::{TemporaryFile, sync_directory};
 use crate::backend::snapshots::SnapshotStream;
-use crate::facts::{BackendKind, ConsulSnapshot, EtcdDatabase};
+use crate::facts::{BackendKind, EtcdDatabase};
 use crate::files::FileSource;
 use crate::format::etcd::SnapshotDigest;
-use crate::offline::consul::verify_archive;
-use crate::offline::{ComputedDigest, SnapshotContent, verify_open_snapshot};
+
+use crate::offline::{ComputedDigest, SnapshotContent, verify_archive, verify_open_snapshot};
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -54,9 +54,10 @@ pub async fn receive_snapshot(
     Ok(ReceivedSnapshot { temporary: receiver.temporary, database: verified.map_err(SaveError::Damaged)? })
 }
 
-/// Receives a snapshot of Consul, which is verified while it arrives: it announces no size, and a server reports success even
+/// Receives a snapshot of Consul or Vault, which is verified while it arrives: it announces no size, and a server reports success even
 /// if it could send only a part.
 pub async fn receive_archive(
+    backend: BackendKind,
     stream: &mut dyn SnapshotStream,
     dir: &Path,
     progress: &mut dyn FnMut(u64, Option<u64>),
@@ -64,24 +65,15 @@ pub async fn receive_archive(
     let receiver = Receiver::create(dir, stream.announced_bytes())?;
     let written = WriteProgress::default();
     let arriving = written.read(receiver.clone_handle()?);
-    let examined = tokio::task::spawn_blocking(move || verify_archive(&arriving));
+    let examined = tokio::task::spawn_blocking(move || verify_archive(backend, &arriving));
     let (_, sha256) = receiver.receive(stream, written, progress).await?;
     let (synced, examined) = tokio::join!(receiver.sync(), examined);
     synced?;
     let snapshot = examined.map_err(|error| receiver.disk_error(io::Error::other(error)))?;
-    let snapshot = snapshot.map_err(SaveError::Incomplete)?;
+    let (content, landmarks) = snapshot.map_err(SaveError::Incomplete)?;
     let size_bytes = receiver.temporary.file().metadata().map_err(|error| receiver.disk_error(error))?.len();
-    let content = SnapshotContent { size_bytes, sha256, ..describe_archive(&snapshot) };
-    Ok(UnnamedSnapshot { temporary: receiver.temporary.into(), content, landmarks: snapshot.landmarks })
-}
-
-fn describe_archive(snapshot: &ConsulSnapshot) -> SnapshotContent {
-    SnapshotContent {
-        raft_index: snapshot.index,
-        raft_term: snapshot.term.unwrap_or_default(),
-        keys: snapshot.keys.count,
-        ..SnapshotContent::new(BackendKind::Consul, snapshot.index.unwrap_or_default())
-    }
+    let content = SnapshotContent { size_bytes, sha256, ..content };
+    Ok(UnnamedSnapshot { temporary: receiver.temporary.into(), content, landmarks })
 }
 
 /// A file that takes a stream.

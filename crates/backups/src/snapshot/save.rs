@@ -17,9 +17,7 @@ use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
 use crate::facts::{Facts, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::host::{Host, open_host};
-use crate::offline::{
-    ClusterOrigin, MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotManifest, manifest_path,
-};
+use crate::offline::{ClusterOrigin, OtherMember, SnapshotContent, SnapshotManifest, manifest_path};
 use crate::profile::SnapshotFormat;
 use crate::quorum::Quorum;
 use crate::target::Target;
@@ -240,7 +238,7 @@ impl SaveRun<'_> {
                 receive_snapshot(stream.as_mut(), dir, progress).await.map(UnnamedSnapshot::from)
             }
             (OpenedSource::Stream(stream), SnapshotFormat::RaftArchive) => {
-                receive_archive(stream.as_mut(), dir, progress).await
+                receive_archive(self.target.backend, stream.as_mut(), dir, progress).await
             }
             (OpenedSource::Stream(stream), SnapshotFormat::ServerFiles) => {
                 receive_server_snapshot(stream.as_mut(), dir, progress).await
@@ -317,7 +315,7 @@ impl SaveRun<'_> {
             content.raft_term = member.term;
         }
         SnapshotManifest {
-            schema: MANIFEST_SCHEMA.to_owned(),
+            schema: SnapshotManifest::name_schema(content.backend),
             file,
             cluster: self.facts.cluster.clone(),
             cluster_id: member.cluster_id.clone(),

@@ -10,7 +10,7 @@ use crate::consent::Consent;
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
 use crate::format::signature::Signature;
-use crate::offline::{MANIFEST_SCHEMA, SnapshotManifest, manifest_path, read_manifest, read_signature};
+use crate::offline::{SnapshotManifest, manifest_path, read_manifest, read_signature};
 use crate::stored::NewerFormat;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -237,7 +237,7 @@ impl SnapshotStore {
     pub fn delete_orphan(&self, _: &Consent, name: &str) -> io::Result<()> {
         let path = self.dir.join(name);
         let snapshot = self.dir.join(name.strip_suffix(".json").unwrap_or(name));
-        let ours = read_manifest(&snapshot)?.is_some_and(|manifest| manifest.schema == MANIFEST_SCHEMA);
+        let ours = read_manifest(&snapshot)?.is_some();
         if !ours || std::fs::symlink_metadata(&snapshot).is_ok() {
             return Err(io::Error::other("it changed since it was read"));
         }
@@ -251,7 +251,7 @@ pub(crate) mod testing {
 
     pub(crate) fn sample_manifest(revision: i64, keys: u64) -> SnapshotManifest {
         let manifest = serde_json::json!({
-            "schema": MANIFEST_SCHEMA, "file": "f", "cluster": "c", "cluster_id": "a", "member": "n1",
+            "schema": "quorate.snapshot/v1", "file": "f", "cluster": "c", "cluster_id": "a", "member": "n1",
             "member_id": "1", "endpoint": "http://n1:2379", "role": "follower", "chosen": "", "revision": revision,
             "compacted": null, "raft_index": 9, "raft_term": 2, "behind_entries": 0, "others": [],
             "quorum": "healthy", "server_version": "3.6.16", "cluster_version": null, "storage_version": null,

@@ -13,7 +13,6 @@ use crate::facts::{
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use text::BASELINE_FORMAT;
 
 /// What cannot be seen now is taken from `earlier`: a member that is down does not lose its protection. Returns `earlier` itself if
 /// nothing has changed.
@@ -22,7 +21,7 @@ pub fn record_baseline(facts: &Facts, earlier: Option<&Baseline>) -> Baseline {
         facts.common.members.iter().map(|member| record_member(member, facts, earlier)).collect();
     members.sort_by(|one, other| (&one.name, &one.id).cmp(&(&other.name, &other.id)));
     let baseline = Baseline {
-        format: BASELINE_FORMAT.version(),
+        format: facts.common.backend.profile().stored_version,
         backend: facts.common.backend,
         saved: earlier.map_or(Date::MIN, |earlier| earlier.saved),
         settings: settings::record_settings(

@@ -57,7 +57,7 @@ pub(super) fn read_cluster_settings(facts: &Facts) -> CurrentSettings {
         NativeFacts::Zookeeper(zookeeper) => {
             BTreeMap::from([("root_acl", zookeeper.root_open.map(|open| !open))])
         }
-        NativeFacts::Consul(_) => BTreeMap::new(),
+        NativeFacts::Consul(_) | NativeFacts::Vault(_) => BTreeMap::new(),
     }
 }
 
@@ -72,7 +72,7 @@ pub(super) fn read_member_settings(member: &Member, native: &NativeFacts) -> Cur
         }
     }
     match native {
-        NativeFacts::Etcd(_) => {}
+        NativeFacts::Etcd(_) | NativeFacts::Vault(_) => {}
         NativeFacts::Zookeeper(zookeeper) => {
             settings.extend(
                 zookeeper.find_server(member).into_iter().flat_map(|own| read_zookeeper(&own.settings)),

@@ -2,6 +2,7 @@
 
 mod advice;
 mod catalogue;
+mod nomad;
 mod scan;
 #[cfg(test)]
 mod tests;
@@ -9,6 +10,7 @@ mod tests;
 pub use crate::logs::BuiltInError;
 pub use advice::{Advice, Placeholders, advise};
 pub use catalogue::{Catalogue, Cause, Effect, LastStep};
+pub use nomad::is_nomad_log;
 
 use crate::facts::{BackendKind, LogReading, LoggedCause};
 use crate::logs::{Line, MAX_SOURCES};
@@ -19,6 +21,7 @@ use std::sync::LazyLock;
 static ETCD: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("etcd.toml")));
 static ZOOKEEPER: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("zookeeper.toml")));
 static CONSUL: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("consul.toml")));
+static VAULT: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("vault.toml")));
 
 type BuiltIn = LazyLock<Result<Catalogue, BuiltInError>>;
 
@@ -31,6 +34,7 @@ pub fn catalogue(backend: BackendKind) -> Result<&'static Catalogue, BuiltInErro
         BackendKind::Etcd => &ETCD,
         BackendKind::Zookeeper => &ZOOKEEPER,
         BackendKind::Consul => &CONSUL,
+        BackendKind::Vault => &VAULT,
     };
     Ok(parsed.as_ref()?)
 }

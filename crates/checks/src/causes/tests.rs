@@ -199,8 +199,12 @@ fn every_entry_is_complete() {
         "quorate inspect",
         "fuser",
     ];
-    for (backend, least) in [(BackendKind::Etcd, 30), (BackendKind::Zookeeper, 20), (BackendKind::Consul, 20)]
-    {
+    for (backend, least) in [
+        (BackendKind::Etcd, 30),
+        (BackendKind::Zookeeper, 20),
+        (BackendKind::Consul, 20),
+        (BackendKind::Vault, 20),
+    ] {
         let causes = &catalogue(backend).causes;
         assert!(causes.len() >= least);
         assert_eq!(causes.iter().map(|cause| &cause.id).collect::<BTreeSet<_>>().len(), causes.len());

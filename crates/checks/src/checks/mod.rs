@@ -30,6 +30,7 @@ pub mod testing;
 #[cfg(test)]
 mod tests;
 mod transport;
+mod vault_helpers;
 mod versions;
 mod zookeeper_helpers;
 

@@ -4,7 +4,7 @@
 use crate::quorum::QuorumState;
 
 /// Checks whose remedy brings voters back, changes no member, or says itself which steps need a quorum.
-const VALID_WITHOUT_QUORUM: [&str; 25] = [
+const VALID_WITHOUT_QUORUM: [&str; 26] = [
     "advertised-urls",
     "before-restart",
     "bootstrap-expect",
@@ -25,6 +25,7 @@ const VALID_WITHOUT_QUORUM: [&str; 25] = [
     "quorum-lost",
     "quorum-margin",
     "recovery-file",
+    "seal",
     "split-brain",
     "standalone-server",
     "start-failure",
@@ -61,6 +62,7 @@ pub fn comes_after(remedy: &str) -> Option<&'static str> {
     let first = [
         ("start-failure", super::quorum::start_failure::FOLLOWS),
         ("empty-members", super::pods::remedies::USE_OLD_VOLUMES),
+        ("seal", super::quorum::seal::FOLLOWS),
         FIRST_AT_RISK,
         FIRST_LOST,
         FIRST_UNKNOWN,

@@ -2,9 +2,11 @@
 //! exactly one finding.
 
 mod consul;
+mod vault;
 mod zookeeper;
 
 pub use consul::{consul_cluster, metric_sample};
+pub use vault::vault_cluster;
 pub use zookeeper::{damaged_snapshot_files, zookeeper_ensemble};
 
 use crate::facts::*;
@@ -298,6 +300,7 @@ impl TestFacts {
                 let (name, endpoint) = (etcd.name.clone(), etcd.endpoint.clone());
                 *etcd = EtcdMember { name, endpoint, ..EtcdMember::default() };
             }
+            NativeFacts::Vault(_) => {}
             NativeFacts::Consul(consul) => {
                 for server in consul.members.iter_mut().filter(|server| server.id == id) {
                     let endpoint = server.endpoint.clone();

@@ -1,10 +1,10 @@
-use super::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
+use super::testing::{TestFacts, consul_cluster, etcd_cluster, vault_cluster, zookeeper_ensemble};
 use super::*;
 use crate::facts::{BackendKind, NativeFacts, Observed, TroubleKind};
 use crate::runbook::{BlockKind, PAGES, Page};
 
-fn healthy_clusters() -> [TestFacts; 3] {
-    [etcd_cluster(3), zookeeper_ensemble(3), consul_cluster(3)]
+fn healthy_clusters() -> [TestFacts; 4] {
+    [etcd_cluster(3), zookeeper_ensemble(3), consul_cluster(3), vault_cluster(3)]
 }
 
 /// What is known when no given address answers and there is no member list.
@@ -28,6 +28,9 @@ fn silent_cluster(mut sample: TestFacts) -> Facts {
             zookeeper.root_open = Observed::unknown("no server answered");
             zookeeper.root_digest = Observed::unknown("no server answered");
             zookeeper.quorum_port = Observed::unknown("no server answered");
+        }
+        NativeFacts::Vault(vault) => {
+            *vault = crate::facts::VaultFacts { has_token: true, ..Default::default() }
         }
         NativeFacts::Consul(consul) => {
             consul.members.clear();

@@ -3,7 +3,7 @@
 use super::{Family, Outcome};
 use crate::facts::{
     BackendKind, CommonFacts, ConsulFacts, ConsulFiles, EtcdDatabase, EtcdFacts, EtcdFiles, Facts, FileFacts,
-    NativeFacts, ZookeeperFacts, ZookeeperFiles,
+    NativeFacts, VaultFacts, VaultFiles, ZookeeperFacts, ZookeeperFiles,
 };
 use crate::policy::{Policy, Threshold};
 use crate::runbook::Page;
@@ -35,6 +35,10 @@ pub enum Rule {
         judge: fn(&ConsulFacts, &CommonFacts, &Policy) -> Outcome,
         remedy: &'static str,
     },
+    Vault {
+        judge: fn(&VaultFacts, &CommonFacts, &Policy) -> Outcome,
+        remedy: &'static str,
+    },
     /// For the database in files of etcd instead of a running cluster.
     EtcdFile {
         judge: fn(&EtcdDatabase, &EtcdFiles, &Policy) -> Outcome,
@@ -50,6 +54,11 @@ pub enum Rule {
         judge: fn(&ConsulFiles, &Policy) -> Outcome,
         remedy: &'static str,
     },
+    /// For a snapshot or a data directory of Vault.
+    VaultFile {
+        judge: fn(&VaultFiles, &Policy) -> Outcome,
+        remedy: &'static str,
+    },
 }
 
 /// The remedy of a rule for all backends: commands and settings differ.
@@ -58,12 +67,16 @@ pub struct Remedy {
     pub etcd: &'static str,
     pub zookeeper: &'static str,
     pub consul: &'static str,
+    pub vault: &'static str,
 }
 
 impl Remedy {
+    /// In the place of a text: the question does not arise for this system.
+    pub const NO_RULE: &'static str = "";
+
     /// The same text for every backend.
     pub const fn same(text: &'static str) -> Self {
-        Remedy { etcd: text, zookeeper: text, consul: text }
+        Remedy { etcd: text, zookeeper: text, consul: text, vault: text }
     }
 
     pub fn for_backend(&self, backend: BackendKind) -> &'static str {
@@ -71,6 +84,7 @@ impl Remedy {
             BackendKind::Etcd => self.etcd,
             BackendKind::Zookeeper => self.zookeeper,
             BackendKind::Consul => self.consul,
+            BackendKind::Vault => self.vault,
         }
     }
 }
@@ -79,6 +93,7 @@ impl Rule {
     /// Judges facts of its own kind; `None` for others.
     fn judge(&self, facts: &Facts, policy: &Policy) -> Option<Outcome> {
         let common = &facts.common;
+        self.remedy(common.backend)?;
         let (outcome, remedy) = match (self, &facts.native) {
             (Rule::Common { judge, remedy }, _) => {
                 (judge(common, policy, facts.taken_at), remedy.for_backend(common.backend))
@@ -90,6 +105,9 @@ impl Rule {
             }
             (Rule::Consul { judge, remedy }, NativeFacts::Consul(consul)) => {
                 (judge(consul, common, policy), *remedy)
+            }
+            (Rule::Vault { judge, remedy }, NativeFacts::Vault(vault)) => {
+                (judge(vault, common, policy), *remedy)
             }
             _ => return None,
         };
@@ -105,6 +123,7 @@ impl Rule {
             (Rule::ZookeeperFile { judge, remedy }, FileFacts::Zookeeper(files)) => {
                 (judge(files, policy), remedy)
             }
+            (Rule::VaultFile { judge, remedy }, FileFacts::Vault(files)) => (judge(files, policy), remedy),
             (Rule::ConsulFile { judge, remedy }, FileFacts::Consul(files)) => (judge(files, policy), remedy),
             _ => return None,
         };
@@ -115,13 +134,14 @@ impl Rule {
     fn remedy(&self, backend: BackendKind) -> Option<&'static str> {
         let (own, remedy) = match self {
             Rule::Common { remedy, .. } | Rule::Whole { remedy, .. } => {
-                return Some(remedy.for_backend(backend));
+                return Some(remedy.for_backend(backend)).filter(|text| *text != Remedy::NO_RULE);
             }
             Rule::Etcd { remedy, .. } | Rule::EtcdFile { remedy, .. } => (BackendKind::Etcd, remedy),
             Rule::Zookeeper { remedy, .. } | Rule::ZookeeperFile { remedy, .. } => {
                 (BackendKind::Zookeeper, remedy)
             }
             Rule::Consul { remedy, .. } | Rule::ConsulFile { remedy, .. } => (BackendKind::Consul, remedy),
+            Rule::Vault { remedy, .. } | Rule::VaultFile { remedy, .. } => (BackendKind::Vault, remedy),
         };
         (own == backend).then_some(*remedy)
     }

@@ -8,10 +8,11 @@ use serde::Deserialize;
 use std::sync::LazyLock;
 
 /// They apply to every log: an excerpt may not show its system, and a journal has the lines of systemd too.
-const FILES: [&str; 4] = [
+const FILES: [&str; 5] = [
     include_str!("etcd.toml"),
     include_str!("zookeeper.toml"),
     include_str!("consul.toml"),
+    include_str!("vault.toml"),
     include_str!("machine.toml"),
 ];
 

@@ -20,5 +20,6 @@ pub mod source;
 pub mod bbolt;
 pub mod etcd;
 pub mod signature;
+pub mod vault;
 pub mod yaml;
 pub mod zookeeper;

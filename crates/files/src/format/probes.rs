@@ -39,6 +39,11 @@ pub fn needs_quorum(backend: BackendKind, probe: &str) -> bool {
         // Without a leader, that path has the status 200 and an empty name.
         BackendKind::Consul if probe.contains("status/leader") => has_any(&["grep"]),
         BackendKind::Consul => !probe.contains("stale") && has_any(&CONSUL_WORDS),
+        // `standbyok` accepts a standby, but not one without an active server (474), nor a sealed one.
+        BackendKind::Vault if probe.contains("sys/health") => {
+            !["standbyok", "sealedcode", "haunhealthycode"].iter().all(|word| words.contains(word))
+        }
+        BackendKind::Vault => has_any(&["operator", "kv", "read"]),
         BackendKind::Etcd if has_any(&["etcdctl"]) => {
             let is_local = probe.contains("consistency=s") || probe.contains("consistency s");
             has_any(&["health", "put"]) || has_any(&["get", "list"]) && !is_local
@@ -65,6 +70,7 @@ pub fn removes_member(backend: BackendKind, hook: &str) -> bool {
         BackendKind::Consul => {
             words.contains(&"leave") || hook.contains("remove-peer") || hook.contains("raft/peer")
         }
+        BackendKind::Vault => hook.contains("remove-peer"),
     }
 }
 

@@ -65,9 +65,9 @@ impl Signature {
         }
     }
 
-    /// Whether it is a snapshot of Vault or Nomad.
+    /// Whether it is a snapshot of Nomad.
     pub fn is_other_product(self) -> bool {
-        matches!(self, Signature::RaftSnapshot(product) | Signature::RaftTar(product) if product.other_name().is_some())
+        matches!(self, Signature::RaftSnapshot(RaftProduct::Nomad) | Signature::RaftTar(RaftProduct::Nomad))
     }
 }
 
@@ -124,7 +124,7 @@ impl fmt::Display for Signature {
         f.write_str(match self {
             Signature::Bbolt => "a bbolt database",
             Signature::RaftSnapshot(RaftProduct::Vault) | Signature::RaftTar(RaftProduct::Vault) => {
-                "a snapshot of Vault, not of Consul"
+                "a snapshot of Vault"
             }
             Signature::RaftSnapshot(RaftProduct::Nomad) | Signature::RaftTar(RaftProduct::Nomad) => {
                 "a snapshot of Nomad, not of Consul"

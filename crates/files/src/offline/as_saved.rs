@@ -4,7 +4,7 @@
 use super::manifest::{SnapshotContent, SnapshotFile, SnapshotManifest, hash_listing, read_manifest};
 use crate::facts::{
     ConsulFiles, ConsulFilesKind, EtcdFiles, EtcdFilesKind, FilesVerdict, ManifestAgreement, StoredDamage,
-    ZookeeperFiles,
+    VaultFiles, ZookeeperFiles,
 };
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
@@ -37,14 +37,22 @@ pub(super) fn compare_etcd_file(path: &Path, files: &mut EtcdFiles) {
 }
 
 pub(super) fn compare_consul_archive(path: &Path, files: &mut ConsulFiles) {
-    if files.kind != ConsulFilesKind::Archive {
-        return;
+    if files.kind == ConsulFilesKind::Archive {
+        files.damages.extend(compare_archive(path, &mut files.notes, &mut files.verdict));
     }
-    let Some(saved) = read_saved_content(path, &mut files.notes, &mut files.verdict) else { return };
-    if let Some(what) = find_change(path, saved.size_bytes, &saved.sha256) {
-        files.damages.push(StoredDamage { at: Location::File.to_string(), what });
-        files.verdict = FilesVerdict::Damaged;
+}
+
+pub(super) fn compare_vault_archive(path: &Path, files: &mut VaultFiles) {
+    if files.is_snapshot {
+        files.damages.extend(compare_archive(path, &mut files.notes, &mut files.verdict));
     }
+}
+
+fn compare_archive(path: &Path, notes: &mut Vec<String>, verdict: &mut FilesVerdict) -> Option<StoredDamage> {
+    let saved = read_saved_content(path, notes, verdict)?;
+    let what = find_change(path, saved.size_bytes, &saved.sha256)?;
+    *verdict = FilesVerdict::Damaged;
+    Some(StoredDamage { at: Location::File.to_string(), what })
 }
 
 /// Without a manifest, a log that is missing or shorter at the end is no damage.

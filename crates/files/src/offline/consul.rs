@@ -2,14 +2,14 @@
 
 mod data_dir;
 pub(super) mod keys;
-mod log;
+pub(super) mod log;
 mod peers_file;
 
 pub use log::{PlaybackEnding, play_back_log};
 pub use peers_file::{read_node_id, read_peers_file, report_missing_data};
 
 use super::recognise::{
-    Unrecognised, is_raft_log_store, list_names, refuse_vault_files, unexpected_content, unreadable_path,
+    Unrecognised, is_raft_log_store, list_names, refuse_other_products, unexpected_content, unreadable_path,
 };
 use crate::facts::{
     ConsulFiles, ConsulFilesKind, ConsulLogStore, ConsulSnapshot, FilesVerdict, StoredDamage,
@@ -49,7 +49,7 @@ pub fn read_consul_files(path: &Path, now: Timestamp) -> Result<ConsulFiles, Unr
     let mut facts = ConsulFiles { path: path.display().to_string(), ..ConsulFiles::default() };
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let mut damages = Damages::default();
-    refuse_vault_files(path)?;
+    refuse_other_products(path)?;
     if about.is_dir() {
         let names = list_names(path)?;
         if names.iter().any(|name| name == WAL_META_FILE || is_segment_name(name)) {
@@ -90,7 +90,7 @@ pub fn verify_archive(source: &dyn Source) -> Result<ConsulSnapshot, String> {
 }
 
 /// The number of damages that are not listed, and those that are.
-fn summarise_damages(damages: Damages) -> (u64, Vec<StoredDamage>) {
+pub(super) fn summarise_damages(damages: Damages) -> (u64, Vec<StoredDamage>) {
     let listed = damages.first.into_iter();
     let listed = listed.map(|damage| StoredDamage { at: damage.at.to_string(), what: damage.what });
     (damages.more, listed.collect())

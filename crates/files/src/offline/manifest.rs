@@ -14,7 +14,8 @@ use sha2::{Digest as _, Sha256};
 use std::io;
 use std::path::{Path, PathBuf};
 
-pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v1";
+/// The highest one.
+pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v2";
 const MANIFEST_FORMAT: StoredFormat = StoredFormat::with_schema("the manifest", MANIFEST_SCHEMA);
 
 pub const MAX_MANIFEST_BYTES: u64 = 1 << 20;
@@ -22,7 +23,7 @@ pub const MAX_MANIFEST_BYTES: u64 = 1 << 20;
 /// A saved snapshot. Ids are hex, times RFC 3339 UTC.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SnapshotManifest {
-    /// `quorate.snapshot/v1`.
+    /// `quorate.snapshot/v1`; `v2` for Vault.
     pub schema: String,
     /// Name of the snapshot's file, without directory.
     pub file: String,
@@ -91,6 +92,10 @@ pub struct StoredFile {
 }
 
 impl SnapshotManifest {
+    pub fn name_schema(backend: BackendKind) -> String {
+        format!("quorate.snapshot/v{}", backend.profile().stored_version)
+    }
+
     /// Length and SHA-256 of the file beside it.
     pub fn describe_file(&self) -> (u64, &str) {
         match &self.stored {
@@ -106,11 +111,14 @@ impl SnapshotManifest {
     /// # Errors
     /// It is not a manifest of a snapshot, or is newer: see [`NewerFormat::find_in`].
     pub fn parse(bytes: &[u8]) -> io::Result<SnapshotManifest> {
-        let manifest: SnapshotManifest = MANIFEST_FORMAT.parse(bytes)?;
-        if manifest.schema != MANIFEST_SCHEMA {
-            let why = format!("schema {} instead of {MANIFEST_SCHEMA}", manifest.schema);
+        let mut manifest: SnapshotManifest = MANIFEST_FORMAT.parse(bytes)?;
+        let schema = SnapshotManifest::name_schema(manifest.content.backend);
+        // One without a schema has been given the highest.
+        if manifest.schema != schema && manifest.schema != MANIFEST_SCHEMA {
+            let why = format!("schema {} instead of {schema}", manifest.schema);
             return Err(io::Error::new(io::ErrorKind::InvalidData, why));
         }
+        manifest.schema = schema;
         Ok(manifest)
     }
 
@@ -124,11 +132,11 @@ impl SnapshotManifest {
 /// What a manifest records of the content of a snapshot.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SnapshotContent {
-    /// `etcd`, `zookeeper` or `consul`.
+    /// `etcd`, `zookeeper`, `consul` or `vault`.
     #[serde(default = "default_backend")]
     #[schemars(with = "String")]
     pub backend: BackendKind,
-    /// Position of the data: the revision of etcd, the raft index of Consul, the last zxid of ZooKeeper.
+    /// Position of the data: the revision of etcd, the raft index of Consul and Vault, the last zxid of ZooKeeper.
     pub revision: i64,
     /// Revision of the last compaction; `null` when there was none.
     pub compacted: Option<i64>,

@@ -14,6 +14,7 @@ mod report;
 mod snapshot_report;
 
 pub mod consul;
+pub mod vault;
 pub mod zookeeper;
 
 pub use ancestry::{Ancestry, RECOVERY_JUMP, SharedPast, judge_ancestry};
@@ -32,7 +33,8 @@ pub use manifest::{
 pub use origin::{ClusterOrigin, ClusterTraits, Declaration, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, read_signature, recognise_etcd_path};
 pub use report::{
-    ConsulFilesReport, FilesReport, InspectReport, LogLine, SurvivorsReport, ZookeeperFilesReport,
+    ConsulFilesReport, FilesReport, InspectReport, LogLine, SurvivorsReport, VaultFilesReport,
+    ZookeeperFilesReport,
 };
 pub use snapshot_report::SnapshotReport;
 
@@ -41,8 +43,9 @@ pub use crate::facts::{
     LogPosition, SnapshotAhead,
 };
 
-use crate::facts::{BackendKind, FileFacts};
+use crate::facts::{BackendKind, FileFacts, Landmarks};
 use crate::format::keys::KeyQuery;
+use crate::format::source::Source;
 use jiff::Timestamp;
 use std::path::Path;
 
@@ -55,7 +58,7 @@ pub struct ReadOptions<'a> {
     pub now: Timestamp,
 }
 
-/// Reads the files of any of the three systems completely: a data directory, a log or a snapshot. Damaged files are read as
+/// Reads the files of any system completely: a data directory, a log or a snapshot. Damaged files are read as
 /// far as possible; the facts contain the damage.
 ///
 /// # Errors
@@ -72,6 +75,11 @@ pub fn read_files(path: &Path, options: ReadOptions<'_>) -> Result<FileFacts, Un
             as_saved::compare_consul_archive(path, &mut files);
             FileFacts::Consul(Box::new(files))
         }
+        Some(BackendKind::Vault) => {
+            let mut files = vault::read_vault_files(path)?;
+            as_saved::compare_vault_archive(path, &mut files);
+            FileFacts::Vault(Box::new(files))
+        }
         Some(BackendKind::Etcd) | None => {
             let mut files = read_etcd_files(path, options.log_dir)?;
             as_saved::compare_etcd_file(path, &mut files);
@@ -85,7 +93,43 @@ pub fn read_keys(path: &Path, options: ReadOptions<'_>, query: &KeyQuery) -> Res
     let read = match detect_backend(path) {
         Some(BackendKind::Zookeeper) => zookeeper::keys::read_keys(path, options.log_dir, query),
         Some(BackendKind::Consul) => consul::keys::read_keys(path, options.now, query),
+        Some(BackendKind::Vault) => Err(KeysError::Unsupported(vault::NO_SINGLE_KEYS)),
         Some(BackendKind::Etcd) | None => etcd::keys::read_keys(path, options.log_dir, query),
     };
     read?.finish(query)
+}
+
+/// Verifies an archive of HashiCorp's Raft that is received from a server. The content lacks the length and the hash of the file.
+/// The error is the reason why it is not whole, as a phrase.
+pub fn verify_archive(
+    backend: BackendKind,
+    source: &dyn Source,
+) -> Result<(SnapshotContent, Landmarks), String> {
+    let (raft_index, raft_term, keys, landmarks) = match backend {
+        BackendKind::Consul => consul::verify_archive(source)
+            .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, read.landmarks))?,
+        BackendKind::Vault => vault::verify_archive(source)
+            .map(|read| (Some(read.index), read.term, read.entries.total.count, read.landmarks))?,
+        BackendKind::Etcd | BackendKind::Zookeeper => {
+            return Err("this system has no such archives".to_owned());
+        }
+    };
+    Ok((
+        SnapshotContent {
+            raft_index,
+            raft_term,
+            keys,
+            ..SnapshotContent::new(backend, raft_index.unwrap_or_default())
+        },
+        landmarks,
+    ))
+}
+
+/// The same for two such archives between which no client has changed anything; `None` if it cannot be read.
+pub fn read_archive_fingerprint(backend: BackendKind, source: &dyn Source) -> Option<[u8; 32]> {
+    match backend {
+        BackendKind::Consul => crate::format::consul::read_archive_fingerprint(source).ok(),
+        BackendKind::Vault => vault::verify_archive(source).ok().map(|read| read.fingerprint),
+        BackendKind::Etcd | BackendKind::Zookeeper => None,
+    }
 }

@@ -127,6 +127,11 @@ impl ClusterOrigin {
                 traits.peers = collect_peers(servers().map(|server| &server.address));
                 traits.node_ids = servers().filter_map(|server| non_empty(&server.id)).collect();
             }
+            FileFacts::Vault(files) => {
+                traits.peers = collect_peers(
+                    files.data.iter().flat_map(|data| &data.servers).map(|server| &server.address),
+                );
+            }
             FileFacts::Zookeeper(_) => {}
         }
         ClusterOrigin { backend: files.backend(), name: String::new(), id: None, traits }

@@ -4,12 +4,12 @@ use crate::facts::{BackendKind, ConsulLogStore};
 use crate::failure::{Failure, FailureKind};
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
-use crate::format::consul::{WAL_META_FILE, is_segment_name};
+use crate::format::consul::{RaftProduct, WAL_META_FILE, is_segment_name};
 use crate::format::etcd::{has_digest, wal};
 use crate::format::signature::{Packing, Signature};
 use crate::format::source::{Source, printable_key};
 use crate::format::zookeeper::FileName;
-use crate::offline::zookeeper;
+use crate::offline::{vault, zookeeper};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -72,6 +72,9 @@ impl From<Unrecognised> for Failure {
 /// Nothing is unpacked: a gzip file of unknown content is left to the reader of Consul's snapshots.
 pub fn detect_backend(path: &Path) -> Option<BackendKind> {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    if vault::find_data_dir(path).is_some() {
+        return Some(BackendKind::Vault);
+    }
     if path.is_dir() {
         let names = list_names(path).ok()?;
         return if is_zookeeper_dir(path, &names) {
@@ -86,6 +89,10 @@ pub fn detect_backend(path: &Path) -> Option<BackendKind> {
     let head = read_head(&source).ok()?;
     match Signature::detect(&head) {
         Signature::ZookeeperSnapshot(_) | Signature::ZookeeperLog => Some(BackendKind::Zookeeper),
+        Signature::Bbolt if crate::format::vault::is_database(&source) => Some(BackendKind::Vault),
+        Signature::RaftSnapshot(RaftProduct::Vault) | Signature::RaftTar(RaftProduct::Vault) => {
+            Some(BackendKind::Vault)
+        }
         // Before the names: `snapshot.db` is also the name of a ZooKeeper snapshot, at zxid 0xdb.
         Signature::Bbolt => (name == "raft.db" || is_wal_file(name) || is_raft_log_store(&source))
             .then_some(BackendKind::Consul),
@@ -137,21 +144,27 @@ fn is_wal_file(name: &str) -> bool {
     name == WAL_META_FILE || is_segment_name(name)
 }
 
-/// Vault keeps its directory `raft` as Consul does, and its data in `vault.db` beside it. Nothing in `raft` alone shows whether
-/// that data is sound.
-pub(super) fn refuse_vault_files(path: &Path) -> Result<(), Unrecognised> {
-    let has_database = |dir: &Path| dir.join("vault.db").symlink_metadata().is_ok();
+/// Vault and Nomad keep their directory `raft` as Consul does.
+pub(super) fn refuse_other_products(path: &Path) -> Result<(), Unrecognised> {
+    if vault::find_data_dir(path).is_some() {
+        return Err(unexpected_content(path, "a data directory of Vault, or a part of one", None));
+    }
     let full = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    // The longest path in it is raft/wal/FILE.
     let raft_dir = full.ancestors().take(3).find(|dir| dir.ends_with("raft"));
-    let what = if has_database(&full) {
-        "a data directory of Vault"
-    } else if full.ends_with("vault.db") || raft_dir.and_then(Path::parent).is_some_and(has_database) {
-        "a part of a data directory of Vault"
-    } else {
-        return Ok(());
+    let mut servers = [full.join("server"), full.clone()]
+        .into_iter()
+        .chain(raft_dir.and_then(Path::parent).map(Path::to_owned));
+    // Consul has no such file in `raft`, and calls that of its gossip local.snapshot.
+    let is_nomad = |dir: PathBuf| {
+        has_log(&dir.join("raft"))
+            && ["raft/version", "serf/snapshot"].iter().any(|file| dir.join(file).is_file())
     };
-    Err(unexpected_content(path, format!("{what}, and quorate does not read Vault's data"), None))
+    match servers.any(is_nomad) {
+        true => {
+            Err(unexpected_content(path, "the data of a Nomad server, which quorate does not read", None))
+        }
+        false => Ok(()),
+    }
 }
 
 /// The directory `raft` of a Consul server, or a snapshot in it.
@@ -171,7 +184,7 @@ pub fn recognise_etcd_path(path: &Path) -> Result<EtcdPath, Unrecognised> {
         io::ErrorKind::NotFound => Unrecognised::Absent(path.to_owned()),
         _ => unreadable_path(path, error),
     })?;
-    refuse_vault_files(path)?;
+    refuse_other_products(path)?;
     if about.is_dir() {
         recognise_directory(path)
     } else if about.is_file() {
@@ -237,7 +250,7 @@ fn recognise_directory(path: &Path) -> Result<EtcdPath, Unrecognised> {
     if names.iter().any(|name| has(&format!("{name}.json"))) {
         return Err(unexpected_content(path, "a directory of snapshots", Some("one of the snapshots in it")));
     }
-    Err(unexpected_content(path, "a directory without files of etcd, ZooKeeper or Consul", None))
+    Err(unexpected_content(path, "a directory without files of etcd, ZooKeeper, Consul or Vault", None))
 }
 
 /// Names in a directory, without those that are not valid UTF-8.

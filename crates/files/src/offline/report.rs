@@ -1,7 +1,7 @@
 //! The documents of `quorate inspect`.
 
 use super::{Ranking, SnapshotReport};
-use crate::facts::{ConsulFiles, EtcdFiles, FileFacts, FilesVerdict, LogEntry, ZookeeperFiles};
+use crate::facts::{ConsulFiles, EtcdFiles, FileFacts, FilesVerdict, LogEntry, VaultFiles, ZookeeperFiles};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -86,6 +86,16 @@ pub struct ConsulFilesReport<'a> {
     pub files: &'a ConsulFiles,
 }
 
+/// Result of `quorate inspect` on files of Vault.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct VaultFilesReport<'a> {
+    /// `quorate.inspect-vault/v1`.
+    pub schema: &'static str,
+    /// Content of the files.
+    #[serde(flatten)]
+    pub files: &'a VaultFiles,
+}
+
 /// The document for files of any system.
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
@@ -94,6 +104,7 @@ pub enum FilesReport<'a> {
     Snapshot(Box<SnapshotReport>),
     Zookeeper(ZookeeperFilesReport<'a>),
     Consul(ConsulFilesReport<'a>),
+    Vault(VaultFilesReport<'a>),
 }
 
 impl FilesReport<'_> {
@@ -106,6 +117,9 @@ impl FilesReport<'_> {
             }
             FileFacts::Consul(files) => {
                 FilesReport::Consul(ConsulFilesReport { schema: "quorate.inspect-consul/v1", files })
+            }
+            FileFacts::Vault(files) => {
+                FilesReport::Vault(VaultFilesReport { schema: "quorate.inspect-vault/v1", files })
             }
         }
     }

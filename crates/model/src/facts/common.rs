@@ -53,6 +53,10 @@ pub enum Role {
     Learner,
     /// Answers, but has no leader.
     Leaderless,
+    /// Answers, but takes no part until it is unsealed.
+    Sealed,
+    /// Answers, but has no data, and takes no part until it has joined.
+    Uninitialized,
     /// Answers, but is in no member list that counts for this cluster. Never a voter.
     Unlisted,
     #[default]
@@ -60,6 +64,11 @@ pub enum Role {
 }
 
 impl Role {
+    /// Whether its server answers, but neither votes nor receives the log.
+    pub fn is_inactive(self) -> bool {
+        matches!(self, Role::Sealed | Role::Uninitialized)
+    }
+
     /// The name used in tables and JSON.
     pub fn name(self) -> &'static str {
         match self {
@@ -67,6 +76,8 @@ impl Role {
             Role::Follower => "follower",
             Role::Learner => "learner",
             Role::Leaderless => "leaderless",
+            Role::Sealed => "sealed",
+            Role::Uninitialized => "uninitialized",
             Role::Unlisted => "unlisted",
             Role::Unknown => "unknown",
         }

@@ -24,6 +24,7 @@ mod start;
 #[cfg(test)]
 pub(crate) mod testing;
 mod trouble;
+mod vault;
 mod windows;
 mod workload;
 mod zookeeper;
@@ -46,14 +47,15 @@ pub use peer_files::*;
 pub use reason::*;
 pub use start::*;
 pub use trouble::*;
+pub use vault::*;
 pub use workload::*;
 pub use zookeeper::*;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Version of the facts file written by `check --save-facts`. Raised when an older quorate could misread a newer file.
-pub const FACTS_FORMAT: u32 = 1;
+/// Highest version of the facts file of `check --save-facts`. Raised when an older quorate could misread a newer file.
+pub const FACTS_FORMAT: u32 = 2;
 
 fn first_format() -> u32 {
     1
@@ -138,7 +140,7 @@ impl<T> Default for Observed<T> {
 /// Everything one look at one cluster saw.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Facts {
-    /// [`FACTS_FORMAT`] of the writer.
+    /// The `stored_version` of its system.
     #[serde(default = "first_format")]
     pub format: u32,
     /// Version of the quorate that collected them.
@@ -175,6 +177,10 @@ impl Facts {
                 let applied = consul.members.iter().filter_map(|m| Some((&m.id, *m.applied_index.known()?)));
                 applied.filter(|(id, _)| healthy(id)).collect()
             }
+            NativeFacts::Vault(vault) => vault
+                .list_answers(&self.common)
+                .filter_map(|(m, server)| Some((&m.id, server.applied_index?)))
+                .collect(),
         }
     }
 
@@ -194,6 +200,8 @@ pub enum NativeFacts {
     Zookeeper(ZookeeperFacts),
     /// Consul servers 1.13 to 1.22.
     Consul(ConsulFacts),
+    /// Vault with its integrated storage.
+    Vault(VaultFacts),
 }
 
 impl NativeFacts {
@@ -201,7 +209,7 @@ impl NativeFacts {
     pub fn etcd(&self) -> Option<&EtcdFacts> {
         match self {
             NativeFacts::Etcd(etcd) => Some(etcd),
-            NativeFacts::Zookeeper(_) | NativeFacts::Consul(_) => None,
+            _ => None,
         }
     }
 
@@ -209,7 +217,7 @@ impl NativeFacts {
     pub fn consul(&self) -> Option<&ConsulFacts> {
         match self {
             NativeFacts::Consul(consul) => Some(consul),
-            NativeFacts::Etcd(_) | NativeFacts::Zookeeper(_) => None,
+            _ => None,
         }
     }
 
@@ -217,7 +225,15 @@ impl NativeFacts {
     pub fn zookeeper(&self) -> Option<&ZookeeperFacts> {
         match self {
             NativeFacts::Zookeeper(zookeeper) => Some(zookeeper),
-            NativeFacts::Etcd(_) | NativeFacts::Consul(_) => None,
+            _ => None,
+        }
+    }
+
+    /// Vault's, when it is Vault.
+    pub fn vault(&self) -> Option<&VaultFacts> {
+        match self {
+            NativeFacts::Vault(vault) => Some(vault),
+            _ => None,
         }
     }
 
@@ -225,7 +241,7 @@ impl NativeFacts {
     pub fn etcd_mut(&mut self) -> Option<&mut EtcdFacts> {
         match self {
             NativeFacts::Etcd(etcd) => Some(etcd),
-            NativeFacts::Zookeeper(_) | NativeFacts::Consul(_) => None,
+            _ => None,
         }
     }
 }

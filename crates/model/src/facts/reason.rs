@@ -15,6 +15,8 @@ pub enum Reason {
     NeedsDeep,
     /// The query for Consul's gossip keys can crash this version.
     KeyringNotAsked,
+    /// Vault does not know the token, or it has expired.
+    InvalidToken,
     /// Consul does not know the token.
     UnknownToken,
     /// Consul's own answer, where only the primary datacenter can resolve a token.
@@ -43,6 +45,7 @@ impl Reason {
             Reason::NoLeaderSinceStart => "no leader since its start",
             Reason::NeedsDeep => "asked only by --deep",
             Reason::KeyringNotAsked => "not asked, because the query can crash",
+            Reason::InvalidToken => "invalid token",
             Reason::UnknownToken => "ACL not found",
             Reason::PrimaryDatacenterDown => "primary-dc-down",
             Reason::MeshDisabled => "Connect must be enabled",

@@ -9,7 +9,7 @@ impl Facts {
             NativeFacts::Zookeeper(zookeeper) => {
                 zookeeper.members.iter().map(|member| member.longer_windows.len()).max()
             }
-            NativeFacts::Consul(_) => None,
+            NativeFacts::Consul(_) | NativeFacts::Vault(_) => None,
         };
         most.unwrap_or_default()
     }
@@ -38,7 +38,7 @@ impl Facts {
                     );
                 }
             }
-            NativeFacts::Consul(_) => {}
+            NativeFacts::Consul(_) | NativeFacts::Vault(_) => {}
         }
     }
 }

@@ -3,6 +3,7 @@
 mod consul;
 mod etcd;
 mod properties;
+mod vault;
 mod zookeeper;
 
 pub use properties::*;
@@ -18,10 +19,12 @@ pub enum BackendKind {
     Etcd,
     Zookeeper,
     Consul,
+    Vault,
 }
 
 impl BackendKind {
-    pub const ALL: [BackendKind; 3] = [BackendKind::Etcd, BackendKind::Zookeeper, BackendKind::Consul];
+    pub const ALL: [BackendKind; 4] =
+        [BackendKind::Etcd, BackendKind::Zookeeper, BackendKind::Consul, BackendKind::Vault];
 
     /// What a command takes if nothing names a system.
     pub const DEFAULT: BackendKind = BackendKind::Etcd;
@@ -31,6 +34,7 @@ impl BackendKind {
             BackendKind::Etcd => &etcd::PROFILE,
             BackendKind::Zookeeper => &zookeeper::PROFILE,
             BackendKind::Consul => &consul::PROFILE,
+            BackendKind::Vault => &vault::PROFILE,
         }
     }
 

@@ -11,11 +11,16 @@ pub struct Profile {
     pub scheme: &'static str,
     /// What its server process runs. Plans store it.
     pub program: &'static str,
+    /// That of a fork with the same files and API.
+    pub fork_program: Option<&'static str>,
     /// By which a source of a check is known to be about it, in lower case.
     pub source_words: &'static [&'static str],
     pub consensus: Consensus,
     /// One of them is in the file of a unit that starts it: a pattern for `grep -E`.
     pub unit_words: &'static str,
+    /// The version of facts files, manifests and baselines with which it came. Each system keeps to its own, so that older releases
+    /// still read the files of the systems that they know.
+    pub stored_version: u32,
     pub client: ClientProfile,
     pub variables: ClientVariables,
     pub members: MemberProfile,
@@ -57,6 +62,8 @@ pub struct ClientProfile {
     pub metrics_interval_s: Option<u64>,
     /// Although it has peers on other machines.
     pub is_on_loopback_by_default: bool,
+    /// Its variables and servers are common beside those of the others, and count only if no other system is found.
+    pub is_found_last: bool,
 }
 
 /// The environment variables of the system's own client.
@@ -65,6 +72,7 @@ pub struct ClientVariables {
     pub endpoints: Option<&'static str>,
     pub uses_tls: Option<&'static str>,
     pub verifies_tls: Option<&'static str>,
+    pub skips_verification: Option<&'static str>,
     pub ca_file: Option<&'static str>,
     pub ca_dir: Option<&'static str>,
     pub cert: Option<&'static str>,
@@ -77,6 +85,10 @@ pub struct ClientVariables {
     pub proxy_login: Option<&'static str>,
     pub namespace: Option<&'static str>,
     pub partition: Option<&'static str>,
+    /// How all these names begin, and how they do in the client of a fork.
+    pub fork_prefix: Option<(&'static str, &'static str)>,
+    /// The file in the home directory to which its client saves the token of a login.
+    pub saved_token: Option<&'static str>,
 }
 
 /// How its servers behave towards each other.
@@ -103,6 +115,8 @@ pub struct MemberProfile {
     pub can_adopt_empty_history: bool,
     /// After a start it answers no client until it has a quorum.
     pub starts_silent: bool,
+    /// After a start it takes no part until it is unsealed, by its key holders or by another service.
+    pub starts_sealed: bool,
     pub always_verifies_peer_names: bool,
     /// Every server has one, and only members connect to it.
     pub has_exclusive_peer_port: bool,
@@ -121,6 +135,8 @@ pub struct FileProfile {
     pub data_sign: &'static str,
     /// The file beside `state_dir` with the server's id; `None` if its log has it.
     pub identity: Option<&'static str>,
+    /// The file beside `state_dir` with the data that it has applied; `None` if `state_dir` has all.
+    pub database: Option<&'static str>,
     pub log: LogFormat,
     /// The log can be outside the data directory.
     pub has_log_dir: bool,
@@ -219,6 +235,8 @@ pub enum JoinMethod {
     ByNumber,
     /// It finds the others by itself, and the leader adds it.
     ByGossip,
+    /// It is told whom to ask, and the leader adds it once it is unsealed.
+    ByRequest,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

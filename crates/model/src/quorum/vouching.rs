@@ -2,8 +2,8 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Reason, Role, Trouble, TroubleKind,
-    ZookeeperFacts,
+    CommonFacts, ConsulFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Reason, Role, Trouble,
+    TroubleKind, VaultFacts, ZookeeperFacts,
 };
 use crate::profile::ClientProtocol;
 
@@ -24,8 +24,8 @@ pub fn mark_vouched_members(facts: &mut Facts) {
         _ if leader == Some(&member.id) => Some(true),
         NativeFacts::Etcd(etcd) => ask_etcd(etcd, common, member, witness, leader),
         NativeFacts::Zookeeper(zookeeper) => ask_zookeeper(zookeeper, common, member, leader),
-        NativeFacts::Consul(consul) => {
-            let server = consul.health.known()?.servers.get(&member.id)?;
+        NativeFacts::Consul(ConsulFacts { health, .. }) | NativeFacts::Vault(VaultFacts { health, .. }) => {
+            let server = health.known()?.servers.get(&member.id)?;
             Some(server.healthy && server.voter == member.voter)
         }
     };

@@ -8,9 +8,9 @@ use crate::membership::MembershipChange;
 use crate::plan::StopMember;
 use crate::plan::refusal::Refusal;
 use crate::plan::{
-    AnyCondition, AwaitMember, CONTAINER_MEMBER_SCHEMA, ChangeMembers, ChangesAllowed, DirectoryOf,
-    JoinGossip, LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose,
-    SeedJoiner, SeedMember, StepList, Undo, WriteFile,
+    AnyCondition, AwaitMember, AwaitUnseal, CONTAINER_MEMBER_SCHEMA, ChangeMembers, ChangesAllowed,
+    DirectoryOf, JoinGossip, LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan,
+    PromoteJoiner, Purpose, SeedJoiner, SeedMember, StepList, Undo, WriteFile,
 };
 use crate::profile::JoinMethod;
 use crate::site::Site;
@@ -92,7 +92,7 @@ pub fn plan_joining(
     let removals = changes.iter().position(is_addition).unwrap_or(changes.len());
     // A member that serves may be needed to agree to its own removal. One of Consul would join again by itself.
     let stops_first = match upkeep.target.backend.profile().members.joining {
-        JoinMethod::AsLearner | JoinMethod::ByNumber => {
+        JoinMethod::AsLearner | JoinMethod::ByNumber | JoinMethod::ByRequest => {
             removals == 0 || joining.old.is_none_or(|old| !old.reachable)
         }
         JoinMethod::ByGossip => true,
@@ -189,10 +189,12 @@ impl<'a> JoinSteps<'a> {
         let log = site.wal_dir.clone().unwrap_or_default();
         // An emptied voter that keeps its place must find all data with the others.
         let pre = if self.changes.is_empty() { self.still_allowed() } else { Vec::new() };
+        let (database, database_aside) = site.set_database_aside(&run).unzip();
         let (last_seen, last_seen_aside) = site.set_last_seen_aside(&run).unzip();
         for (slug, from, change) in [
             ("aside-log", log, site.set_log_aside(&run)),
             ("aside-data", site.data_part(), site.set_data_aside(&run)),
+            ("aside-database", database.unwrap_or_default(), database_aside),
             ("aside-last-seen", last_seen.unwrap_or_default(), last_seen_aside),
         ] {
             let Some(change) = change else { continue };
@@ -216,7 +218,7 @@ impl<'a> JoinSteps<'a> {
         match self.upkeep.target.backend.profile().members.joining {
             JoinMethod::AsLearner => self.seed_member(),
             JoinMethod::ByNumber => self.write_server_id(),
-            JoinMethod::ByGossip => {}
+            JoinMethod::ByGossip | JoinMethod::ByRequest => {}
         }
     }
 
@@ -320,6 +322,7 @@ impl<'a> JoinSteps<'a> {
             Some(hold) => hold.add_release(&mut self.steps),
             None => self.join_gossip(),
         }
+        self.await_unseal();
         let started = site.start_service();
         let keeps_line = self.upkeep.target.backend.profile().members.joining == JoinMethod::ByNumber
             && self.changes.is_empty();
@@ -334,6 +337,26 @@ impl<'a> JoinSteps<'a> {
         self.steps.add(&format!("promote-{name}"), Phase::Rejoin, LOCAL_HOST, promote, |step| {
             step.what = format!("Wait until {name} has caught up and has a vote");
             step.why = "With a vote, it counts in the quorum.".into();
+        });
+    }
+
+    fn await_unseal(&mut self) {
+        let Joining { name, old, .. } = *self.joining;
+        let starts_sealed = self.upkeep.target.backend.profile().members.starts_sealed;
+        let Some(endpoint) = self.joining.find_endpoint(self.upkeep).filter(|_| starts_sealed) else {
+            return;
+        };
+        let others = self
+            .upkeep
+            .facts
+            .common
+            .reachable_members()
+            .filter(|member| old.is_none_or(|old| old.id != member.id));
+        let through = others.filter_map(|member| member.endpoint.clone()).collect();
+        let wait = AwaitUnseal { name: name.to_owned(), endpoint, through, address: None, record: None };
+        self.steps.add(&format!("unseal-{name}"), Phase::Rejoin, LOCAL_HOST, wait, |step| {
+            step.what = format!("Let {name} join, and wait until it is unsealed");
+            step.why = "The key holders give their keys to Vault itself, unless it has auto-unseal.".into();
         });
     }
 

@@ -1,14 +1,15 @@
-//! Finds writes of clients in the logs of ZooKeeper and Consul servers.
+//! Finds writes of clients in the logs of ZooKeeper, Consul and Vault servers.
 
-use super::consul_log::{find_log_store, read_consul_log};
+use super::consul_log::{find_log_store, open_consul_log};
 use super::own_keys::is_own_key;
 use super::position::parse_log_name;
 use super::prelude::*;
-use super::server_logs::{find_consul_snapshot, list_names, open_host_file};
+use super::server_logs::{list_names, open_host_file, read_state_position};
 use super::{MemberDirs, Position, RecoveryStart};
 use crate::facts::BackendKind;
-use crate::format::consul::ConsulWrite;
+use crate::format::consul::{ConsulWrite, read_log_writes};
 use crate::format::source::printable_key;
+use crate::format::vault;
 use crate::format::zookeeper::{FileName, LogReader, LogRecord, TxnKind, TxnOperation};
 
 const LOG_IS_INCOMPLETE: &str =
@@ -28,13 +29,13 @@ impl WriteSearch<'_> {
     /// The first write, or why there may be one.
     pub(super) async fn find_write(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
         match self.driver.backend().kind() {
-            BackendKind::Consul => self.search_consul_logs(servers).await,
+            BackendKind::Consul | BackendKind::Vault => self.search_raft_logs(servers).await,
             BackendKind::Zookeeper | BackendKind::Etcd => self.search_zookeeper_logs(servers).await,
         }
     }
 
     /// A write may be on any quorum of the servers. One that joined later has a shorter log, but one log must have all entries.
-    async fn search_consul_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+    async fn search_raft_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
         let Position { term: old_term, index: after } = self.start.source;
         let mut found = None;
         let mut complete = Vec::new();
@@ -43,32 +44,40 @@ impl WriteSearch<'_> {
             if find_log_store(host, &server.dir).await?.is_none() {
                 continue;
             }
-            let mut judge = |term, write| {
+            let mut judge = |term, write: &dyn Fn() -> Option<String>| {
                 if found.is_none() && term > old_term {
-                    found = self.describe_consul_write(write);
+                    found = write();
                 }
             };
+            let files = open_consul_log(host, &server.dir).await?;
+            let store = files.open_store().map_err(error_text)?;
             // A leader with a shorter log has used lower indexes again.
-            let log = read_consul_log(host, &server.dir, 0, &mut judge).await?;
+            let log = match self.driver.backend().kind() {
+                BackendKind::Vault => vault::read_log_writes(&store, 0, &mut |term, path| {
+                    judge(term, &|| Some(format!("a client may have written ({path})")))
+                }),
+                _ => read_log_writes(&store, 0, &mut |term, write| {
+                    judge(term, &|| self.describe_consul_write(&write))
+                }),
+            }?;
             let has_hole = log.holes.iter().any(|(_, last)| *last > after);
             let own_end = after + self.own_entries;
             // A server with a WAL empties it when it gets a snapshot.
-            let snapshot =
-                find_consul_snapshot(host, &server.dir).await?.filter(|(index, _)| *index > own_end);
-            let first = log.first.or(snapshot.map(|(index, _)| index.saturating_add(1)));
+            let snapshot = read_state_position(host, self.driver.target.backend, &server.dir).await?.index;
+            let first = log.first.or((snapshot > own_end).then(|| snapshot.saturating_add(1)));
             complete.extend(first.map(|first| first <= own_end + 1 && !has_hole));
         }
         let is_complete = complete.is_empty() || complete.contains(&true);
         Ok(found.or_else(|| (!is_complete).then(|| LOG_IS_INCOMPLETE.to_owned())))
     }
 
-    fn describe_consul_write(&self, write: ConsulWrite) -> Option<String> {
+    fn describe_consul_write(&self, write: &ConsulWrite) -> Option<String> {
         match write {
             ConsulWrite::Keys(keys) => {
                 let theirs = keys.iter().find(|key| !is_own_key(BackendKind::Consul, key.as_bytes()));
                 theirs.map(|key| format!("a client has written {key}"))
             }
-            ConsulWrite::Node { name, .. } if self.members.contains(&name) => None,
+            ConsulWrite::Node { name, .. } if self.members.contains(name) => None,
             ConsulWrite::Node { name, .. } => Some(format!("the node {name} was changed in the catalog")),
             ConsulWrite::Other(kind) => Some(format!("a client may have written ({kind})")),
         }

@@ -7,6 +7,7 @@ use super::verified_snapshots::VerifiedSnapshots;
 use super::{AnyCondition, AnyOperation, HoldContainers, LOCAL_HOST, Plan, StartService};
 use crate::backend::consul::Consul;
 use crate::backend::etcd::Etcd;
+use crate::backend::vault::Vault;
 use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
@@ -75,6 +76,7 @@ enum Servers {
     Etcd(Etcd),
     Zookeeper(Zookeeper),
     Consul(Consul),
+    Vault(Vault),
 }
 
 impl Servers {
@@ -84,6 +86,7 @@ impl Servers {
             BackendKind::Etcd => Servers::Etcd(Etcd::open(target)?),
             BackendKind::Zookeeper => Servers::Zookeeper(Zookeeper::open(target)?),
             BackendKind::Consul => Servers::Consul(Consul::open(target)?),
+            BackendKind::Vault => Servers::Vault(Vault::open(target)?),
         })
     }
 }
@@ -187,6 +190,7 @@ impl LiveDriver {
         match (&mut self.servers, login) {
             (Servers::Etcd(etcd), Some(login)) => etcd.set_second_login(login),
             (Servers::Consul(consul), Some(login)) => consul.set_second_login(login),
+            (Servers::Vault(vault), Some(login)) => vault.set_second_login(login),
             (Servers::Zookeeper(_), _) | (_, None) => {}
         }
         self
@@ -216,21 +220,28 @@ impl LiveDriver {
     pub(super) fn etcd(&self) -> Result<&Etcd, String> {
         match &self.servers {
             Servers::Etcd(etcd) => Ok(etcd),
-            Servers::Zookeeper(_) | Servers::Consul(_) => Err("this is not an etcd cluster".to_owned()),
+            _ => Err("this is not an etcd cluster".to_owned()),
         }
     }
 
     pub(super) fn consul(&self) -> Result<&Consul, String> {
         match &self.servers {
             Servers::Consul(consul) => Ok(consul),
-            Servers::Zookeeper(_) | Servers::Etcd(_) => Err("this is not a Consul cluster".to_owned()),
+            _ => Err("this is not a Consul cluster".to_owned()),
         }
     }
 
     pub(super) fn zookeeper(&self) -> Result<&Zookeeper, String> {
         match &self.servers {
             Servers::Zookeeper(zookeeper) => Ok(zookeeper),
-            Servers::Consul(_) | Servers::Etcd(_) => Err("this is not a ZooKeeper ensemble".to_owned()),
+            _ => Err("this is not a ZooKeeper ensemble".to_owned()),
+        }
+    }
+
+    pub(super) fn vault(&self) -> Result<&Vault, String> {
+        match &self.servers {
+            Servers::Vault(vault) => Ok(vault),
+            _ => Err("this is not a Vault cluster".to_owned()),
         }
     }
 
@@ -240,6 +251,7 @@ impl LiveDriver {
             Servers::Etcd(etcd) => etcd,
             Servers::Zookeeper(zookeeper) => zookeeper,
             Servers::Consul(consul) => consul,
+            Servers::Vault(vault) => vault,
         }
     }
 

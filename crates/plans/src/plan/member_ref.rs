@@ -1,8 +1,9 @@
 //! Members of a cluster that serves, as a plan names them, and whether they are as it expects.
 
 use super::driver::LiveDriver;
+use super::operation::describe_sealed;
 use super::supervisor::Delay;
-use crate::facts::{CommonFacts, Facts, Member, Observed};
+use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
 use crate::quorum;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -61,6 +62,10 @@ impl MemberRef {
                 Err(Delay::Surprise(format!("{name} does not answer ({})", trouble.name())))
             }
             _ if !member.reachable => Err(Delay::Surprise(format!("{name} does not answer"))),
+            _ if member.role == Role::Sealed => {
+                Err(Delay::Expected(describe_sealed(name, &self.endpoint, None)))
+            }
+            _ if member.role == Role::Uninitialized => Err(Delay::Surprise(format!("{name} has no data"))),
             _ if member.leader == Observed::Known(None) => {
                 Err(Delay::Surprise(format!("{name} has no leader")))
             }

@@ -35,6 +35,7 @@ pub mod rehearse;
 pub mod run_files;
 pub mod runs;
 mod safe_start;
+mod schemas;
 pub(crate) mod server_logs;
 mod service;
 pub mod shared;
@@ -43,6 +44,7 @@ mod step_list;
 pub mod supervisor;
 pub mod upkeep_lock;
 mod variants;
+pub(crate) mod vault_files;
 mod verified_snapshots;
 mod watch;
 mod held_members;
@@ -59,11 +61,12 @@ pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;
 pub use operation::*;
 pub use purpose::Purpose;
+pub use schemas::*;
 pub use step_list::StepList;
 
+use crate::facts::BackendKind;
 use crate::host::HostSpec;
 use crate::service::{ServiceManager, ServiceState};
-use crate::stored::StoredFormat;
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -71,28 +74,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-
-/// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
-pub const PLAN_SCHEMA: &str = KEYS_SCHEMA;
-/// Of a key restore.
-pub const KEYS_SCHEMA: &str = "quorate.plan/v10";
-/// Of a recovery in pods whose rollback leaves the empty members stopped.
-pub const KEPT_GATE_SCHEMA: &str = "quorate.plan/v9";
-/// Of any plan with a host that is used through sudo.
-pub const SUDO_SCHEMA: &str = "quorate.plan/v8";
-/// Of a recovery in pods or containers.
-pub const CONTAINER_RECOVERY_SCHEMA: &str = "quorate.plan/v7";
-/// Of a new member in a pod or a container.
-pub const CONTAINER_MEMBER_SCHEMA: &str = "quorate.plan/v6";
-/// Of a restart of pods or containers.
-pub const CONTAINER_RESTART_SCHEMA: &str = "quorate.plan/v5";
-/// Of a recovery that unpacks its backup or has a WAL of Consul.
-pub const PACKED_SCHEMA: &str = "quorate.plan/v4";
-/// Other upkeep needs nothing of version 4, so an older quorate can continue it.
-pub const UPKEEP_SCHEMA: &str = "quorate.plan/v3";
-/// Other recoveries need nothing of version 3, so an older quorate can continue them.
-pub const RECOVERY_SCHEMA: &str = "quorate.plan/v2";
-pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
 
 /// The host that is this machine.
 pub const LOCAL_HOST: &str = "localhost";
@@ -104,7 +85,7 @@ pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
     /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
     /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
-    /// `quorate.plan/v10` for a key restore. Each has all fields of the versions before it.
+    /// `quorate.plan/v10` for a key restore, `quorate.plan/v11` for Vault. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
@@ -154,10 +135,14 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Fills in the hash, and raises the schema if a host or a rollback needs that.
+    /// Fills in the hash, and raises the schema if its system, a host or a rollback needs that.
     #[must_use]
     pub fn with_hash(mut self) -> Plan {
-        if self.keeps_gate() {
+        if BackendKind::from_name(&self.backend)
+            .is_some_and(|backend| backend.profile().members.starts_sealed)
+        {
+            SEALED_SCHEMA.clone_into(&mut self.schema);
+        } else if self.keeps_gate() {
             KEPT_GATE_SCHEMA.clone_into(&mut self.schema);
         } else if self.hosts.values().any(HostSpec::uses_sudo) {
             SUDO_SCHEMA.clone_into(&mut self.schema);

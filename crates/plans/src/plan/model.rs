@@ -107,6 +107,9 @@ impl ModelState {
         let content = self.paths.get(from).cloned().ok_or("there is nothing to rename")?;
         self.create_path(to, &content)?;
         self.paths.remove(from);
+        if self.backend == BackendKind::Vault {
+            self.paths.retain(|path, _| !path.starts_with(from));
+        }
         if let Some(replica) = self.replicas.remove(from) {
             self.replicas.insert(to.to_owned(), replica);
         }

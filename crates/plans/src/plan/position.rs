@@ -2,10 +2,10 @@
 
 use super::consul_log::{list_segments, read_last_entry};
 use super::prelude::*;
-use super::server_logs::{is_present, list_names, open_host_file};
+use super::server_logs::{is_present, list_names, open_host_file, read_state_position};
 use super::{MemberDirs, Position};
 use crate::facts::{BackendKind, ConsulLogStore};
-use crate::format::consul::SnapshotName;
+
 use crate::format::etcd::wal::{LogSegment, parse_segment_name, scan_segments};
 use crate::format::zookeeper::{FileName, LogReader, TxnHeader};
 use crate::profile::LogFormat;
@@ -92,9 +92,7 @@ impl CopyReader<'_> {
                 CopyFiles { logs, snapshot: snapshots.max().unwrap_or_default() }
             }
             LogFormat::RaftStore => {
-                let snapshots = list_names(self.host, &dir.join("snapshots")).await?;
-                let newest = snapshots.iter().filter_map(|name| SnapshotName::parse(name)).max();
-                let snapshot = newest.map(|name| Position { term: name.term, index: name.index });
+                let snapshot = read_state_position(self.host, self.backend, dir).await?;
                 let logs = match ConsulLogStore::find_used(|entry| names.iter().any(|name| name == entry)) {
                     Some(store @ ConsulLogStore::BoltDb) => vec![dir.join(store.database_path())],
                     // Only the last segment changes.
@@ -107,7 +105,7 @@ impl CopyReader<'_> {
                     }
                     None => Vec::new(),
                 };
-                CopyFiles { logs, snapshot: snapshot.unwrap_or_default() }
+                CopyFiles { logs, snapshot }
             }
         })
     }

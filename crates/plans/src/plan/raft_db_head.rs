@@ -81,19 +81,27 @@ impl RaftDbHead {
 
 /// Term and index of the last entry, from the few pages that lead to it.
 pub(super) async fn read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, String> {
-    let mut last = try_read_last_entry(host, path).await;
+    read_few_pages(host, path, |source| LogStore::BoltDb(Database::open(source)?).find_last_entry()).await
+}
+
+type PageReader<T> = fn(&dyn Source) -> Result<T, Damage>;
+
+/// Fetches only the blocks of a bbolt file that `find` reads.
+pub(super) async fn read_few_pages<T>(
+    host: &dyn Host,
+    path: &Path,
+    find: PageReader<T>,
+) -> Result<T, String> {
+    let mut last = try_read_pages(host, path, find).await;
     for _ in 1..READ_ATTEMPTS {
         if last.is_err() {
-            last = try_read_last_entry(host, path).await;
+            last = try_read_pages(host, path, find).await;
         }
     }
     last
 }
 
-async fn try_read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, String> {
-    let find = |source: &dyn Source| -> Result<_, Damage> {
-        LogStore::BoltDb(Database::open(source)?).find_last_entry()
-    };
+async fn try_read_pages<T>(host: &dyn Host, path: &Path, find: PageReader<T>) -> Result<T, String> {
     if host.is_local() {
         return find(&FileSource::open(path).map_err(error_text)?).map_err(error_text);
     }

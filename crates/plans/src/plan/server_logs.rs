@@ -1,6 +1,9 @@
 //! Logs of ZooKeeper and Consul servers, read on any host, also while the server runs.
 
+use super::Position;
 use super::prelude::*;
+use super::vault_files::read_applied;
+use crate::facts::BackendKind;
 use crate::files::FileSource;
 use crate::format::consul::SnapshotName;
 use crate::host::HostError;
@@ -42,4 +45,20 @@ pub(crate) async fn find_consul_snapshot(
     let names = list_names(host, &dir).await?;
     let newest = names.iter().filter_map(|name| Some((SnapshotName::parse(name)?, name))).max();
     Ok(newest.map(|(parsed, name)| (parsed.index, dir.join(name))))
+}
+
+/// Of the state from which a server of Consul or Vault starts, before it applies its log.
+pub(super) async fn read_state_position(
+    host: &dyn Host,
+    backend: BackendKind,
+    raft_dir: &Path,
+) -> Result<Position, String> {
+    if backend.profile().files.database.is_some() {
+        return read_applied(host, raft_dir)
+            .await
+            .map(|applied| Position { term: applied.term, index: applied.index });
+    }
+    let names = list_names(host, &raft_dir.join("snapshots")).await?;
+    let newest = names.iter().filter_map(|name| SnapshotName::parse(name)).max();
+    Ok(newest.map(|name| Position { term: name.term, index: name.index }).unwrap_or_default())
 }

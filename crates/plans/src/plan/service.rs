@@ -106,7 +106,9 @@ impl ProcessSpec {
     }
 
     pub(crate) fn is_program(&self, path: &Path) -> bool {
-        path.file_name().is_some_and(|name| name == self.program.as_str())
+        let fork = find_program_profile(&self.program).and_then(|profile| profile.fork_program);
+        path.file_name()
+            .is_some_and(|name| name == self.program.as_str() || fork.is_some_and(|fork| name == fork))
     }
 
     /// Whether its program has the right name.

@@ -53,6 +53,7 @@ impl Situation {
             (Some(given), _) => Some(&given.copy.database.as_ref()?.landmarks),
             (None, Some(FileFacts::Zookeeper(files))) => Some(&files.landmarks),
             (None, Some(FileFacts::Consul(files))) => Some(&files.snapshot.as_ref()?.landmarks),
+            (None, Some(FileFacts::Vault(files))) => Some(&files.data.as_ref()?.landmarks),
             (None, Some(FileFacts::Etcd(_)) | None) => None,
         }
     }

@@ -131,7 +131,7 @@ fn find_last_time(files: &FileFacts) -> Option<String> {
     match files {
         FileFacts::Consul(files) => files.snapshot.as_ref()?.taken_at.clone(),
         FileFacts::Zookeeper(files) => files.logs.iter().rev().find_map(|log| log.last_time.clone()),
-        FileFacts::Etcd(_) => None,
+        FileFacts::Etcd(_) | FileFacts::Vault(_) => None,
     }
 }
 
@@ -162,7 +162,7 @@ fn read_files_backup(
         content.is_dir() || ["state.bin", "meta.json", "raft.db"].iter().any(|name| content.ends_with(name));
     if backend.profile().backups.format == SnapshotFormat::RaftArchive && is_unpacked {
         return Err(refused("this is not a snapshot archive".to_owned())
-            .hint("give a file from `quorate snapshot save` or `consul snapshot save`"));
+            .hint("give a file from `quorate snapshot save` or from the server's own `snapshot save`"));
     }
     // The copy keeps the name, and a server loads no other.
     let name = content.file_name().and_then(|name| name.to_str()).and_then(FileName::parse);

@@ -165,6 +165,8 @@ impl History<'_> {
     /// The plan says that a majority of old servers can serve beside a lone survivor. A write from before the plan gets no
     /// promise by being committed now: either it was never acknowledged, or the plan has stated its loss.
     fn note_promises(&mut self, state: &ModelState) {
+        let has_two_clusters = state.backend == BackendKind::Vault && state.list_quorums().len() > 1;
+        assert!(!has_two_clusters, "a second cluster serves:\n{}", self.story.join("\n"));
         let first = &self.members[0].path;
         for quorum in state.list_quorums() {
             if quorum.contains(first) || !state.is_alone(first) {
@@ -328,7 +330,7 @@ fn keep_term_of_consul(plan: &mut Plan) {
 
 #[test]
 fn the_model_finds_a_loss_without_the_guards() {
-    for backend in [BackendKind::Etcd, BackendKind::Zookeeper, BackendKind::Consul] {
+    for backend in BackendKind::ALL {
         assert!(
             play_all(backend, 10_000, remove_position_guards).any(|result| result.is_err()),
             "{backend:?}"
@@ -339,7 +341,7 @@ fn the_model_finds_a_loss_without_the_guards() {
 
 #[test]
 fn no_history_loses_a_write() {
-    for backend in [BackendKind::Etcd, BackendKind::Zookeeper, BackendKind::Consul] {
+    for backend in BackendKind::ALL {
         assert_no_write_is_lost(backend, 200);
     }
 }
@@ -360,5 +362,10 @@ mod matrix {
     #[test]
     fn ten_thousand_histories_of_consul() {
         assert_no_write_is_lost(BackendKind::Consul, 10_000);
+    }
+
+    #[test]
+    fn ten_thousand_histories_of_vault() {
+        assert_no_write_is_lost(BackendKind::Vault, 10_000);
     }
 }

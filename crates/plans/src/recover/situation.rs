@@ -3,7 +3,7 @@
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::packed_backup::PackedBackup;
-use crate::facts::{Facts, FileFacts, Member, Observed, ZookeeperFiles};
+use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::plan::{
     AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Position, Purpose, RECOVERY_SCHEMA, SeenCopy, Step,
@@ -129,6 +129,16 @@ impl Situation {
             (member.reachable || end.is_some()).then_some(end)
         });
         ends.collect::<Option<Vec<u64>>>()?.into_iter().max()
+    }
+
+    /// A Vault server without data answers too, but cannot vote.
+    pub(super) fn answers_with_data(&self, member: &Member) -> bool {
+        // Without its database, the directory that was read is not the one of the running server.
+        let has_database =
+            self.sites.get(&member.name).is_some_and(|site| site.vault.database_bytes.is_some());
+        let is_empty = has_database
+            && self.copies.get(&member.name).is_some_and(|copy| copy.position == Some(Position::default()));
+        member.reachable && member.role != Role::Uninitialized && !(member.role == Role::Sealed && is_empty)
     }
 
     /// Why a member has no site.

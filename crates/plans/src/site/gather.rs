@@ -8,6 +8,7 @@ mod copies;
 mod launch;
 mod logs;
 mod installed;
+mod vault;
 mod zookeeper_files;
 mod server;
 mod stopped;
@@ -20,6 +21,7 @@ pub use logs::find_logs;
 pub use rights::{check_sudo, list_missing_rights};
 pub use server::find_data_dirs;
 pub use stopped::{count_log_files, inspect_as_stopped};
+pub use vault::read_vault_landmarks;
 pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::{MemberDisk, Site};

@@ -11,10 +11,12 @@ pub(crate) mod planned_rename;
 pub(crate) mod startable;
 pub(crate) mod steps;
 pub mod takeover;
+mod vault;
 mod zookeeper;
 
 pub use consul::{ConsulSite, KEYRING_FILE};
 pub use etcd::EtcdSite;
+pub use vault::VaultSite;
 pub use zookeeper::{NEXT_DYNAMIC_SUFFIX, SaslAccounts, ServerConfig, ZookeeperSite};
 
 use crate::facts::{BackendKind, Observed};
@@ -92,6 +94,7 @@ pub struct Site {
     pub etcd: EtcdSite,
     pub zookeeper: ZookeeperSite,
     pub consul: ConsulSite,
+    pub vault: VaultSite,
 }
 
 impl Site {
@@ -131,6 +134,7 @@ impl Site {
             etcd: EtcdSite::default(),
             zookeeper: ZookeeperSite::default(),
             consul: ConsulSite::default(),
+            vault: VaultSite::default(),
         }
     }
 }

@@ -63,7 +63,8 @@ impl Site {
             LogFormat::RaftStore => {
                 let mut stores = ConsulLogStore::ALL;
                 stores.sort_by_key(|store| Some(*store) != self.consul.log_store());
-                stores.map(|store| self.data_dir.join("raft").join(store.database_path())).into()
+                let logs = stores.map(|store| self.data_dir.join("raft").join(store.database_path()));
+                logs.into_iter().chain(self.database_path()).collect()
             }
             LogFormat::TransactionLog => Vec::new(),
         }

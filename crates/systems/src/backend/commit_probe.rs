@@ -13,9 +13,9 @@ pub const SCRATCH_TTL: Duration = Duration::from_secs(60);
 pub trait CommitProbe {
     fn key_prefix(&self) -> &'static str;
 
-    /// What deletes the key when it expires.
-    fn expires_with(&self) -> &'static str {
-        "lease"
+    /// What deletes the key when it expires; `None` if it does not.
+    fn expires_with(&self) -> Option<&'static str> {
+        Some("lease")
     }
 
     /// Writes to the cluster, through the member at `endpoint`.

@@ -20,6 +20,7 @@ mod workload;
 
 pub use crate::consul::client as consul;
 pub use crate::etcd::client as etcd;
+pub use crate::vault::client as vault;
 pub use crate::zookeeper::client as zookeeper;
 pub(crate) use connection::DECLARED_PREFIX;
 pub use memory::RunMemory;
@@ -144,12 +145,16 @@ pub enum OpenError {
         /// The error, and what to write instead.
         reason: String,
     },
+    /// What the system does not have, and why.
+    #[error("{0}")]
+    Unsupported(&'static str),
 }
 
 impl From<OpenError> for Failure {
     fn from(error: OpenError) -> Self {
         match error {
             OpenError::Tls(error) => error.into(),
+            OpenError::Unsupported(why) => Failure::refused(why),
             other => Failure::usage(other.to_string()),
         }
     }

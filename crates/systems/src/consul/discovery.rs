@@ -136,6 +136,7 @@ pub(super) async fn describe_server(
         peers: retry_join(command, &settings),
         java_properties: BTreeMap::new(),
         consul: Some(read_setup(server, &settings)),
+        vault: None,
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,

@@ -1,4 +1,4 @@
-//! Which servers of etcd, ZooKeeper and Consul a machine has: those that run, and those that are declared to run. What is
+//! Which servers a machine has: those that run, and those that are declared to run. What is
 //! found is enough to ask the server, and to stop and start it.
 //!
 //! Any user can start a process that looks like a server, and so can a pod. Therefore a process counts only if root or
@@ -20,6 +20,7 @@ pub mod start;
 pub(crate) mod units;
 
 pub use crate::consul::discovery::ConsulSetup;
+pub use crate::vault::discovery::VaultSetup;
 
 use crate::facts::{BackendKind, StartSettings};
 use crate::host::launch::LaunchCommand;
@@ -54,6 +55,7 @@ pub struct InstalledServer {
     /// What its command line sets with `-D`, if it runs on Java.
     pub java_properties: BTreeMap<String, String>,
     pub consul: Option<ConsulSetup>,
+    pub vault: Option<VaultSetup>,
     /// How it was found, such as `the unit etcd`.
     pub found_as: String,
     /// If it runs.
@@ -101,7 +103,19 @@ pub struct Inventory {
 }
 
 /// Environment variables that set what arguments can set too.
-const VARIABLES: [&str; 3] = ["ETCD_", "CONSUL_", "ZOO"];
+const VARIABLES: [&str; 11] = [
+    "ETCD_",
+    "CONSUL_",
+    "ZOO",
+    "VAULT_RAFT_",
+    "VAULT_API_ADDR",
+    "VAULT_CLUSTER_ADDR",
+    "VAULT_SEAL_TYPE",
+    "BAO_RAFT_",
+    "BAO_API_ADDR",
+    "BAO_CLUSTER_ADDR",
+    "BAO_SEAL_TYPE",
+];
 
 /// Finds the servers of a machine. Units are looked at for the systems of which no server was found otherwise; with `all`,
 /// for every system.

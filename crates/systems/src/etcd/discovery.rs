@@ -162,6 +162,7 @@ pub(super) async fn describe_server(
         peers: settings.urls("initial-cluster").into_iter().collect::<BTreeSet<_>>(),
         java_properties: BTreeMap::new(),
         consul: None,
+        vault: None,
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,

@@ -2,9 +2,10 @@
 
 use super::home::LabHome;
 use super::member::{MemberSpec, Readiness};
+use super::ready::{StartProgress, wait_until_ready};
 use super::servers::{ProgramForm, ServerProgram};
 use super::state::{Lab, LabMember, MemberState};
-use super::up::{StartProgress, ports_in_use, start_members, wait_until_ready, write_files};
+use super::up::{ports_in_use, start_members, write_files};
 use super::{LabError, io_error, ports};
 use crate::private;
 use crate::transport::Deadline;

@@ -1,8 +1,9 @@
 //! Operations on an existing lab. Every operation can be repeated.
 
 use super::home::{self, LabEntry, LabHome, LabLock};
+use super::ready::{StartProgress, wait_until_ready};
 use super::state::{Lab, LabMember, MemberState};
-use super::up::{StartProgress, ports_in_use, start_members, wait_until_ready};
+use super::up::{ports_in_use, start_members};
 use super::{LabError, config, io_error, network, ports, process};
 use crate::backend::last_run;
 use crate::private;
@@ -16,6 +17,8 @@ pub const KILL: Signal = Signal::KILL;
 
 /// File with the token that clients need.
 pub(super) const TOKEN_FILE: &str = "token";
+/// File with the key that unseals the members.
+pub const UNSEAL_KEY_FILE: &str = "unseal-key";
 
 /// Directory of the lab's TLS files.
 pub(super) const TLS_DIR: &str = "tls";
@@ -327,6 +330,7 @@ pub(super) fn remove_lab(
     for file in [
         entry.dir.join(config::CONFIG_FILE),
         entry.dir.join(TOKEN_FILE),
+        entry.dir.join(UNSEAL_KEY_FILE),
         new,
         state,
         entry.dir.join(home::MARKER_FILE),

@@ -1,8 +1,11 @@
 //! The description of a system's members: all that the lab needs to run them.
 
 use super::servers::ServerProgram;
-use super::state::TlsPaths;
-use crate::facts::BackendKind;
+use super::state::{Lab, LabMember, TlsPaths};
+use crate::backend::LocalBoxFuture;
+use crate::facts::{BackendKind, Trouble};
+use crate::transport::Deadline;
+use crate::transport::http::HttpClient;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -31,6 +34,28 @@ pub trait LabServer: Sync {
 
     /// How to run a member, and how to check that it is ready.
     fn member_spec(&self, location: &MemberLocation, setup: &ClusterSetup) -> MemberSpec;
+
+    /// What an operator has to do before a member that runs is ready. It is repeated until it succeeds.
+    fn activate<'a>(
+        &self,
+        _: &'a Lab,
+        _: &'a LabMember,
+        _: &'a HttpClient,
+        _: Deadline,
+    ) -> LocalBoxFuture<'a, Result<(), Trouble>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Of that, only what a key holder does.
+    fn unseal<'a>(
+        &self,
+        _: &'a Lab,
+        _: &'a LabMember,
+        _: &'a HttpClient,
+        _: Deadline,
+    ) -> LocalBoxFuture<'a, Result<(), Trouble>> {
+        Box::pin(async { Ok(()) })
+    }
 }
 
 #[derive(Debug)]

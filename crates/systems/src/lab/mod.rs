@@ -17,14 +17,17 @@ pub mod servers;
 pub mod state;
 pub mod trial;
 mod up;
+mod ready;
 
 pub use crate::consul::lab as consul;
 pub use crate::etcd::lab as etcd;
+pub use crate::vault::lab as vault;
 pub use crate::zookeeper::lab as zookeeper;
-pub use control::{ActionEffect, ActionOutcome, KILL, LabControl, parse_signal};
+pub use control::{ActionEffect, ActionOutcome, KILL, LabControl, UNSEAL_KEY_FILE, parse_signal};
 pub use home::{LabEntry, LabHome};
+pub use ready::{StartProgress, keep_unsealed};
 pub use sandbox::{Sandbox, run_sandbox_stage};
-pub use up::{StartProgress, TlsRequest, UpRequest, start_lab};
+pub use up::{TlsRequest, UpRequest, start_lab};
 
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
@@ -36,7 +39,7 @@ use std::path::{Path, PathBuf};
 
 /// The servers that `scripts/servers` installs.
 pub const SERVER_PROGRAMS: &[&servers::ServerProgram] =
-    &[&etcd::PROGRAM, &zookeeper::PROGRAM, &consul::PROGRAM];
+    &[&etcd::PROGRAM, &zookeeper::PROGRAM, &consul::PROGRAM, &vault::PROGRAM];
 
 pub fn find_server(backend: BackendKind) -> &'static dyn member::LabServer {
     find_system(backend).lab()

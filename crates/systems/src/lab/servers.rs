@@ -389,7 +389,7 @@ fn run_version_command(program: &Path, argument: &str) -> Option<String> {
 /// `etcd Version: 3.6.16` → `3.6.16`, `Consul v1.14.11` → `1.14.11`.
 fn parse_version_output(text: &str, prefix: &str) -> Option<String> {
     let line = text.lines().find_map(|line| line.strip_prefix(prefix))?;
-    let version = line.split_whitespace().next()?.trim_start_matches('v');
+    let version = line.split_whitespace().next()?.trim_start_matches('v').trim_end_matches(',');
     (!version_numbers(version).is_empty()).then(|| version.to_owned())
 }
 

@@ -2,25 +2,20 @@
 
 use super::home::{self, LabEntry, LabHome, LabLock};
 use super::member::{ClusterSetup, LabServer, MemberLocation};
+use super::ready::{StartProgress, wait_until_ready};
 use super::sandbox::Sandbox;
 use super::servers::InstalledServer;
 use super::state::{Lab, LabMember, MemberState, SCHEMA, TlsPaths};
 use super::{
     LabError, api_server, certificates, config, control, io_error, network, ports, process, random_bytes,
 };
-use crate::diagnostic;
 use crate::interrupt;
 use crate::private;
-use crate::target::TlsFiles;
 use crate::transport::Deadline;
-use crate::transport::four_letter;
-use crate::transport::http::HttpClient;
-use crate::transport::tls::TlsMaterial;
 use crate::value::format_hex;
-use futures_util::future::join_all;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 #[derive(Debug)]
@@ -54,14 +49,6 @@ pub struct TlsRequest {
     pub days: u32,
     /// Whether clients must present a certificate.
     pub client_cert_auth: bool,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StartProgress {
-    /// Number of members that are starting.
-    pub members: usize,
-    /// Members that are not ready.
-    pub waiting_for: Vec<String>,
 }
 
 /// Number of attempts if another process takes a port.
@@ -363,91 +350,4 @@ pub(super) fn start_members(lab: &mut Lab, names: &[String], home: &LabHome<'_>)
         lab.write()?;
     }
     Ok(())
-}
-
-const POLL_INTERVAL: Duration = Duration::from_millis(25);
-const POLL_TIMEOUT: Duration = Duration::from_secs(2);
-const FIRST_LINES: usize = 2;
-const LAST_LINES: usize = 8;
-
-/// Waits until these members are ready. If one exits or takes too long, the error contains its log.
-pub(super) async fn wait_until_ready(
-    lab: &Lab,
-    names: &[String],
-    deadline: Deadline,
-    on_progress: &mut dyn FnMut(StartProgress),
-) -> Result<(), LabError> {
-    tokio::select! {
-        outcome = poll_until_ready(lab, names, deadline, on_progress) => outcome,
-        () = interrupt::wait_for_ctrl_c_or_term() => Err(LabError::Interrupted),
-    }
-}
-
-async fn poll_until_ready(
-    lab: &Lab,
-    names: &[String],
-    deadline: Deadline,
-    on_progress: &mut dyn FnMut(StartProgress),
-) -> Result<(), LabError> {
-    let material = client_tls(lab)?;
-    let http = HttpClient::new(&material).map_err(|trouble| tls_error(trouble.to_string()))?;
-    let mut waiting: Vec<&LabMember> = lab.members.iter().filter(|m| names.contains(&m.name)).collect();
-    let members = waiting.len();
-    loop {
-        let answers = join_all(
-            waiting.iter().map(|m| is_ready(&http, &material, m, deadline.limited_to(POLL_TIMEOUT))),
-        )
-        .await;
-        waiting = waiting.into_iter().zip(answers).filter(|(_, serves)| !serves).map(|(m, _)| m).collect();
-        on_progress(StartProgress { members, waiting_for: waiting.iter().map(|m| m.name.clone()).collect() });
-        let Some(first) = waiting.first() else { return Ok(()) };
-        if let Some(ended) = waiting.iter().find(|m| process::running_pid(lab, m).is_none()) {
-            return Err(not_ready_error(ended, "exited during startup".into()));
-        }
-        if deadline.remaining().is_zero() {
-            let seconds = deadline.elapsed_ms() / 1000.0;
-            return Err(not_ready_error(first, format!("is not ready after {seconds:.0} s")));
-        }
-        diagnostic::pause(deadline.poll_interval(POLL_INTERVAL)).await;
-    }
-}
-
-fn not_ready_error(member: &LabMember, what: String) -> LabError {
-    let log = process::log_excerpt(&member.log, FIRST_LINES, LAST_LINES);
-    LabError::NotReady { member: member.name.clone(), what, log }
-}
-
-async fn is_ready(http: &HttpClient, material: &TlsMaterial, member: &LabMember, deadline: Deadline) -> bool {
-    let readiness = &member.spec.readiness;
-    if let Some((address, word)) = four_letter::parse_word_url(&readiness.url) {
-        let answer = four_letter::ask_word(&Default::default(), &address, &word, material, deadline).await;
-        return answer.is_ok_and(|answer| answer.contains(&readiness.contains));
-    }
-    // A server that makes its certificate itself has one soon after its start.
-    let own = readiness.ca.as_ref().map(|ca| {
-        let files = TlsFiles { ca: Some(ca.clone()), ..TlsFiles::default() };
-        HttpClient::new(&TlsMaterial::load(&files).ok()?).ok()
-    });
-    let answer = match &own {
-        None => http.get(&readiness.url, deadline).await,
-        Some(Some(http)) => http.get(&readiness.url, deadline).await,
-        Some(None) => return false,
-    };
-    answer.is_ok_and(|a| a.status == 200 && String::from_utf8_lossy(&a.body).contains(&readiness.contains))
-}
-
-fn tls_error(reason: String) -> LabError {
-    LabError::Io { what: "cannot use TLS with the members".into(), source: std::io::Error::other(reason) }
-}
-
-/// TLS files for connections to the members.
-fn client_tls(lab: &Lab) -> Result<TlsMaterial, LabError> {
-    let some = |path: &Path| Some(path.to_owned());
-    let files = lab.tls.as_ref().map_or_else(TlsFiles::default, |tls| TlsFiles {
-        ca: some(&tls.ca),
-        cert: some(&tls.cert),
-        key: some(&tls.key),
-        ..TlsFiles::default()
-    });
-    TlsMaterial::load(&files).map_err(|error| tls_error(error.to_string()))
 }

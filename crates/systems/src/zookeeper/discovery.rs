@@ -120,6 +120,7 @@ pub(super) async fn describe_server(
         peers: list.servers.values().map(|server| server.election.clone()).collect::<BTreeSet<_>>(),
         java_properties: read_properties(&server.command),
         consul: None,
+        vault: None,
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,

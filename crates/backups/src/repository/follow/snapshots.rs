@@ -7,8 +7,8 @@ use crate::backend::open_backend;
 use crate::diagnostic;
 use crate::failure::Failure;
 use crate::files::FileSource;
-use crate::format::consul::read_archive_fingerprint;
-use crate::offline::{ClusterOrigin, SnapshotManifest};
+
+use crate::offline::{ClusterOrigin, SnapshotManifest, read_archive_fingerprint};
 use crate::profile::{ChangeFeed, SnapshotFormat};
 use crate::quorum::assess_quorum;
 use crate::repository::{StoreOptions, create_scratch_dir};
@@ -209,8 +209,7 @@ impl Follower {
                 SnapshotFormat::Database => fingerprint,
                 SnapshotFormat::ServerFiles => Some(saved.manifest.content.position()),
                 SnapshotFormat::RaftArchive => {
-                    read_archive_fingerprint(&FileSource::open(saved.path.as_ref())?)
-                        .ok()
+                    read_archive_fingerprint(own.target.backend, &FileSource::open(saved.path.as_ref())?)
                         .map(|sum| format_hex(&sum[..8]))
                 }
             };

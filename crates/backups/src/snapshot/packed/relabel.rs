@@ -27,6 +27,13 @@ impl OpenedBackup {
                 self.relabel_all(damages.chain(&mut files.notes).chain([&mut files.path]));
                 files.notes.insert(0, unpacked.note.clone());
             }
+            FileFacts::Vault(files) => {
+                let damages = files.damages.iter_mut().flat_map(|damage| [&mut damage.at, &mut damage.what]);
+                self.relabel_all(
+                    damages.chain(&mut files.notes).chain(&mut files.unread).chain([&mut files.path]),
+                );
+                files.notes.insert(0, unpacked.note.clone());
+            }
             FileFacts::Consul(files) => {
                 let damages = files.damages.iter_mut().flat_map(|damage| [&mut damage.at, &mut damage.what]);
                 self.relabel_all(

@@ -72,7 +72,8 @@ fn a_part_of_an_archive_is_not_saved() {
     for length in [0, archive.len() / 2, archive.len()] {
         let dir = tempfile::tempdir().expect("a directory");
         let mut stream = CutStream(archive[..length].to_vec());
-        let came = runtime.block_on(receive_archive(&mut stream, dir.path(), no_progress));
+        let came =
+            runtime.block_on(receive_archive(BackendKind::Consul, &mut stream, dir.path(), no_progress));
         assert!(matches!(came, Err(SaveError::Incomplete(_))), "{length}: {came:?}");
         assert_eq!(std::fs::read_dir(dir.path()).expect("lists").count(), 0, "a part is left");
     }

@@ -95,6 +95,9 @@ fn responding_candidates(facts: &Facts) -> Vec<SnapshotCandidate> {
             let raft = consul.find_answer(member).and_then(|native| native.raft.known());
             raft.map_or((0, 0), |raft| (raft.applied_index, raft.term))
         }),
+        NativeFacts::Vault(vault) => common_candidates(facts, |member| {
+            (vault.find_answer(member).and_then(|server| server.applied_index).unwrap_or_default(), 0)
+        }),
         NativeFacts::Zookeeper(zookeeper) => common_candidates(facts, |member| {
             let native = zookeeper.find_server(member);
             let zxid = native.and_then(|native| native.zxid.known()).copied().unwrap_or_default();
@@ -168,7 +171,7 @@ fn common_candidates(facts: &Facts, position: impl Fn(&Member) -> (u64, u64)) ->
 /// Consul: the leader makes the snapshot in any case, unless there is none.
 fn role_preference(backend: BackendKind, role: Role) -> u8 {
     match (backend.profile().backups.prefers_leader, role) {
-        (_, Role::Learner) => 2,
+        (_, Role::Learner | Role::Sealed | Role::Uninitialized) => 2,
         (true, Role::Leader) => 0,
         (true, _) | (_, Role::Leader) => 1,
         (_, Role::Follower | Role::Leaderless | Role::Unlisted | Role::Unknown) => 0,

@@ -67,7 +67,7 @@ impl SaveRun<'_> {
     fn hint_credentials(&self, failure: Failure) -> Failure {
         match self.target.backend.profile().backups.format {
 SnapshotFormat::Database => self.hint_etcd_credentials(failure),
-SnapshotFormat::RaftArchive => failure.hint("give a management token with --token-file FILE"),
+SnapshotFormat::RaftArchive => failure.hint("give a token that may save snapshots with --token-file FILE"),
 SnapshotFormat::ServerFiles => failure.hint(
                 "the AdminServer requires all permissions on `/`: log in with --user and --password-file, or declare `host` \
                  and `data_dir` of the member in the config file, to copy its files",

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts, Reason};
+use crate::facts::{CommonFacts, ConsulFacts, Reason, VaultFacts, VaultState};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -10,12 +10,21 @@ pub(super) const CHECK: Check = Check {
     why: "Without these permissions some checks cannot run.",
     runbook: None,
     thresholds: &[],
-    sources: &["Consul API reference: the permission that each endpoint needs"],
-    rules: &[Rule::Consul {
-        judge,
-        remedy: "Give the token operator = \"read\", keyring = \"read\", agent_prefix \"\" and node_prefix \"\" { \
-                 policy = \"read\" }.",
-    }],
+    sources: &[
+        "Consul API reference: the permission that each endpoint needs",
+        "Vault API reference: sys/storage/raft, sys/ha-status, sys/metrics",
+    ],
+    rules: &[
+        Rule::Consul {
+            judge,
+            remedy: "Give the token operator = \"read\", keyring = \"read\", agent_prefix \"\" and node_prefix \"\" { \
+                     policy = \"read\" }.",
+        },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Give the token the policy for checks: `quorate runbook show vault-hardening`.",
+        },
+    ],
 };
 
 const PASS_TOKEN: &str = "Pass a token with --token-file FILE, CONSUL_HTTP_TOKEN, or auth.token_file in the config file. It \
@@ -56,6 +65,29 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     }
     tally.add_evidence("token", if consul.token { "given" } else { "none" });
     tally.into_outcome()
+}
+
+fn judge_vault(vault: &VaultFacts, _: &CommonFacts, _: &Policy) -> Outcome {
+    let pass_token = "Pass a token with --token-file FILE, VAULT_TOKEN, or auth.token_file in the config file. Its policy \
+                    is in `quorate runbook show vault-hardening`.";
+    let warn = |message| Problem::new(Severity::Warning, message);
+    Outcome::from_problem(
+        if vault.servers.iter().all(|server| server.state != VaultState::Active)
+            && vault.health.known().is_none()
+        {
+            return Outcome::NotApplicable("only an active server takes a token".into());
+        } else if !vault.has_token {
+            warn("without a token, the member list, autopilot and the metrics cannot be read")
+                .with_remedy(pass_token)
+        } else if vault.denied.values().any(|why| Reason::InvalidToken.is_in(why)) {
+            warn("the token is unknown or has expired").with_remedy(pass_token)
+        } else if !vault.denied.is_empty() {
+            warn("the token may not read {paths}")
+                .with_value("paths", vault.denied.keys().cloned().collect::<Vec<_>>())
+        } else {
+            return Outcome::clear();
+        },
+    )
 }
 
 #[cfg(test)]

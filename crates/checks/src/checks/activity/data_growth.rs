@@ -44,6 +44,8 @@ pub(super) const CHECK: Check = Check {
             zookeeper: "Find the application that owns these paths: it has to delete what it no longer needs. If only the logs \
           grow, set autopurge.purgeInterval=1.",
             consul: "Find the application that owns these keys or services: it has to delete what it no longer needs.",
+            vault: "Find the client that makes these entries: the audit log names it. Below sys/ they are tokens and \
+                    leases: let it use its token again instead of a new login, and shorten the TTLs.",
         },
     }],
 };

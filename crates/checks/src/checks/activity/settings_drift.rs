@@ -27,7 +27,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same("Give all members the same value, unless the difference is intended."),
+        remedy: Remedy {
+            vault: Remedy::NO_RULE,
+            ..Remedy::same("Give all members the same value, unless the difference is intended.")
+        },
     }],
 };
 
@@ -112,7 +115,7 @@ fn list_settings(facts: &Facts, activity: &Activity) -> Vec<(String, Settings)> 
             };
             servers().map(|server| (server.label(), join(&server.settings))).collect()
         }
-        NativeFacts::Consul(_) => {
+        NativeFacts::Consul(_) | NativeFacts::Vault(_) => {
             let known = activity.members.iter().filter(|member| !member.settings.is_empty());
             known.map(|member| (member.name.clone(), member.settings.clone())).collect()
         }

@@ -41,6 +41,8 @@ pub(super) const CHECK: Check = Check {
           fewer children, keep values small, and watch instead of polling.",
             consul: "Find the client that sends them: `quorate diagnose -v` lists the clients, keys and services. Use stale, \
           cached or filtered queries, and write less often.",
+            vault: "`quorate diagnose -v` lists the times of each mount and of the audit log, and the clients. A slow \
+                    audit device or a slow service behind a mount delays each request.",
         },
     }],
 };

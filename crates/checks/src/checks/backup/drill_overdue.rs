@@ -27,6 +27,8 @@ pub(super) const CHECK: Check = Check {
                         zookeeper` in CI.",
             consul: "Run `quorate drill run stuck-quorum --backend consul`, and run `quorate drill due --backend consul` in \
                      CI.",
+            vault: "Run `quorate drill run stuck-quorum --backend vault`, and run `quorate drill due --backend vault` in \
+                    CI.",
         },
     }],
 };

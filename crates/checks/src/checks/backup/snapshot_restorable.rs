@@ -1,12 +1,12 @@
 use crate::checks::consul_snapshot::require_snapshot;
-use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot};
+use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot, VaultFiles};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
     slug: "snapshot-restorable",
     family: Family::Backup,
-    question: "Can any Consul server restore the snapshot, and is the snapshot complete?",
+    question: "Can any server restore the snapshot, and is the snapshot complete?",
     why: "If a leader restores a record of a type that it does not know, it panics, and the cluster has no \
           leader. What is missing in the snapshot, such as the CA's private key, must be created again.",
     runbook: None,
@@ -17,11 +17,18 @@ pub(super) const CHECK: Check = Check {
         "Consul agent/structs/structs.go: record types; types from 64 on are Consul Enterprise's",
         "https://developer.hashicorp.com/consul/docs/manage/disaster-recovery/backup-restore",
     ],
-    rules: &[Rule::ConsulFile {
-        judge,
-        remedy: "Restore it only to servers of the version and edition that wrote it, and test the restore in a \
-                 drill.",
-    }],
+    rules: &[
+        Rule::ConsulFile {
+            judge,
+            remedy: "Restore it only to servers of the version and edition that wrote it, and test the restore in a \
+                     drill.",
+        },
+        Rule::VaultFile {
+            judge: judge_vault,
+            remedy: "Keep those keys for as long as this snapshot, also after a rekey, and test them: `quorate drill run \
+                    restore`.",
+        },
+    ],
 };
 
 fn judge(files: &ConsulFiles, _: &Policy) -> Outcome {
@@ -87,6 +94,16 @@ fn check_missing_records(snapshot: &ConsulSnapshot, tally: &mut Tally) {
             "Make sure that a token in use can write ACLs. Otherwise you need the file acl-bootstrap-reset \
              in the leader's data directory after a restore.",
         ));
+    }
+}
+
+fn judge_vault(files: &VaultFiles, _: &Policy) -> Outcome {
+    match files.data.as_ref().and_then(|data| data.seal.as_ref()) {
+        Some(seal) => Outcome::from_problem(
+            Problem::new(Severity::Info, "it is worthless without {keys}")
+                .with_value("keys", seal.describe_keys()),
+        ),
+        None => Outcome::unknown("its seal: the files have no data", Severity::Critical),
     }
 }
 

@@ -1,7 +1,8 @@
 use crate::checks::consul_helpers::judge_leader_metrics;
+use crate::checks::vault_helpers::judge_active_metrics;
 use crate::checks::zookeeper_helpers::each_serving_server;
-use crate::facts::{CommonFacts, ConsulFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulMetrics, VaultFacts, ZookeeperFacts};
+use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const LATENCY_WARN: Threshold = Threshold {
@@ -44,6 +45,12 @@ pub(super) const CHECK: Check = Check {
             remedy: "Find out which part is slow: `quorate check --only wal-fsync,raft-lag,linearizable-read`, \
                      `quorate probe commit TARGET`.",
         },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Find out which part is slow: `quorate check --only wal-fsync,raft-lag`, `quorate probe commit \
+                    TARGET`. If the disk of the active server is fast, measure those of the others with `quorate probe \
+                    disk DIR`.",
+        },
     ],
 };
 
@@ -70,24 +77,32 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    judge_leader_metrics(consul, facts, "the commit latency", |_, metrics, tally| {
+        judge_commit_time(metrics, policy, tally)
+    })
+    .into_outcome()
+}
+
+fn judge_commit_time(metrics: &ConsulMetrics, policy: &Policy, tally: &mut Tally) {
     let limit = policy.value(&COMMIT_MEAN_WARN);
-    let tally = judge_leader_metrics(consul, facts, "the commit latency", |_, metrics, tally| {
-        let Some(sample) = metrics.samples.get("raft.commitTime") else { return };
-        if sample.mean > limit {
-            let message = "average commit latency is {mean} (limit {limit}); the slowest of {samples} commits took \
+    let Some(sample) = metrics.samples.get("raft.commitTime") else { return };
+    if sample.mean > limit {
+        let message = "average commit latency is {mean} (limit {limit}); the slowest of {samples} commits took \
                            {slowest}";
-            tally.add_problem(
-                Problem::new(Severity::Warning, message)
-                    .with_value("mean", Value::Millis(sample.mean))
-                    .with_value("limit", Value::Millis(limit))
-                    .with_value("samples", sample.count)
-                    .with_value("slowest", Value::Millis(sample.max)),
-            );
-        }
-        tally.add_evidence("mean", Value::Millis(sample.mean));
-        tally.add_evidence("samples", sample.count);
-    });
-    tally.into_outcome()
+        tally.add_problem(
+            Problem::new(Severity::Warning, message)
+                .with_value("mean", Value::Millis(sample.mean))
+                .with_value("limit", Value::Millis(limit))
+                .with_value("samples", sample.count)
+                .with_value("slowest", Value::Millis(sample.max)),
+        );
+    }
+    tally.add_evidence("mean", Value::Millis(sample.mean));
+    tally.add_evidence("samples", sample.count);
+}
+
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    judge_active_metrics(vault, facts, |metrics, tally| judge_commit_time(metrics, policy, tally))
 }
 
 #[cfg(test)]

@@ -41,6 +41,7 @@ pub(in crate::checks) const CHECK: Check = Check {
         "https://etcd.io/docs/v3.6/faq/#what-does-the-etcd-warning-failed-to-send-out-heartbeat-on-time-mean",
         "etcd server/storage/wal/metrics.go: buckets 0.001 s × 2^k",
         "etcd contrib/mixin/alerts: etcdHighFsyncDurations (warning above 0.5 s, critical above 1 s)",
+        "Vault telemetry reference: vault.raft.leader.dispatchLog",
     ],
     rules: &[
         Rule::Etcd {
@@ -54,6 +55,11 @@ pub(in crate::checks) const CHECK: Check = Check {
                      and measure it: `quorate probe disk DIR`.",
         },
         Rule::Consul { judge: consul::judge, remedy: SLOW_LOG_DISK },
+        Rule::Vault {
+            judge: consul::judge_vault,
+            remedy: "Put the path of the storage on its own SSD, move other disk writers and the audit log elsewhere, and \
+                    measure the disk with `quorate probe disk DIR`.",
+        },
     ],
 };
 

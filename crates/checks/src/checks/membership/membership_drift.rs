@@ -36,6 +36,8 @@ pub(super) const CHECK: Check = Check {
                 consul: "Check again in a minute: a membership change may be in progress. If the difference stays, \
                          compare `consul operator raft list-peers -stale` on each server. Do not add or remove \
                          servers until then.",
+                vault: "Check again in a minute: a membership change may be in progress. If the difference stays, the \
+                    servers follow different active ones: see split-brain.",
             },
         },
         Rule::EtcdFile { judge: judge_file, remedy: REMEDY },
@@ -102,6 +104,8 @@ const ADD_FOLLOWER: Remedy = Remedy {
     zookeeper: "Add it to the member list before you restart it: without this it does not start again. See the runbook, \
                 step 5. If the listed voters stop, it stops serving too.",
     consul: "Add it as a server: stop it, and start it again with the addresses of the others in `retry_join`.",
+    vault: "It was removed, and still forwards requests. Stop it. It can join again with an empty data \
+                    directory: `quorate runbook show vault-replace-member`.",
 };
 
 /// Servers without data must not become a majority.

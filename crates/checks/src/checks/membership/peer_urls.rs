@@ -26,6 +26,8 @@ pub(super) const CHECK: Check = Check {
                         quorum serves, then restart them one at a time. In its own zoo.cfg the line must be an \
                         address of its machine, or 0.0.0.0.",
             consul: "Give each server its own advertise_addr and restart it: it joins again with the same node id.",
+            vault: "Give each server a cluster_addr at which the others reach it. A member keeps the address with which \
+                    it has joined, so replace it: `quorate runbook show vault-replace-member`.",
         },
     }],
 };

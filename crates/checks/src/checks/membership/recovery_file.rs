@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts, ConsulFiles, ConsulPeersFile};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulFiles, ConsulPeersFile, VaultFacts, VaultFiles};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
@@ -17,7 +17,12 @@ pub(super) const CHECK: Check = Check {
         "https://developer.hashicorp.com/consul/docs/manage/disaster-recovery (peers.json)",
         "Consul agent/consul/server.go setupRaft",
     ],
-    rules: &[Rule::Consul { judge, remedy: REMEDY }, Rule::ConsulFile { judge: judge_file, remedy: REMEDY }],
+    rules: &[
+        Rule::Consul { judge, remedy: REMEDY },
+        Rule::ConsulFile { judge: judge_file, remedy: REMEDY },
+        Rule::Vault { judge: judge_vault, remedy: REMEDY },
+        Rule::VaultFile { judge: judge_vault_file, remedy: REMEDY },
+    ],
 };
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
@@ -63,6 +68,30 @@ fn judge_file(files: &ConsulFiles, _: &Policy) -> Outcome {
              and drops servers that have joined since",
         )),
         Some(_) => Outcome::clear(),
+    }
+}
+
+const READ_AT_UNSEAL: &str = "raft/peers.json is in its data directory: its next unseal forces that member list, and can make a second cluster";
+
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let mut tally = Tally::new();
+    let readable =
+        vault.list_answers(facts).filter_map(|(member, server)| Some((member, server.has_peers_file?)));
+    // A recovery waits for its key holders with that file.
+    let is_awaited = facts.list_open_runs().iter().any(|run| run.is_recovery);
+    let judged = tally.judge_each(readable, |(_, exists), tally| {
+        tally.add_problems(
+            (exists && !is_awaited)
+                .then(|| Problem::new(Severity::Critical, READ_AT_UNSEAL).with_hazards([Hazard::Restart])),
+        );
+    });
+    tally.into_outcome().clear_only_if(judged > 0, crate::checks::NO_LOCAL_DISK)
+}
+
+fn judge_vault_file(files: &VaultFiles, _: &Policy) -> Outcome {
+    match files.has_peers_file {
+        true => Outcome::from_problem(Problem::new(Severity::Critical, READ_AT_UNSEAL)),
+        false => Outcome::clear().clear_only_if(files.log.is_some(), "it is not a data directory"),
     }
 }
 

@@ -1,7 +1,7 @@
 mod consul;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Member};
+use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Member, VaultFacts, VaultState};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -19,6 +19,7 @@ pub(super) const CHECK: Check = Check {
         "Consul /v1/connect/ca/roots: TrustDomain; the ids in each raft configuration",
         "etcd-io/etcd: ErrClusterIDMismatch",
         "rancher/rke2#2857, k3s-io/k3s#11992: two clusters after a reset",
+        "Vault /v1/sys/health of every server: two active ones",
     ],
     rules: &[
         Rule::Etcd {
@@ -34,6 +35,12 @@ pub(super) const CHECK: Check = Check {
                      ensemble before clients write to it, and keep their data directories.",
         },
         Rule::Consul { judge: consul::judge, remedy: consul::REMEDY },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which has the data \
+                    that you want to keep. Save a snapshot of the other, stop its servers before clients write to it, \
+                    and keep their data directories.",
+        },
     ],
 };
 
@@ -153,6 +160,22 @@ fn describe_cluster(id: &str, urls: &[String], names: &BTreeMap<&String, String>
         None => url.clone(),
     });
     format!("{id} at {}", servers.collect::<Vec<_>>().join(", "))
+}
+
+/// Servers that were each recovered with a peers.json keep the cluster id.
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let outcome = judge_clusters(facts, group_addresses(facts));
+    let active = vault.list_answers(facts).filter(|(_, server)| server.state == VaultState::Active);
+    let active: Vec<String> = active.map(|(member, _)| member.label()).collect();
+    if active.len() < 2 || facts.cluster_ids.len() > 1 {
+        return outcome;
+    }
+    let message = "{active} are each active, with the same cluster id. Unless that ends within seconds, they are separate clusters";
+    outcome.with_problem(
+        Problem::new(Severity::Critical, message)
+            .with_value("active", active)
+            .with_hazards([Hazard::MemberChange, Hazard::AnyStop]),
+    )
 }
 
 #[cfg(test)]

@@ -22,6 +22,8 @@ pub(super) const CHECK: Check = Check {
             etcd: "Probe /livez (before 3.5.12: /health?serializable=true) on a port of --listen-metrics-urls. The change restarts the pods.",
             zookeeper: "Probe with `ruok`, or only open the client port. The change restarts the pods.",
             consul: "Only open the HTTP port, or remove the probe. The change restarts the pods.",
+            vault: "Only open the port of the API, or remove the probe: each restart seals the server again. The change \
+                    restarts the pods.",
         },
     }],
 };

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts};
+use crate::facts::{CommonFacts, ConsulFacts, VaultFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::quorum;
@@ -11,8 +11,18 @@ pub(super) const CHECK: Check = Check {
           shrink the cluster below its planned size.",
     runbook: Some("membership-drift"),
     thresholds: &[],
-    sources: &["Consul autopilot: reconcile.go removes dead servers, never below MinQuorum"],
-    rules: &[Rule::Consul { judge, remedy: "Check the settings: `consul operator autopilot get-config`." }],
+    sources: &[
+        "Consul autopilot: reconcile.go removes dead servers, never below MinQuorum",
+        "Vault /v1/sys/storage/raft/autopilot/state and configuration",
+    ],
+    rules: &[
+        Rule::Consul { judge, remedy: "Check the settings: `consul operator autopilot get-config`." },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Unless it will come back, remove it with `quorate member remove`. If servers are often replaced by \
+                    new ones, see `quorate runbook show vault-membership-drift`.",
+        },
+    ],
 };
 
 /// The member list of such a cluster looks whole. start-failure reports a server whose machine was looked at.
@@ -71,6 +81,27 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         ));
     }
     tally.add_evidence("min_quorum", config.min_quorum);
+    tally.into_outcome()
+}
+
+/// By default Vault removes no server, and it refuses to with a minimum below three.
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    const DAY_MS: f64 = 86_400_000.0;
+    let mut tally = Tally::new();
+    let Some(health) = tally.need("autopilot's state", &vault.health, Severity::Warning) else {
+        return tally.into_outcome();
+    };
+    let silent = facts.voters().filter(|voter| !voter.reachable);
+    let silent = silent.filter_map(|voter| {
+        Some((voter, health.servers.get(&voter.id)?.last_contact_ms.filter(|ms| *ms > DAY_MS)?))
+    });
+    tally.judge_each(silent, |(_, ms), tally| {
+        let message = "it has been gone for {days} days, and still counts in the quorum";
+        tally.add_problem(Problem::new(Severity::Warning, message).with_value("days", (ms / DAY_MS) as u64));
+    });
+    if let Some(config) = vault.autopilot.known() {
+        tally.add_evidence("cleanup_dead_servers", if config.cleanup_dead_servers { "on" } else { "off" });
+    }
     tally.into_outcome()
 }
 

@@ -173,6 +173,9 @@ fn judge_quorum_during_restart(facts: &Facts, member: &Member, policy: &Policy) 
     }
     let quorum = quorum::assess_quorum(&facts.common);
     let message = match quorum.state {
+        _ if member.role.is_inactive() => {
+            return Outcome::Clear(vec![("it", "is sealed: its restart does not reduce the quorum".into())]);
+        }
         QuorumState::Unknown => return Outcome::unknown(quorum.why, Severity::Critical),
         _ if !member.reachable => return judge_silent_member(facts, member, &quorum, policy),
         QuorumState::Lost => "quorum is lost, and this member still answers: start the lost voters first",

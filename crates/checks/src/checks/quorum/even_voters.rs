@@ -29,6 +29,8 @@ pub(super) const CHECK: Check = Check {
             remedy: Remedy {
                 consul: "Add one server, or remove one while all voters serve. `quorate size` shows how many \
                          failures each size tolerates.",
+                vault: "Add one server, or remove one while all voters serve. `quorate size` shows how many failures each \
+                    size tolerates.",
                 ..Remedy::same(
                     "Add one voter (add it as a learner, then promote it), or remove one while all voters serve. \
                      `quorate size` shows how many failures each size tolerates.",

@@ -29,6 +29,8 @@ pub(super) const CHECK: Check = Check {
                         servers' clocks. Start with the servers that differ.",
             consul: "Check the network between the servers' RPC ports (8300), and the servers' clocks. Start with \
                      the servers that differ.",
+            vault: "Check the network between the servers' cluster ports (8201). Nothing between them may end TLS. Start \
+                    with the servers that differ.",
         },
     }],
 };
@@ -41,13 +43,15 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     }
     let mut leaders: BTreeMap<&str, Vec<&Member>> = BTreeMap::new();
     let mut leaderless = Vec::new();
-    let mut tally = each_member(facts.reachable_members(), Severity::Critical, |member, tally| {
-        match tally.need("its leader", &member.leader, Severity::Critical) {
+    let mut tally = each_member(
+        facts.reachable_members().filter(|member| !member.role.is_inactive()),
+        Severity::Critical,
+        |member, tally| match tally.need("its leader", &member.leader, Severity::Critical) {
             Some(Some(leader)) => leaders.entry(leader).or_default().push(member),
             Some(None) => leaderless.push(member.label()),
             None => {}
-        }
-    });
+        },
+    );
     if leaders.is_empty() && !leaderless.is_empty() {
         tally.add_problem(
             Problem::new(Severity::Critical, "no member has a leader ({members} members asked)")

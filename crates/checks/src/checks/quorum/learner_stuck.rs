@@ -42,6 +42,11 @@ pub(super) const CHECK: Check = Check {
             remedy: "Check its log, its disk and its connection to the leader. `consul operator autopilot state` \
                      shows why it is not a voter.",
         },
+        Rule::Vault {
+            judge: |vault, facts, policy| consul::judge_non_voters(&vault.health, facts, policy, |_| false),
+            remedy: "Unseal it, and check that the active server reaches its cluster port (8201). `vault operator raft \
+                    autopilot state` shows why it is not a voter.",
+        },
     ],
 };
 

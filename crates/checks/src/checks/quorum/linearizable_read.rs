@@ -38,6 +38,8 @@ pub(super) const CHECK: Check = Check {
                         --only wal-fsync,raft-lag`.",
             consul: "Check the server's connection to the leader's RPC port (8300), and the disks: `quorate check \
                      --only wal-fsync,raft-lag,raft-saturation`.",
+            vault: "Check the server's connection to the cluster port (8201) of the active one, and the disk and the \
+                    audit devices there: `quorate diagnose`.",
         },
     }],
 };
@@ -48,10 +50,11 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
         return Outcome::NotApplicable("quorum is lost: see quorum-lost".into());
     }
     let mut tally = Tally::new();
-    let voters = tally.judge_each(facts.voters().filter(|m| m.reachable), |member, tally| {
-        let read = tally.need("its linearizable read", &member.quorum_read, Severity::Critical);
-        read.into_iter().for_each(|read| judge_read(read, state, policy, tally));
-    });
+    let voters =
+        tally.judge_each(facts.voters().filter(|m| m.reachable && !m.role.is_inactive()), |member, tally| {
+            let read = tally.need("its linearizable read", &member.quorum_read, Severity::Critical);
+            read.into_iter().for_each(|read| judge_read(read, state, policy, tally));
+        });
     if voters == 0 {
         tally.add_gap("no voter answered", Severity::Critical);
     }

@@ -11,6 +11,7 @@ mod linearizable_read;
 pub(super) mod quorum_lost;
 mod quorum_margin;
 mod redundancy_zones;
+pub(super) mod seal;
 mod single_voter;
 mod standalone_server;
 pub(super) mod start_failure;
@@ -24,6 +25,7 @@ use crate::finding::Check;
 pub(super) const CHECKS: &[&Check] = &[
     &unfinished_run::CHECK,
     &start_failure::CHECK,
+    &seal::CHECK,
     &quorum_lost::CHECK,
     &quorum_margin::CHECK,
     &leader_agreement::CHECK,

@@ -14,7 +14,7 @@ macro_rules! loss_remedy {
 
 mod consul;
 
-use crate::facts::{BackendKind, CommonFacts, Member, Trouble, TroubleKind};
+use crate::facts::{BackendKind, CommonFacts, Member, Role, Trouble, TroubleKind};
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
@@ -43,6 +43,7 @@ pub(super) const CHECK: Check = Check {
                 etcd: START_LOST_MEMBERS.start,
                 zookeeper: START_LOST_VOTERS.start,
                 consul: consul::START_LOST_SERVERS.start,
+                vault: START_AND_UNSEAL.start,
             },
         },
     ],
@@ -79,9 +80,19 @@ const START_LOST_VOTERS: LossRemedy = loss_remedy!(
      many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
+const START_AND_UNSEAL: LossRemedy = loss_remedy!(
+    "If a lost server can start on its own disk, start and unseal it: no data is lost. If not, `quorate \
+                    inspect LOGFILE` says why. If too many are lost for good, call the key holders: `quorate recover \
+                    run` shows the plan and asks first."
+);
+
+const CONNECT_UNSEALED: &str = "Enough voters are unsealed, so recover nothing. Check that each reaches the cluster port (8201) of \
+                    the others, at the address that `quorate inspect DATA_DIR` lists. `quorate inspect LOGFILE` says \
+                    what fails.";
+
 /// Whether this remedy of the check offers a recovery.
 pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {
-    let losses = [START_LOST_MEMBERS, START_LOST_VOTERS, consul::START_LOST_SERVERS];
+    let losses = [START_LOST_MEMBERS, START_LOST_VOTERS, consul::START_LOST_SERVERS, START_AND_UNSEAL];
     [START_ADDED_VOTER, VOTER_CANNOT_JOIN].contains(&remedy)
         || losses.iter().any(|loss| [loss.start, loss.log_in_first].contains(&remedy))
 }
@@ -106,10 +117,23 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     {
         return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(NOTHING_TO_RECOVER));
     }
+    if facts.backend.profile().members.starts_sealed {
+        let with_data =
+            || facts.voters().filter(|voter| voter.reachable && voter.role != Role::Uninitialized);
+        if quorum::have_quorum(facts, with_data()) {
+            let is_sealed = with_data().any(|voter| voter.role == Role::Sealed);
+            return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(if is_sealed {
+                super::seal::FOLLOWS
+            } else {
+                CONNECT_UNSEALED
+            }));
+        }
+    }
     let remedy = match facts.backend {
         BackendKind::Etcd => START_LOST_MEMBERS,
         BackendKind::Zookeeper => START_LOST_VOTERS,
         BackendKind::Consul => consul::START_LOST_SERVERS,
+        BackendKind::Vault => START_AND_UNSEAL,
     };
     Outcome::from_problem(loss_without_cause(facts, quorum, &remedy))
 }

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, Member, Observed, Trouble, TroubleKind};
+use crate::facts::{CommonFacts, Member, Observed, Role, Trouble, TroubleKind};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
@@ -28,6 +28,8 @@ pub(super) const CHECK: Check = Check {
             consul: "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, remove the server (`quorate \
                      member replace`), start a replacement with an empty data directory, and wait \
                      until it is a voter.",
+            vault: "Start the missing server on its own disk, and unseal it; `quorate inspect LOGFILE` says why it \
+                    stopped. If the disk is lost, `quorate member replace` removes the server and lets it join again.",
         },
     }],
 };
@@ -41,6 +43,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             Some(_) if m.other_cluster_id.is_some() => Some(format!("{} (in another cluster)", m.label())),
             Some(_) if !m.started => Some(format!("{} (never started)", m.label())),
             Some(trouble) => Some(format!("{} ({})", m.label(), trouble.name())),
+            None if m.role.is_inactive() => Some(format!("{} ({})", m.label(), m.role.name())),
             None if m.leader == Observed::Known(None) => {
                 Some(format!("{} (cut off from the leader)", m.label()))
             }
@@ -72,6 +75,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             let why = format!("whether these voters serve: {}. {ASK_ALL}", missing.join(", "));
             return Outcome::unknown(why, Severity::Warning);
         }
+        (QuorumState::Degraded, None) if silent.is_empty() => "{why}. Missing: {missing}.",
         (QuorumState::Degraded, None) => "{why}. Not reached: {missing}.",
         (QuorumState::Healthy, _) => {
             let margin =
@@ -109,8 +113,16 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         });
     }
     let cut_off = facts.voters().filter(|voter| voter.fails_clients || voter.leader == Observed::Known(None));
+    let roles: Vec<Role> = facts.voters().map(|voter| voter.role).collect();
+    let remedy = if roles.contains(&Role::Sealed) {
+        super::seal::FOLLOWS
+    } else if roles.contains(&Role::Uninitialized) {
+        VOTER_IS_EMPTY
+    } else {
+        MISSING_VOTER_RUNS
+    };
     let hazards = cut_off.map(|voter| Hazard::Removal(voter.id.clone()));
-    Outcome::from_problem(problem.with_remedy(MISSING_VOTER_RUNS).with_hazards(hazards))
+    Outcome::from_problem(problem.with_remedy(remedy).with_hazards(hazards))
 }
 
 pub(super) const WAIT_FOR_DEFRAGMENTATION: &str = "Wait: a member that is being defragmented answers again when its file is \
@@ -121,6 +133,8 @@ const ASK_ALL: &str = "Give the client address of every voter, or run the check 
 const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be running: do not remove them. Give \
                                the client address of every voter, separated by commas or in the config file, or run \
                                the check on their machines.";
+
+const VOTER_IS_EMPTY: &str = "The missing voter runs without its data: see seal.";
 
 const VOTER_HANGS: &str = "The missing voter accepts connections and does not answer: it may be paused, or wait for its \
                            disk or memory. Look at its process and its log. If it stays silent, restart it on its own disk.";

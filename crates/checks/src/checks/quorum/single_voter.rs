@@ -26,6 +26,8 @@ pub(super) const CHECK: Check = Check {
                         that backups are taken and that a restore was tested.",
             consul: "Add two servers, one after the other: wait until each one is a voter. Or make sure that \
                      snapshots are taken and that a restore was tested.",
+            vault: "Join and unseal two more servers, one after the other: wait until each one is a voter. Or make sure \
+                    that snapshots are taken and that a restore was tested.",
         },
     }],
 };

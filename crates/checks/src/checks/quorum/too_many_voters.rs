@@ -30,6 +30,7 @@ pub(super) const CHECK: Check = Check {
                         left.",
             consul: "Remove servers one at a time (`consul leave` on each), until 5 are left. Use client agents or \
                      read replicas to serve reads.",
+            vault: "Remove servers one at a time with `quorate member remove`, until 5 are left.",
         },
     }],
 };

@@ -28,6 +28,8 @@ pub(super) const CHECK: Check = Check {
                         remove its line from every zoo.cfg while a quorum serves.",
             consul: "Start the server with its own data directory. Or remove it while a quorum serves: `consul \
                      operator raft remove-peer -id=ID`.",
+            vault: "Start the server with its own data directory, and unseal it. Or remove it while a quorum serves: \
+                    `quorate member remove`.",
         },
     }],
 };

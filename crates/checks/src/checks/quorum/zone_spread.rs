@@ -21,6 +21,7 @@ pub(super) const CHECK: Check = Check {
         judge,
         remedy: Remedy {
             consul: "Place the servers so that no zone holds a majority of the voters.",
+            vault: "Place the servers so that no zone holds a majority of the voters.",
             ..Remedy::same(
                 "Spread the voters over at least three zones, so that no zone holds more voters than the cluster \
                  can lose: add a voter in another zone, then remove one from the full zone.",

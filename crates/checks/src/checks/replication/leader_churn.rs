@@ -1,7 +1,7 @@
 use super::window::{self, WindowText};
 use crate::checks::consul_helpers::counter;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, metric_growth, need_metric};
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, TermGrowth, Window, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, TermGrowth, VaultFacts, Window, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -44,6 +44,11 @@ pub(super) const CHECK: Check = Check {
             judge: judge_consul,
             remedy: "Check the leader's disk and CPU, and the network between the RPC ports (8300). raft_multiplier \
                      = 1 needs fast disks and a fast network.",
+        },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Check the disk and CPU of the active server, and the network between the cluster ports (8201). \
+                    `quorate diagnose` reads the cause of each election in the logs.",
         },
     ],
 };
@@ -117,14 +122,7 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
             tally.add_problem(Problem::new(severity, message).with_value("times", started));
         }
     });
-    let is_churn =
-        |growth: &&TermGrowth| changes_in_span(growth.terms as f64, growth.window) >= policy.value(&WARN);
-    if let Some(growth) = consul.term_growth.iter().find(is_churn) {
-        let problem = Problem::new(Severity::Warning, "the servers started {elections} elections {during}");
-        tally.add_problem(
-            problem.with_value("elections", growth.terms).with_value("during", growth.window.describe()),
-        );
-    }
+    judge_term_growth(&consul.term_growth, policy, &mut tally);
     let term = consul.leader(facts).and_then(|(_, native)| Some(native.raft.known()?.term));
     if let Some(term) = term {
         tally.add_evidence("term", term);
@@ -134,6 +132,30 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
 
 /// A cluster elects its first leader in term 2: the entries of the bootstrap have term 1.
 const FIRST_TERM: u64 = 2;
+
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    let mut tally = Tally::new();
+    judge_term_growth(&vault.term_growth, policy, &mut tally);
+    match vault.find_active(facts).and_then(|(active, _)| active.term.known()) {
+        Some(term) => tally.add_evidence("term", *term),
+        None => tally.add_gap(
+            format!("the term: {}", vault.health.reason().unwrap_or("no active server answered")),
+            Severity::Warning,
+        ),
+    }
+    tally.into_outcome()
+}
+
+fn judge_term_growth(windows: &[TermGrowth], policy: &Policy, tally: &mut Tally) {
+    let is_churn =
+        |growth: &&TermGrowth| changes_in_span(growth.terms as f64, growth.window) >= policy.value(&WARN);
+    if let Some(growth) = windows.iter().find(is_churn) {
+        let problem = Problem::new(Severity::Warning, "the servers started {elections} elections {during}");
+        tally.add_problem(
+            problem.with_value("elections", growth.terms).with_value("during", growth.window.describe()),
+        );
+    }
+}
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,7 @@
 mod consul;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RaftProgress};
+use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RaftProgress, VaultFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -42,6 +42,7 @@ pub(super) const CHECK: Check = Check {
         "Consul /v1/agent/self: Stats.raft.last_log_index, applied_index, fsm_pending; autopilot types.go isHealthy",
         "etcd Maintenance/Status: raftIndex and raftAppliedIndex",
         "etcd /debug/vars of the leader: raft.status.progress",
+        "Vault /v1/sys/leader: raft_committed_index and raft_applied_index",
     ],
     rules: &[
         Rule::Etcd {
@@ -58,6 +59,11 @@ pub(super) const CHECK: Check = Check {
             judge: consul::judge,
             remedy: "Check the disk and CPU of the server that is behind, and its connection to the leader: \
                      `quorate check --only wal-fsync,commit-latency,raft-saturation`.",
+        },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Check the disk and CPU of the server that is behind, and its connection to the cluster port (8201) \
+                    of the active one.",
         },
     ],
 };
@@ -157,6 +163,28 @@ fn behind_problem(lag: u64, limit: f64) -> Option<Problem> {
         "{lag} log entries behind the leader: it may need a full snapshot to catch up",
     );
     (lag as f64 > limit).then(|| problem.with_value("lag", lag))
+}
+
+/// The limit is also that of Vault's autopilot.
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    let Some(head) = vault.find_active(facts).and_then(|(_, active)| active.committed_index) else {
+        return Outcome::unknown("no active server answered", Severity::Warning);
+    };
+    let limit = policy.value(&APPLY_WARN) as u64;
+    let mut tally = Tally::new();
+    let voters =
+        vault.list_answers(facts).filter(|(member, server)| member.voter && server.state.is_unsealed());
+    tally.judge_each(voters, |(_, server), tally| {
+        let Some(applied) = server.applied_index else {
+            return tally.add_gap("its progress: it reports none", Severity::Warning);
+        };
+        let lag = head.saturating_sub(applied);
+        tally.keep_nearest(lag as f64, vec![("largest_lag", lag.into())]);
+        let problem =
+            Problem::new(Severity::Warning, "{lag} committed log entries are not applied (limit {limit})");
+        tally.add_problems((lag > limit).then(|| problem.with_value("lag", lag).with_value("limit", limit)));
+    });
+    tally.into_outcome()
 }
 
 #[cfg(test)]

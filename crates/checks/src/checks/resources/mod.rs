@@ -6,6 +6,7 @@ mod clients_of_etcd;
 mod file_descriptors;
 mod jvm;
 mod large_nodes;
+mod lease_count;
 mod memory;
 mod rpc_limits;
 mod server_errors;
@@ -15,6 +16,7 @@ use crate::finding::Check;
 
 pub(super) const CHECKS: &[&Check] = &[
     &memory::CHECK,
+    &lease_count::CHECK,
     &jvm::CHECK,
     &file_descriptors::CHECK,
     &store_size::CHECK,

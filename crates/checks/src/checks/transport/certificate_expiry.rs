@@ -43,6 +43,8 @@ pub(super) const CHECK: Check = Check {
             zookeeper: "Renew the certificate and replace the key store. Then restart the servers one at a time, \
                         unless they reload key stores (client.certReload=true, sslQuorumReloadCertFiles=true).",
             consul: "Renew the certificate, replace the file, and make the agent read it again: `consul reload`.",
+            vault: "Renew the certificate, replace the file, and send SIGHUP to the server. It reads the file again, and \
+                    stays unsealed.",
         },
     }],
 };

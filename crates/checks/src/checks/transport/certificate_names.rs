@@ -35,6 +35,8 @@ pub(super) const CHECK: Check = Check {
             consul: "Issue a new certificate. Subject alternative names: the hosts that clients connect to, and \
                      server.DATACENTER.DOMAIN. Usages: serverAuth and clientAuth. Key: at least RSA 2048 or ECDSA \
                      P-256, signed with SHA-256.",
+            vault: "Issue a new certificate. Subject alternative names: the hosts that clients connect to, and those in \
+                    api_addr and retry_join. Key: at least RSA 2048 or ECDSA P-256, signed with SHA-256.",
         },
     }],
 };

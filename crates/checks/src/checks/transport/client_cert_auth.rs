@@ -27,6 +27,8 @@ pub(super) const CHECK: Check = Check {
                         then remove clientPort.",
             consul: "Set tls.https.verify_incoming = true and give each client a certificate of that CA. ACLs with \
                      default_policy = \"deny\" protect the API without client certificates too.",
+            // Each request needs a token.
+            vault: Remedy::NO_RULE,
         },
     }],
 };

@@ -30,6 +30,9 @@ pub(super) const CHECK: Check = Check {
                         clientPort and the client addresses in the server.N lines.",
             consul: "Serve the API over TLS only: ports.http = -1, ports.https = 8501, tls.https.cert_file and \
                      key_file.",
+            vault: "Tokens, secrets and unseal keys cross this port. Remove tls_disable from the listener, set \
+                    tls_cert_file and tls_key_file, and write https in api_addr and retry_join. Then restart and unseal \
+                    one server at a time.",
         },
     }],
 };

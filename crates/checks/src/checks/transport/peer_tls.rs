@@ -32,6 +32,8 @@ pub(super) const CHECK: Check = Check {
                 consul: "Turn on TLS between the agents in three steps, one agent at a time: first the certificates \
                          everywhere, then tls.internal_rpc.verify_outgoing = true everywhere, then \
                          tls.internal_rpc.verify_incoming = true.",
+                // Its cluster port always has mutual TLS, with certificates that it makes itself.
+                vault: Remedy::NO_RULE,
                 ..Remedy::same(
                     "Give each member --peer-cert-file and --peer-key-file, change its peer URL to https:// with \
                      `quorate member update MEMBER --peer-urls=URL`, and restart it before the next one.",

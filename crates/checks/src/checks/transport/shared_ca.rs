@@ -23,6 +23,8 @@ pub(super) const CHECK: Check = Check {
                         ssl.quorum.hostnameVerification on.",
             consul: "Keep verify_server_hostname on: it stops a client agent's certificate from being used as a \
                      server's. Or sign the certificates of API clients with another CA.",
+            // It makes the certificates of its cluster port itself.
+            vault: Remedy::NO_RULE,
         },
     }],
 };

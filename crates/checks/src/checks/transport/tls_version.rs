@@ -28,6 +28,7 @@ pub(super) const CHECK: Check = Check {
             zookeeper: "Set ssl.enabledProtocols and ssl.quorum.enabledProtocols to TLSv1.2,TLSv1.3, and restart \
                         the servers one at a time.",
             consul: "Set tls.defaults.tls_min_version = \"TLSv1_2\", then reload or restart the agents.",
+            vault: "Remove tls_min_version from the listener, then restart and unseal one server at a time.",
         },
     }],
 };

@@ -1,7 +1,8 @@
 use super::release::{
-    Release, describe_releases, group_consul_servers, group_etcd_members, group_zookeeper_servers,
+    MembersByRelease, Release, describe_releases, group_consul_servers, group_etcd_members,
+    group_zookeeper_servers,
 };
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Observed, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Observed, VaultFacts, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
@@ -37,6 +38,11 @@ pub(super) const CHECK: Check = Check {
             judge: judge_consul,
             remedy: "Finish the upgrade: upgrade every server to the newest version in the datacenter, one at a \
                      time, the leader last.",
+        },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Finish the upgrade: upgrade the standbys one at a time, and the active server last. Never let an \
+                    older version become active again.",
         },
     ],
 };
@@ -109,7 +115,10 @@ fn check_cluster_version(etcd: &EtcdFacts, common: &CommonFacts, oldest: Release
 }
 
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, mut tally) = group_zookeeper_servers(zookeeper, Severity::Warning);
+    judge_any_difference(group_zookeeper_servers(zookeeper, Severity::Warning))
+}
+
+fn judge_any_difference((releases, mut tally): (MembersByRelease, Tally)) -> Outcome {
     if releases.len() > 1 {
         let problem = Problem::new(Severity::Warning, "the servers run different versions: {versions}");
         tally.add_problem(problem.with_value("versions", describe_releases(&releases)));
@@ -166,6 +175,10 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
     }
     tally.add_evidence("version", newest.to_string());
     tally.into_outcome()
+}
+
+fn judge_vault(_: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    judge_any_difference(group_consul_servers(facts, Severity::Warning))
 }
 
 #[cfg(test)]

@@ -215,7 +215,7 @@ impl<S> ArchiveParts<S> {
                 match file.name.as_str() {
                     META_FILE => self.read_meta(&content),
                     SUMS_FILE => self.sums = Some(content),
-                    _ => self.signs.has_sealed_sums = true,
+                    _ => self.signs.has_sealed_sums = !content.is_empty(),
                 }
             }
         }

@@ -4,10 +4,12 @@ use super::super::lock_holder;
 use super::super::recognise::{
     Unrecognised, is_raft_log_store, list_names, unexpected_content, unreadable_path,
 };
+use super::super::vault::find_data_dir;
 use crate::facts::{ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore};
 use crate::files::{ConsulLogFiles, FileSource};
 use crate::format::consul::{ConsulEntry, LogStore, is_segment_name, play_back_entries, read_log_store};
 use crate::format::source::{Damage, Damages, Location, Source};
+use crate::format::vault;
 use std::io;
 use std::path::Path;
 
@@ -54,12 +56,15 @@ pub fn play_back_log(
     else {
         return Err(unexpected_content(
             path,
-            "of Consul, but has no log for --log",
+            "a snapshot or a database, and has no log for --log",
             Some("the data directory of a server"),
         ));
     };
     let files = open_files(store, &database).map_err(|error| unreadable_path(&database, error))?;
     let damages = match files.open_store() {
+        Ok(opened) if find_data_dir(&database).is_some() => {
+            vault::play_back_entries(&opened, from.saturating_sub(1), each).first
+        }
         Ok(opened) => play_back_entries(&opened, from.saturating_sub(1), each).first,
         Err(damage) => vec![damage],
     };
@@ -67,18 +72,18 @@ pub fn play_back_log(
     Ok(PlaybackEnding { damages, is_in_use: !is_unlocked(&database) })
 }
 
-pub(super) fn is_unlocked(file: &Path) -> bool {
+pub(in crate::offline) fn is_unlocked(file: &Path) -> bool {
     matches!(lock_holder::find_lock_holder(&[file]), Ok(None))
 }
 
-pub(super) fn name_lock_holder(file: &Path, facts: &mut ConsulFiles) -> Option<String> {
+pub(in crate::offline) fn name_lock_holder(file: &Path, facts: &mut ConsulFiles) -> Option<String> {
     let holder = lock_holder::find_lock_holder(&[file]).map_err(|why| facts.unread.push(why)).ok()??;
     let name = holder.command.unwrap_or_else(|| "a process".to_owned());
     Some(holder.pid.map_or_else(|| name.clone(), |pid| format!("{name} (pid {pid})")))
 }
 
 /// `after`: the last index in the snapshot.
-pub(super) fn read_log(
+pub(in crate::offline) fn read_log(
     store: ConsulLogStore,
     database: &Path,
     after: u64,
@@ -187,7 +192,12 @@ fn place_in_log(store: ConsulLogStore, damage: Damage) -> Damage {
 
 /// Whether anything is missing between the snapshot and the end of the log: with a hole there a server does not start ("failed
 /// to get log at index").
-pub(super) fn check_log_continuity(log: &ConsulLog, index: u64, running: bool, damages: &mut Damages) {
+pub(in crate::offline) fn check_log_continuity(
+    log: &ConsulLog,
+    index: u64,
+    running: bool,
+    damages: &mut Damages,
+) {
     let Some((first, last)) = log.first.zip(log.last) else { return };
     if last <= index {
         return;

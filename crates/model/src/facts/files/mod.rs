@@ -6,6 +6,7 @@ mod etcd;
 mod etcd_database;
 mod etcd_log;
 mod landmarks;
+mod vault;
 mod zookeeper;
 
 pub use applications::*;
@@ -14,10 +15,11 @@ pub use etcd::*;
 pub use etcd_database::*;
 pub use etcd_log::*;
 pub use landmarks::*;
+pub use vault::*;
 pub use zookeeper::*;
 
 use super::{
-    BackendKind, CommonFacts, ConsulFacts, EtcdFacts, FACTS_FORMAT, Facts, NativeFacts, Observed,
+    BackendKind, CommonFacts, ConsulFacts, EtcdFacts, Facts, NativeFacts, Observed, VaultFacts,
     ZookeeperFacts,
 };
 use jiff::Timestamp;
@@ -66,6 +68,8 @@ pub enum FileFacts {
     Zookeeper(Box<ZookeeperFiles>),
     /// A snapshot of Consul, or the newest in a data directory.
     Consul(Box<ConsulFiles>),
+    /// A snapshot or a data directory of Vault.
+    Vault(Box<VaultFiles>),
 }
 
 impl FileFacts {
@@ -75,6 +79,7 @@ impl FileFacts {
             FileFacts::Etcd(_) => BackendKind::Etcd,
             FileFacts::Zookeeper(_) => BackendKind::Zookeeper,
             FileFacts::Consul(_) => BackendKind::Consul,
+            FileFacts::Vault(_) => BackendKind::Vault,
         }
     }
 
@@ -84,6 +89,7 @@ impl FileFacts {
             FileFacts::Etcd(files) => &files.path,
             FileFacts::Zookeeper(files) => &files.path,
             FileFacts::Consul(files) => &files.path,
+            FileFacts::Vault(files) => &files.path,
         }
     }
 
@@ -92,6 +98,7 @@ impl FileFacts {
             FileFacts::Etcd(files) => files.verdict(),
             FileFacts::Zookeeper(files) => files.verdict,
             FileFacts::Consul(files) => files.verdict,
+            FileFacts::Vault(files) => files.verdict,
         }
     }
 
@@ -101,6 +108,7 @@ impl FileFacts {
             FileFacts::Etcd(files) => files.gaps.iter().map(|gap| gap.why.as_str()).collect(),
             FileFacts::Zookeeper(_) => Vec::new(),
             FileFacts::Consul(files) => files.unread.iter().map(String::as_str).collect(),
+            FileFacts::Vault(files) => files.unread.iter().map(String::as_str).collect(),
         }
     }
 
@@ -134,9 +142,10 @@ impl Facts {
             }),
             BackendKind::Zookeeper => NativeFacts::Zookeeper(ZookeeperFacts::default()),
             BackendKind::Consul => NativeFacts::Consul(ConsulFacts::default()),
+            BackendKind::Vault => NativeFacts::Vault(VaultFacts::default()),
         };
         Facts {
-            format: FACTS_FORMAT,
+            format: files.backend().profile().stored_version,
             quorate: env!("CARGO_PKG_VERSION").into(),
             cluster: files.path().to_owned(),
             taken_at: now,

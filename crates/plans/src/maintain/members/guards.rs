@@ -38,6 +38,11 @@ impl Joining<'_> {
         self.old.is_some_and(|old| old.name == self.name || Some(&old.id) == self.machine.identity.as_ref())
     }
 
+    pub(super) fn find_endpoint(&self, upkeep: &Upkeep<'_>) -> Option<String> {
+        let declared = upkeep.target.members.get(self.name).and_then(|member| member.endpoint.clone());
+        declared.or_else(|| self.old.filter(|old| old.name == self.name)?.endpoint.clone())
+    }
+
     pub(super) fn check(&self, upkeep: &Upkeep<'_>) -> Result<(), Refusal> {
         let site = &self.machine.site;
         let new = Member { name: self.name.to_owned(), ..Member::default() };
@@ -69,7 +74,13 @@ impl Joining<'_> {
         }
         self.check_log_is_known(site)?;
         match site.backend.profile().members.joining {
-            JoinMethod::AsLearner => {}
+            JoinMethod::ByRequest if self.find_endpoint(upkeep).is_none() => {
+                refuse(
+                    format!("the address of the API of {} is not known", self.name),
+                    "Add `endpoint` of that member to the config file.",
+                )?;
+            }
+            JoinMethod::AsLearner | JoinMethod::ByRequest => {}
             JoinMethod::ByNumber => self.check_zookeeper(upkeep, site)?,
             JoinMethod::ByGossip => self.check_consul(upkeep, site, &new)?,
         }

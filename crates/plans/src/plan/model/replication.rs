@@ -23,8 +23,10 @@ pub(crate) struct Replica {
     pub(crate) log: Vec<Entry>,
     /// Raft's current term, or ZooKeeper's accepted epoch.
     pub(crate) term: u64,
-    /// Whether it lists only itself as a voter.
+    /// Whether it is in the cluster that began with one voter.
     pub(crate) is_alone: bool,
+    /// Vault: it talks to no other server. Old disks are not sealed, as with auto-unseal.
+    pub(crate) is_sealed: bool,
     /// Whether it is a disk from before the recovery, and no copy.
     pub(crate) is_old: bool,
 }
@@ -107,6 +109,20 @@ impl ModelState {
         }
     }
 
+    /// An empty server joins the cluster of those URLs, and has a vote at once.
+    pub(crate) fn unseal(&mut self, url: &str, through: &[String]) -> Result<(), String> {
+        let path = self.find_data_path(url);
+        self.served_cluster(url).ok_or("it does not answer")?;
+        if !through.is_empty() && self.replicas[&path].is_sealed {
+            let active = through.iter().find(|url| self.has_leader(url)).ok_or("no server is active")?;
+            self.replicas.insert(path.clone(), self.replicas[&self.find_data_path(active)].clone());
+            self.listed.insert(url.to_owned(), true);
+        }
+        self.change_replica(&path, |replica| replica.is_sealed = false);
+        self.settle();
+        self.has_leader(url).then_some(()).ok_or("it has no leader".to_owned())
+    }
+
     /// Elects leaders, and gives their logs to their followers.
     pub(crate) fn settle(&mut self) {
         let running = &self.running;
@@ -146,13 +162,14 @@ impl ModelState {
     fn list_candidates(&self, group: &[PathBuf]) -> Vec<PathBuf> {
         let voters: Vec<&PathBuf> = group.iter().filter(|path| !self.is_learner(path)).collect();
         let all = match () {
-            () if self.is_alone(&group[0]) => 1,
-            () if self.is_new_etcd(&group[0]) => 1 + self.listed.values().filter(|votes| **votes).count(),
+            () if self.is_alone(&group[0]) || self.is_new_etcd(&group[0]) => {
+                1 + self.listed.values().filter(|votes| **votes).count()
+            }
             () => self.voters,
         };
         let needed = match self.backend {
             BackendKind::Zookeeper => voters.len().max(all / 2 + 1),
-            BackendKind::Etcd | BackendKind::Consul => all / 2 + 1,
+            BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => all / 2 + 1,
         };
         let can_win = |path: &&PathBuf| {
             let own = self.find_position(path);
@@ -165,7 +182,8 @@ impl ModelState {
     fn list_groups(&self) -> Vec<Vec<PathBuf>> {
         let mut groups = BTreeMap::<_, Vec<PathBuf>>::new();
         let answering = self.running.difference(&self.stalled).map(|dir| join_part(dir, &self.part));
-        for path in answering.filter(|path| self.replicas.contains_key(path)) {
+        for path in answering.filter(|path| self.replicas.get(path).is_some_and(|replica| !replica.is_sealed))
+        {
             groups.entry((&self.paths[&path], self.is_alone(&path))).or_default().push(path);
         }
         groups.into_values().collect()

@@ -26,6 +26,10 @@ impl Operation for AwaitContainer {
             match self.container.is_replaced_by(&now) {
                 // Until then, an entry script may run a server of its own, which it stops again.
                 true if now.is_running && !now.is_ready => {
+                    // A sealed server is not ready either, and the operator has to be told.
+                    if driver.target.backend.profile().members.starts_sealed {
+                        catch_up.check(&driver.observe_same_cluster().await?, &self.member)?;
+                    }
                     Err(Delay::Expected(format!("{} runs, but is not ready yet", self.container.name)))
                 }
                 true if now.is_running => catch_up.check(&driver.observe_same_cluster().await?, &self.member),

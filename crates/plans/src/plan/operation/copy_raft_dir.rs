@@ -1,7 +1,7 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::backend::LOCK_EPOCH_KEY;
 use crate::facts::ConsulLogStore;
-use crate::format::consul::{NewFile, append_key_write};
+use crate::format::consul::{LogCopy, NewFile, append_key_write};
 use crate::plan::consul_log::{open_consul_log, read_last_entry, require_log_store};
 use crate::plan::prelude::*;
 use crate::plan::server_logs::{find_consul_snapshot, is_present};
@@ -76,40 +76,57 @@ impl CopyRaftDir {
         store: ConsulLogStore,
         to: &Path,
     ) -> Result<(), String> {
-        let work = Deadline::after(TRANSFER_TIMEOUT);
-        let copy_unchanged = async |path: &str| {
-            host.copy_tree(consent, &self.from.join(path), &to.join(path), work).await.map_err(error_text)
-        };
         // The recovered cluster has served already. One more entry would win against writes that only other servers have.
         let last = read_last_entry(host, &self.from).await?;
         if last.zip(self.term).is_some_and(|((last_term, _), term)| last_term >= term) {
-            return copy_unchanged(store.entry_name()).await;
+            return copy_unchanged(host, consent, (&self.from, to), store.entry_name()).await;
         }
         let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
         let files = open_consul_log(host, &self.from).await?;
         let log = files.open_store().map_err(error_text)?;
         let epoch = self.lock_epoch.to_string();
         let copy = append_key_write(&log, snapshot_index, self.term, LOCK_EPOCH_KEY, &epoch)?;
-        if store == ConsulLogStore::Wal {
-            host.make_dir(consent, &to.join(store.entry_name()), 0o700, work).await.map_err(error_text)?;
-        }
-        for path in &copy.unchanged {
-            copy_unchanged(path).await?;
-        }
-        for mut new in copy.new {
-            let file = self.build_file(&mut new).map_err(error_text)?;
-            let content = FileContent::File(file.path());
-            host.write_new_file(consent, &to.join(&new.path), content, 0o600, work)
-                .await
-                .map_err(error_text)?;
-        }
-        Ok(())
+        write_log_copy(host, consent, (store, copy), (&self.from, to), &self.work_dir).await
     }
+}
 
-    fn build_file(&self, new: &mut NewFile<'_>) -> std::io::Result<NamedTempFile> {
-        let mut file = NamedTempFile::new_in(&self.work_dir)?;
-        let written = std::io::copy(&mut new.content, &mut file)?;
-        file.as_file().set_len(written.max(new.min_bytes))?;
-        Ok(file)
+/// `work_dir` is on this machine.
+pub(super) async fn write_log_copy(
+    host: &dyn Host,
+    consent: &Consent,
+    (store, copy): (ConsulLogStore, LogCopy<'_>),
+    (from, to): (&Path, &Path),
+    work_dir: &Path,
+) -> Result<(), String> {
+    let work = Deadline::after(TRANSFER_TIMEOUT);
+    if store == ConsulLogStore::Wal {
+        host.make_dir(consent, &to.join(store.entry_name()), 0o700, work).await.map_err(error_text)?;
     }
+    for path in &copy.unchanged {
+        copy_unchanged(host, consent, (from, to), path).await?;
+    }
+    for mut new in copy.new {
+        let file = build_file(&mut new, work_dir).map_err(error_text)?;
+        let content = FileContent::File(file.path());
+        host.write_new_file(consent, &to.join(&new.path), content, 0o600, work).await.map_err(error_text)?;
+    }
+    Ok(())
+}
+
+async fn copy_unchanged(
+    host: &dyn Host,
+    consent: &Consent,
+    (from, to): (&Path, &Path),
+    path: &str,
+) -> Result<(), String> {
+    host.copy_tree(consent, &from.join(path), &to.join(path), Deadline::after(TRANSFER_TIMEOUT))
+        .await
+        .map_err(error_text)
+}
+
+fn build_file(new: &mut NewFile<'_>, work_dir: &Path) -> std::io::Result<NamedTempFile> {
+    let mut file = NamedTempFile::new_in(work_dir)?;
+    let written = std::io::copy(&mut new.content, &mut file)?;
+    file.as_file().set_len(written.max(new.min_bytes))?;
+    Ok(file)
 }

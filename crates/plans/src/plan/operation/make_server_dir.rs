@@ -1,5 +1,5 @@
 use super::partial_path::{new_part_path, publish_dir};
-use super::seed_server::make_parent;
+use super::seed_server::{choose_owner, make_parent};
 use crate::facts::ConsulLogStore;
 use crate::format::consul::{META_FILE, STATE_FILE, SnapshotName, build_empty_log};
 use crate::host::HostError;
@@ -36,10 +36,6 @@ impl Operation for MakeServerDir {
         let host = driver.find_host(&self.host)?;
         make_parent(host, consent, &self.path, self.owner).await?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let above =
-            host.real_path(self.path.parent().unwrap_or(&self.path), deadline).await.map_err(error_text)?;
-        let above = host.stat(&above, deadline).await.map_err(error_text)?;
-        let inherited = above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 });
         let part = new_part_path(&self.path)?;
         host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
         if let Some(snapshot) = &self.snapshot {
@@ -50,7 +46,7 @@ impl Operation for MakeServerDir {
         } else if let Some(term) = self.term {
             self.write_log(host, consent, term, &term_marker_path(&part, term)).await.map_err(error_text)?;
         }
-        publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
+        publish_dir(host, consent, &part, &self.path, choose_owner(host, &self.path, self.owner).await?).await
     }
 
     #[cfg(test)]

@@ -34,6 +34,7 @@ mod stop_member;
 mod stop_service;
 mod switch_containers;
 mod unpack_backup;
+mod vault;
 mod verify_quorum;
 mod write_file;
 
@@ -72,6 +73,7 @@ pub use self::{
     write_file::WriteFile,
 };
 pub use etcd::*;
+pub use vault::*;
 
 pub(crate) use fetch_tree::fetch_files;
 pub(crate) use hold_containers::find_repeated_start;
@@ -115,6 +117,9 @@ variants! {
         HoldContainers(HoldContainers),
         SwitchContainers(SwitchContainers),
         RestoreKeys(RestoreKeys),
+        MakeVaultLog(MakeVaultLog),
+        RestoreVaultDatabase(RestoreVaultDatabase),
+        AwaitUnseal(AwaitUnseal),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

@@ -27,7 +27,7 @@ impl Operation for RaiseLockEpoch {
                 vec![to_argv(["consul", "kv", "put", LOCK_EPOCH_KEY, &self.epoch.to_string()])]
             }
             // zkCli.sh has no command that creates or overwrites.
-            BackendKind::Zookeeper | BackendKind::Etcd => Vec::new(),
+            BackendKind::Zookeeper | BackendKind::Etcd | BackendKind::Vault => Vec::new(),
         }
     }
 
@@ -54,6 +54,7 @@ impl RaiseLockEpoch {
     ) -> Result<bool, String> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
         match self.backend {
+            BackendKind::Vault => Err("Vault has no fencing tokens".to_owned()),
             BackendKind::Etcd => Err("etcd gets its epoch of fencing tokens in the restore".to_owned()),
             BackendKind::Consul => {
                 let raise = driver.consul()?.raise_lock_epoch(

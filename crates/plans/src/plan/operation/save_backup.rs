@@ -53,7 +53,13 @@ impl Operation for SaveBackup {
                 let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };
                 let idle = driver.limits.idle;
                 let stream = api.open_stream(&self.endpoint, source, work.limited_to(idle), idle).await;
-                receive_archive(stream.map_err(error_text)?.as_mut(), dir, &mut |_, _| {}).await
+                receive_archive(
+                    driver.target.backend,
+                    stream.map_err(error_text)?.as_mut(),
+                    dir,
+                    &mut |_, _| {},
+                )
+                .await
             }
         };
         saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)

@@ -118,6 +118,21 @@ impl SeedServer {
     }
 }
 
+/// The given one, else that of the directory above the path.
+pub(super) async fn choose_owner(
+    host: &dyn Host,
+    path: &Path,
+    given: Option<Ownership>,
+) -> Result<Option<Ownership>, String> {
+    if given.is_some() {
+        return Ok(given);
+    }
+    let deadline = Deadline::after(QUERY_TIMEOUT);
+    let above = host.real_path(path.parent().unwrap_or(path), deadline).await.map_err(error_text)?;
+    let above = host.stat(&above, deadline).await.map_err(error_text)?;
+    Ok(above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 }))
+}
+
 /// On a new machine the data directory itself may be missing.
 pub(super) async fn make_parent(
     host: &dyn Host,

@@ -8,10 +8,10 @@ mod steps;
 mod tests;
 mod together;
 
-use super::observe::{SeenCluster, complete_situation};
+use super::observe::{SeenCluster, complete_situation, remember_members};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::Situation;
-use crate::backend::consul::Consul;
+
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::Facts;
 use crate::failure::Failure;
@@ -200,7 +200,7 @@ fn choose_timeout(target: &Target, given_up: &[GivenUp]) -> Duration {
     }
 }
 
-/// Consul, with the members that its files list. `None` if they do not.
+/// The cluster with the members that its files list. `None` if they do not.
 async fn observe_stored_members(
     target: &Target,
     hosts: &Hosts,
@@ -210,7 +210,7 @@ async fn observe_stored_members(
 ) -> Result<Option<Facts>, Failure> {
     let Some(members) = gather::read_consul_members(hosts, sites).await else { return Ok(None) };
     let ask = ObserveOptions { state_dir: ask.state_dir.clone().or(Some(scratch.to_owned())), ..ask.clone() };
-    Consul::open(target.clone())?.remember_members(members, &ask);
+    remember_members(target, members, &ask)?;
     Ok(Some(open_backend(target)?.observe(&ask).await))
 }
 

@@ -118,6 +118,7 @@ impl GivenBackup {
                 Some(ConsulSnapshot { index: Some(index), .. }) => format!("index {index}"),
                 _ => "an unknown index".to_owned(),
             },
+            FileFacts::Vault(_) => format!("index {}", self.find_end().unwrap_or_default()),
             FileFacts::Etcd(_) => "an unknown revision".to_owned(),
         }
     }
@@ -129,6 +130,7 @@ impl GivenBackup {
             FileFacts::Zookeeper(files) => {
                 u64::from_str_radix(find_last_zxid(files)?.strip_prefix("0x")?, 16).ok()
             }
+            FileFacts::Vault(files) => Some(files.data.as_ref()?.index),
             FileFacts::Etcd(_) => None,
         }
     }

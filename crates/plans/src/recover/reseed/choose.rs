@@ -32,7 +32,8 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
     refuse_second_run(situation)?;
     check_declarations(&situation.sites, common)?;
     let assumed = resolve_assumed_dead(situation, common)?;
-    let mut survivors: Vec<&Member> = common.voters().filter(|member| member.reachable).collect();
+    let mut survivors: Vec<&Member> =
+        common.voters().filter(|member| situation.answers_with_data(member)).collect();
     if situation.replaces_data {
         situation.check_all_can_stop(common, &assumed)?;
     } else {
@@ -179,6 +180,7 @@ fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
         JoinMethod::ByGossip => {
             "If their addresses have changed, run `consul join ADDRESS` on one of them for each other one."
         }
+        JoinMethod::ByRequest => "Unseal each that is sealed: `vault operator unseal`.",
         JoinMethod::ByNumber | JoinMethod::AsLearner => {
             "If their addresses have changed, correct the `server.N` lines on each of them, and restart it."
         }
@@ -196,7 +198,11 @@ fn refuse_no_survivor(common: &CommonFacts) -> Refusal {
     let name = common.backend.name();
     Refusal::new(
         RefusalRule::NoSurvivor,
-        "no voter answers",
+        if common.voters().any(|voter| voter.reachable) {
+            "no voter that answers has data"
+        } else {
+            "no voter answers"
+        },
         format!(
             "Start every server that still has its data: one that runs is enough. If none has, use a backup: \
              `quorate runbook show {name}-stuck-quorum`."

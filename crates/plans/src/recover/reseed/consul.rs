@@ -8,8 +8,8 @@ use crate::facts::{ConsulFacts, Member};
 use crate::format::consul::{LAST_SEEN_FILE, format_last_seen};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyCondition, AnyOperation, InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, MemberDirs, Phase, Position,
-    SaveBackup, StartAlone, Step, WriteFile,
+    AnyCondition, AnyOperation, InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, MemberDirs, Ownership,
+    Phase, Position, SaveBackup, StartAlone, Step, WriteFile,
 };
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::situation::GivenBackup;
@@ -316,6 +316,7 @@ impl ReseedSteps<'_> {
             member,
             site,
             restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
+            self.chosen.owner_at(site),
         );
         self.make_consul_dir(member, site, data);
     }
@@ -355,7 +356,7 @@ impl ReseedSteps<'_> {
         });
     }
 
-    fn write_node_id(&mut self, member: &Member, site: &Site, id: &str) {
+    pub(super) fn write_node_id(&mut self, member: &Member, site: &Site, id: &str, owner: Option<Ownership>) {
         let name = member.label();
         let path = site.data_dir.join("node-id");
         let found = site.identity.known().cloned().flatten();
@@ -372,7 +373,7 @@ impl ReseedSteps<'_> {
             path: path.clone(),
             text: id.to_owned(),
             mode: 0o600,
-            owner: self.chosen.owner_at(site),
+            owner,
         };
         let given_up = self.given_up_path(&path);
         self.steps.add(&format!("identify-{name}"), Phase::Restore, &site.host, write, |step| {

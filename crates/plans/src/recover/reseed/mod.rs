@@ -17,6 +17,7 @@ mod steps;
 mod system;
 #[cfg(test)]
 mod tests;
+mod vault;
 mod zookeeper;
 mod zookeeper_alone;
 mod zookeeper_guards;
@@ -43,6 +44,9 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     if situation.files_backup.is_some() {
         backup::check_backup(&chosen)?;
     }
+    if chosen.common.backend.profile().members.starts_sealed {
+        return vault::plan_recovery(chosen);
+    }
     let goes_alone = situation.alone || chosen.joiners.len() < chosen.first_joiners();
     if goes_alone {
         chosen.retired = std::mem::take(&mut chosen.joiners);
@@ -60,7 +64,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     chosen.restarted = chosen.choose_restart(data)?;
     let id = &chosen.cluster_id;
     let steps = steps::build_steps(&chosen, data);
-    let loss = situation.name_newer_copies(chosen.expected_loss(data), data.find_original_end());
+    let loss = chosen.expected_loss(data.source(), data.position(), data.backup().is_some());
+    let loss = situation.name_newer_copies(loss, data.find_original_end());
     let mut plan = situation.new_plan(id, id, loss, steps);
     plan.source = Some(data.describe_source());
     plan.rollback_limit = Some(chosen.describe_rollback(data).into());
@@ -135,12 +140,12 @@ impl ReseedChoice<'_> {
         }
     }
 
-    fn expected_loss(&self, data: &dyn Reseed<'_>) -> DataLoss {
+    fn expected_loss(&self, source: &Member, position: &str, is_backup: bool) -> DataLoss {
         let left = self.count_survivors_with_data();
         let voters = self.voters;
-        let source = data.source().label();
-        if data.backup().is_some() {
-            let why = format!("everything that was written after the snapshot ({}) is lost", data.position());
+        let source = source.label();
+        if is_backup {
+            let why = format!("everything that was written after the snapshot ({position}) is lost");
             return DataLoss::AtRisk { why, entries: Vec::new() };
         }
         if self.is_lossless() {
@@ -149,10 +154,9 @@ impl ReseedChoice<'_> {
         }
         DataLoss::AtRisk {
             why: match left {
-                0 | 1 => format!("only {source} survives. Writes after {} are lost.", data.position()),
+                0 | 1 => format!("only {source} survives. Writes after {position} are lost."),
                 _ => format!(
-                    "only {left} of {voters} voters survive. {source} has the most data. Writes after {} are lost.",
-                    data.position()
+                    "only {left} of {voters} voters survive. {source} has the most data. Writes after {position} are lost."
                 ),
             },
             entries: Vec::new(),

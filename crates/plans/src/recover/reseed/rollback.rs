@@ -13,7 +13,7 @@ use crate::site::Site;
 use crate::site::steps::path_exists;
 
 const UNTIL_QUORUM: &str = "It can be rolled back until the cluster has a quorum again.";
-const UNTIL_WRITE: &str = "It can be rolled back until a client writes.";
+pub(super) const UNTIL_WRITE: &str = "It can be rolled back until a client writes.";
 pub(in crate::recover) const ROLLBACK_NOTES: [&str; 2] = [UNTIL_QUORUM, UNTIL_WRITE];
 
 impl ReseedChoice<'_> {
@@ -88,7 +88,7 @@ impl ReseedSteps<'_> {
         self.require_for_undo(condition);
     }
 
-    fn require_for_undo(&mut self, condition: AnyCondition) {
+    pub(super) fn require_for_undo(&mut self, condition: AnyCondition) {
         if let Some(step) = self.steps.0.last_mut().filter(|step| !step.undo_pre.contains(&condition)) {
             step.undo_pre.push(condition);
         }

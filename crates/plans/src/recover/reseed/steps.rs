@@ -80,7 +80,7 @@ impl ReseedChoice<'_> {
     }
 
     /// Also where another run would leave its mark.
-    fn no_other_run(&self) -> AnyCondition {
+    pub(super) fn no_other_run(&self) -> AnyCondition {
         let joiners = self.joiners.iter().chain(&self.retired).map(|(_, site)| *site);
         let marked = self.marked_site().map(|(_, site)| site);
         let is_joiner = |site: &&Site| self.joiners.iter().any(|(_, joiner)| joiner.dirs() == site.dirs());
@@ -176,7 +176,7 @@ impl ReseedSteps<'_> {
         run_path(path, &self.chosen.situation.run_id, GIVEN_UP)
     }
 
-    fn mark_begun(&mut self) {
+    pub(super) fn mark_begun(&mut self) {
         let c = self.chosen;
         let mark = StartMarker {
             run: c.situation.run_id.clone(),
@@ -209,6 +209,9 @@ impl ReseedSteps<'_> {
         }
         if let Some(change) = site.set_data_aside(run) {
             self.change_name(&format!("aside-data-{name}"), site, &site.data_part(), change);
+        }
+        if let Some((path, change)) = site.set_database_aside(run) {
+            self.change_name(&format!("aside-database-{name}"), site, &path, change);
         }
         if let Some((path, change)) = site.set_last_seen_aside(run) {
             self.change_name(&format!("aside-last-seen-{name}"), site, &path, change);
@@ -363,6 +366,11 @@ impl ReseedSteps<'_> {
             step.effect = vec![path_exists(LOCAL_HOST, &to), all_serve];
             step.settle_s = SERVE_TIMEOUT_S;
         });
+        self.mark_finished();
+    }
+
+    pub(super) fn mark_finished(&mut self) {
+        let c = self.chosen;
         self.mark_rejoined();
         let Some((name, site)) = c.marked_site() else { return };
         let site = site.clone();

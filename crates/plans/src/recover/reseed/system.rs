@@ -13,9 +13,9 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<Box<dyn Resee
     match chosen.common.backend {
         BackendKind::Consul => Ok(Box::new(consul::choose_data(chosen)?)),
         BackendKind::Zookeeper => Ok(Box::new(zookeeper::choose_data(chosen)?)),
-        BackendKind::Etcd => Err(Refusal::new(
+        BackendKind::Etcd | BackendKind::Vault => Err(Refusal::new(
             RefusalRule::Unsupported,
-            "etcd is recovered only as a new cluster",
+            "its lost members cannot start in their old places",
             "Use `quorate recover run`.",
         )),
     }

@@ -3,7 +3,7 @@
 use super::{SampleLayout, sample_situation};
 use crate::facts::{
     BackendKind, ConsulFacts, ConsulMember, GossipServer, Member, NativeFacts, Observed, RaftStats,
-    ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
+    VaultFacts, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
 };
 use crate::plan::model::replication::{Entry, Replica, ZOO_CFG};
 use crate::plan::model::{ModelState, OLD_CLUSTER};
@@ -67,7 +67,7 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
     let part = Path::new(match backend {
         BackendKind::Etcd => "member",
         BackendKind::Zookeeper => "version-2",
-        BackendKind::Consul => "raft",
+        BackendKind::Consul | BackendKind::Vault => "raft",
     });
     let members = choose_members(backend, part, dice);
     let mut situation = build_situation(backend, part, &members);
@@ -77,7 +77,9 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
         (backend == BackendKind::Consul && !situation.alone).then(|| dice.one_in(2));
     let planned = match backend {
         BackendKind::Etcd => etcd::plan_recovery(&situation),
-        BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery(&situation),
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            reseed::plan_recovery(&situation)
+        }
     };
     let mut state = SampleLayout::Whole.stuck_cluster();
     (state.backend, state.voters, state.part) = (backend, members.len(), part.to_owned());
@@ -85,6 +87,9 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
     for member in members.iter().filter(|member| member.fate != Fate::LostDisk) {
         state.paths.insert(member.path.clone(), OLD_CLUSTER.to_owned());
         state.replicas.insert(member.path.clone(), member.disk.clone());
+        state.paths.extend(
+            backend.profile().files.database.map(|name| (member.dir.join(name), OLD_CLUSTER.to_owned())),
+        );
     }
     state.running =
         members.iter().filter(|one| one.fate == Fate::Survives).map(|one| one.dir.clone()).collect();
@@ -117,7 +122,7 @@ fn choose_members(backend: BackendKind, part: &Path, dice: &mut Dice) -> Vec<Mod
             Fate::LostDisk | Fate::Stopped | Fate::LeftOut => (2 + dice.below(7), lost_term),
         };
         let dir = PathBuf::from(format!("/data/n{}", at + 1));
-        let disk = Replica { log: log[..length].to_vec(), term, is_alone: false, is_old: true };
+        let disk = Replica { log: log[..length].to_vec(), term, is_old: true, ..Replica::default() };
         ModelMember { fate, path: dir.join(part), dir, disk }
     });
     members.collect()
@@ -136,7 +141,7 @@ fn build_situation(backend: BackendKind, part: &Path, members: &[ModelMember]) -
         situation.facts.common.members.push(Member {
             id: match backend {
                 BackendKind::Consul => format!("{number:08}-0000-0000-0000-000000000000"),
-                BackendKind::Etcd | BackendKind::Zookeeper => number.to_string(),
+                BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => number.to_string(),
             },
             name: name.clone(),
             client_urls: vec![format!("http://{name}:2379")],
@@ -160,6 +165,9 @@ fn build_situation(backend: BackendKind, part: &Path, members: &[ModelMember]) -
         BackendKind::Etcd => {}
         BackendKind::Zookeeper => add_zookeeper_files(&mut situation, members),
         BackendKind::Consul => add_consul_facts(&mut situation, members),
+        BackendKind::Vault => {
+            situation.facts.native = NativeFacts::Vault(VaultFacts { has_token: true, ..Default::default() })
+        }
     }
     situation
 }
@@ -168,6 +176,7 @@ fn build_site(mut site: Site, member: &ModelMember) -> Site {
     site.data_dir.clone_from(&member.dir);
     site.service.trace.path.clone_from(&member.dir);
     site.consul.raft_files = vec!["raft.db".into(), "peers.info".into()];
+    site.vault.database_bytes = (member.fate != Fate::LostDisk).then_some(1 << 20);
     if member.fate == Fate::LostDisk {
         site.disk = Observed::Known(None);
     }

@@ -153,6 +153,7 @@ fn sample_site(name: &str) -> Site {
         locked_by: None,
         service_mismatch: None,
         consul: Default::default(),
+        vault: Default::default(),
         other_data_dir: None,
         other_wal_dir: None,
         foreign_entry: None,

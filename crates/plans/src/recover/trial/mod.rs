@@ -10,6 +10,7 @@ mod etcd_accounts;
 mod etcd_quota;
 mod present;
 mod server;
+mod vault;
 mod zookeeper;
 
 use super::situation::Situation;
@@ -92,6 +93,7 @@ impl Trial<'_> {
             BackendKind::Etcd => self.try_etcd(&files, &mut report).await?,
             BackendKind::Zookeeper => self.try_zookeeper(&files, &mut report).await?,
             BackendKind::Consul => self.try_consul(&files, &mut report).await?,
+            BackendKind::Vault => self.try_vault(&files, &mut report).await?,
         }
         Ok(report)
     }

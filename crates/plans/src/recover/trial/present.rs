@@ -52,7 +52,7 @@ impl Trial<'_> {
         Ok(match self.target.backend.profile().backups.format {
             SnapshotFormat::Database => receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await?.into(),
             SnapshotFormat::RaftArchive | SnapshotFormat::ServerFiles => {
-                receive_archive(stream.as_mut(), dir, &mut |_, _| {}).await?
+                receive_archive(self.target.backend, stream.as_mut(), dir, &mut |_, _| {}).await?
             }
         })
     }

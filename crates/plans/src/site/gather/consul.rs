@@ -2,7 +2,7 @@
 
 use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
 use crate::backend::membership::ListedMembers;
-use crate::facts::{KeyWrites, Landmarks, ListedMember};
+use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks, ListedMember};
 use crate::files::FileSource;
 use crate::format::consul::{
     LAST_SEEN_FILE, META_FILE, STATE_FILE, SnapshotMeta, parse_last_seen, parse_meta, read_log_keys,
@@ -31,6 +31,9 @@ pub(super) async fn inspect_consul(
     deadline: Deadline,
 ) {
     site.consul.raft_files = host.list_dir(&site.data_part(), deadline).await.unwrap_or_default();
+    if site.database_path().is_some() {
+        return super::vault::inspect_vault(site, host, deadline).await;
+    }
     if let Ok(text) = host.read_file(&site.data_dir.join(LAST_SEEN_FILE), SETTINGS_LIMIT, deadline).await {
         site.consul.has_last_seen_file = true;
         site.consul.last_seen = parse_last_seen(&text);
@@ -64,6 +67,8 @@ pub async fn read_consul_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) 
     for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
         lists.push(read_stored_members(hosts, site).await?);
     }
+    // An empty Vault server takes no part until it has joined.
+    lists.retain(|list| !list.is_empty() || sites.values().all(|site| site.database_path().is_none()));
     lists.dedup_by(|one, other| one.keys().eq(other.keys()));
     let [mut members] = <[_; 1]>::try_from(lists).ok()?;
     for (name, site) in sites {
@@ -78,13 +83,10 @@ pub async fn read_consul_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) 
 
 async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
     let host = hosts.open(&site.spec).ok()?;
-    let mut snapshot = SnapshotMeta::default();
-    if let Some((_, dir)) = find_consul_snapshot(host.as_ref(), &site.data_part()).await.ok()? {
-        let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
-        snapshot = parse_meta(&meta.ok()?).ok()?;
-    }
-    let log = open_consul_log(host.as_ref(), &site.data_part()).await.ok()?;
-    let servers = read_log_servers(&log.open_store().ok()?, snapshot.index, snapshot.servers).ok()?;
+    let servers = match site.database_path() {
+        Some(_) => super::vault::read_stored_servers(host.as_ref(), site).await?,
+        None => read_stored_servers(host.as_ref(), site).await?,
+    };
     let members = servers.into_iter().map(|server| {
         let name = server.name.unwrap_or_default();
         (
@@ -98,6 +100,16 @@ async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers
         )
     });
     Some(members.collect())
+}
+
+async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<Vec<ConsulStoredServer>> {
+    let mut snapshot = SnapshotMeta::default();
+    if let Some((_, dir)) = find_consul_snapshot(host, &site.data_part()).await.ok()? {
+        let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
+        snapshot = parse_meta(&meta.ok()?).ok()?;
+    }
+    let log = open_consul_log(host, &site.data_part()).await.ok()?;
+    read_log_servers(&log.open_store().ok()?, snapshot.index, snapshot.servers).ok()
 }
 
 /// Of each server that runs. They are read from its files: after a restart, a server sends no snapshot without a leader.

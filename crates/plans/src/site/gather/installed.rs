@@ -1,4 +1,4 @@
-//! Places of servers of ZooKeeper and Consul. Their data is exchanged while the survivors run.
+//! Places of servers of ZooKeeper, Consul and Vault.
 
 use super::{HOST_TIMEOUT, boot, read_service_state, server};
 use crate::discovery::{self, InstalledServer};
@@ -34,6 +34,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         Some(found) => {
             site.service_mismatch = find_other_unit(site, found);
             site.consul.setup = found.consul.clone();
+            site.vault.setup = found.vault.clone();
             site.other_wal_dir = find_other_log_dir(site, member, found, host, deadline).await;
         }
         None => site.other_data_dir = find_other_data_dir(site, member, &servers, host, deadline).await,

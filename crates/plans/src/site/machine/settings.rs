@@ -50,6 +50,7 @@ impl ServerSettings {
             BackendKind::Consul => {
                 (command.flag("config-dir").or(command.flag("config-file")), command.flag("data-dir"))
             }
+            BackendKind::Vault => (command.flag("config"), None),
             BackendKind::Zookeeper => {
                 let dir =
                     command.flag("Dzookeeper.log.dir").or(command.env.get("ZOO_LOG_DIR").map(String::as_str));

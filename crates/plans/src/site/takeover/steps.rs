@@ -12,8 +12,15 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 /// Operations that only read their `from`. If that is no file of a member or of the run, it is a backup or a program of the operator.
-const READERS: [&str; 6] =
-    ["copy-tree", "extract-backup", "seal-database", "seed-server", "send-file", "unpack-backup"];
+const READERS: [&str; 7] = [
+    "copy-tree",
+    "extract-backup",
+    "restore-vault-database",
+    "seal-database",
+    "seed-server",
+    "send-file",
+    "unpack-backup",
+];
 /// All permission bits but setuid.
 const ALLOWED_MODE: u64 = 0o3777;
 

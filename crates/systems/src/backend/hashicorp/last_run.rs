@@ -1,4 +1,4 @@
-//! What one run remembers for the next, and what follows from it: Consul's counters cover only 10 s, and its member list forgets a
+//! What one run remembers for the next, and what follows from it: the counters cover only 10 s, and Consul's member list forgets a
 //! server that is down.
 
 use crate::backend::last_run::LastRun;

@@ -1,6 +1,7 @@
-//! `/v1/agent/metrics`: one complete interval of ten seconds. Names carry a prefix and, unless `disable_hostname` is set,
+//! Consul's `agent/metrics` and Vault's `sys/metrics`: one complete interval of ten seconds. Names carry a prefix and, unless `disable_hostname` is set,
 //! the host's name in gauges: `consul.myhost.autopilot.healthy`. They are known by their ends.
 
+use crate::facts::activity::{self, Counter, Reading};
 use crate::facts::{ConsulMetrics, MetricSample, SyncLatency, Trouble, TroubleKind, Window};
 use serde::Deserialize;
 use std::borrow::Cow;
@@ -13,6 +14,7 @@ const GAUGES: &[&str] = &[
     "agent.tls.cert.expiry",
     "autopilot.failure_tolerance",
     "autopilot.healthy",
+    "expire.num_leases",
     "mesh.active-root-ca.expiry",
     "mesh.active-signing-ca.expiry",
     "raft.boltdb.freePageBytes",
@@ -53,6 +55,8 @@ const SAMPLES: &[&str] = &[
     "runtime.gc_pause_ns",
 ];
 
+/// A leader has the first, a follower the second.
+const SYNCS: &[&str] = &["raft.leader.dispatchLog", "raft.rpc.appendEntries.storeLogs"];
 /// Told once for each peer, by a label.
 const HEARTBEAT: &str = "raft.replication.heartbeat";
 
@@ -95,6 +99,33 @@ pub(crate) struct Sample<'a> {
     mean: Option<f64>,
     #[serde(borrow, default)]
     pub(crate) labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
+}
+
+impl MetricsPage<'_> {
+    /// Without requests, which each system names in its own way.
+    pub(crate) fn start_reading(
+        &self,
+        gauges: &[(activity::Gauge, &'static str)],
+        counters: &[(Counter, &'static str)],
+    ) -> Reading {
+        let mut reading =
+            Reading { interval: Some((self.timestamp.clone(), INTERVAL_SECONDS)), ..Reading::default() };
+        for found in &self.gauges {
+            let known = gauges.iter().find(|(_, name)| find_known_name(&found.name, &[name]).is_some());
+            reading.gauges.extend(known.zip(found.value).map(|((gauge, _), value)| (*gauge, value)));
+        }
+        for sample in self.counters.iter().chain(&self.samples) {
+            let is = |names: &[&'static str]| find_known_name(&sample.name, names).is_some();
+            let sum = sample.sum.unwrap_or_default();
+            let mut count = |counter, amount: f64| *reading.counters.entry(counter).or_default() += amount;
+            counters.iter().filter(|(_, name)| is(&[name])).for_each(|(counter, _)| count(*counter, sum));
+            if is(SYNCS) {
+                count(Counter::Syncs, sample.count as f64);
+                count(Counter::SyncSeconds, sum / 1000.0);
+            }
+        }
+        reading
+    }
 }
 
 pub(crate) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {

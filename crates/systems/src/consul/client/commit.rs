@@ -28,8 +28,8 @@ impl CommitProbe for Consul {
         KEY_PREFIX
     }
 
-    fn expires_with(&self) -> &'static str {
-        "session"
+    fn expires_with(&self) -> Option<&'static str> {
+        Some("session")
     }
 
     async fn create_scratch_key(

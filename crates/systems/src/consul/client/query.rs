@@ -8,6 +8,7 @@ use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::find_servers_behind;
 use super::shared_queries::SharedQueries;
 use super::{Consul, client_agent, gossip_keys, metrics, zones};
+use crate::backend::hashicorp::recognise_other_product;
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::{ObserveOptions, clock};
 use crate::diagnostic;
@@ -64,8 +65,10 @@ pub(super) async fn query_status(
         let status = MemberStatus::failed(address.clone(), origin, ms, trouble);
         return client_agent::ask_through_client(api, client, status, options.now, deadline).await;
     }
-    if !is_consul && agent.is_err() && is_vault(api, deadline).await {
-        let trouble = Trouble::new(TroubleKind::WrongService, "Vault answers there, not Consul");
+    if !is_consul
+        && agent.is_err()
+        && let Some(trouble) = recognise_other_product(http, &address, "Consul", deadline).await
+    {
         return MemberStatus::failed(address, origin, ms, trouble);
     }
     let withheld =
@@ -112,12 +115,6 @@ pub(super) async fn query_status(
         address,
         origin,
     }
-}
-
-/// Vault refuses Consul's paths as it refuses a token. This page is open, also on a sealed server.
-async fn is_vault(api: ServerApi<'_>, deadline: Deadline) -> bool {
-    let page = api.without_token().get_json::<serde_json::Value>("sys/seal-status", deadline).await;
-    page.is_ok_and(|page| page["sealed"].is_boolean())
 }
 
 pub(super) async fn query_health(

@@ -2,10 +2,10 @@
 
 use super::Consul;
 use super::connect::{ServerApi, ServerConnection, require_success};
+use crate::backend::hashicorp::ArchiveStream;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
-use crate::transport::http::HttpStream;
 use async_trait::async_trait;
 use std::future::Future;
 use std::pin::pin;
@@ -75,21 +75,5 @@ fn explain_refusal(trouble: Trouble) -> Trouble {
             Trouble::new(trouble.kind, format!("{}: a snapshot needs a management token", trouble.detail))
         }
         _ => trouble,
-    }
-}
-
-struct ArchiveStream {
-    answer: HttpStream,
-    idle: Duration,
-}
-
-#[async_trait(?Send)]
-impl SnapshotStream for ArchiveStream {
-    fn announced_bytes(&self) -> Option<u64> {
-        None
-    }
-
-    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble> {
-        self.answer.read_piece(into, Deadline::after(self.idle)).await
     }
 }

@@ -2,21 +2,19 @@
 
 use super::Consul;
 use super::connect::ServerConnection;
-use super::metrics::{INTERVAL_SECONDS, MetricsPage, Sample, find_known_name};
+use super::metrics::{MetricsPage, Sample, find_known_name};
 use super::parse::{parse_duration_ms, parse_json};
-use crate::backend::snapshots::{SnapshotSource, Snapshots};
+use crate::backend::hashicorp::fetch_unnamed_snapshot;
+use crate::backend::snapshots::SnapshotSource;
 use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};
 use crate::facts::activity::{Counter, Gauge, KeyTotals, Reading, StoredKeys};
 use crate::facts::{ConsulSnapshot, Trouble};
-use crate::files::FileSource;
 use crate::format::prefixes::PrefixTally;
 use crate::offline::consul::verify_archive;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::io::Write;
-use std::time::Duration;
 
 const GAUGES: [(Gauge, &str); 6] = [
     (Gauge::Sessions, "session_ttl.active"),
@@ -34,8 +32,6 @@ const COUNTERS: [(Counter, &str); 6] = [
     (Counter::Refusals, "client.rpc.exceeded"),
     (Counter::Refusals, "rpc.rate_limit.exceeded"),
 ];
-/// A leader has the first, a follower the second.
-const SYNCS: &[&str] = &["raft.leader.dispatchLog", "raft.rpc.appendEntries.storeLogs"];
 /// The leader times them, with the wait for the quorum.
 const TIMED_REQUESTS: &[&str] = &[
     "kvs.apply",
@@ -55,26 +51,10 @@ const TIMED_REQUESTS: &[&str] = &[
 ];
 const SERVICE_QUERIES: &[&str] = &["health.service.query", "catalog.service.query"];
 const MAX_SETTINGS: usize = 1000;
-const SNAPSHOT_PAUSE: Duration = Duration::from_secs(30);
 
 impl Consul {
     async fn fetch_page(&self, endpoint: &str, path: &str, deadline: Deadline) -> Result<Vec<u8>, Trouble> {
         Ok(ServerConnection::open(self, endpoint)?.api().get_ok(path, deadline).await?.body)
-    }
-
-    /// The archive has every secret of the cluster, so its file has no name.
-    async fn fetch_snapshot(
-        &self,
-        endpoint: &str,
-        deadline: Deadline,
-    ) -> Result<FileSource, Box<dyn std::error::Error>> {
-        let mut stream = self.open_stream(endpoint, SnapshotSource::Member, deadline, SNAPSHOT_PAUSE).await?;
-        let mut file = tempfile::tempfile()?;
-        let mut piece = Vec::new();
-        while stream.next(&mut piece).await? {
-            file.write_all(&std::mem::take(&mut piece))?;
-        }
-        Ok(FileSource::from_open_file(file)?)
     }
 }
 
@@ -116,14 +96,8 @@ impl UsageSource for Consul {
         deep: bool,
         deadline: Deadline,
     ) -> Result<StoredKeys, String> {
-        if !deep {
-            return Err("a server has to make a snapshot for it: pass --deep".to_owned());
-        }
-        let fetched = deadline
-            .run(self.fetch_snapshot(at.endpoint, deadline))
-            .await
-            .ok_or("the snapshot took too long")?;
-        let source = fetched.map_err(|error| error.to_string())?;
+        let source =
+            fetch_unnamed_snapshot(self, at.endpoint, SnapshotSource::Member, deep, deadline).await?;
         let read = tokio::task::spawn_blocking(move || verify_archive(&source)).await;
         Ok(count_records(&read.map_err(|error| error.to_string())??))
     }
@@ -142,23 +116,8 @@ fn count_records(snapshot: &ConsulSnapshot) -> StoredKeys {
 }
 
 fn to_reading(page: &MetricsPage<'_>) -> Reading {
-    let mut reading =
-        Reading { interval: Some((page.timestamp.clone(), INTERVAL_SECONDS)), ..Reading::default() };
-    for found in &page.gauges {
-        let known = GAUGES.iter().find(|(_, name)| find_known_name(&found.name, &[name]).is_some());
-        reading.gauges.extend(known.zip(found.value).map(|((gauge, _), value)| (*gauge, value)));
-    }
-    for sample in page.counters.iter().chain(&page.samples) {
-        let is = |names: &[&'static str]| find_known_name(&sample.name, names).is_some();
-        let sum = sample.sum.unwrap_or_default();
-        let mut count = |counter, amount: f64| *reading.counters.entry(counter).or_default() += amount;
-        COUNTERS.iter().filter(|(_, name)| is(&[name])).for_each(|(counter, _)| count(*counter, sum));
-        if is(SYNCS) {
-            count(Counter::Syncs, sample.count as f64);
-            count(Counter::SyncSeconds, sum / 1000.0);
-        }
-        add_request(sample, &mut reading);
-    }
+    let mut reading = page.start_reading(&GAUGES, &COUNTERS);
+    page.counters.iter().chain(&page.samples).for_each(|sample| add_request(sample, &mut reading));
     reading
 }
 

@@ -1,6 +1,8 @@
-//! wal-fsync for Consul, which measures appends to the log.
+//! wal-fsync for Consul and Vault, which measure appends to the log.
 
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics};
+use crate::facts::{
+    CommonFacts, ConsulFacts, ConsulMetrics, ConsulSettings, Member, Observed, VaultFacts, VaultState,
+};
 use crate::finding::{Outcome, Problem, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -17,22 +19,42 @@ const MIN_APPENDS: u64 = 3;
 pub(in crate::checks::disk) const SLOW_LOG_DISK: &str = "Put data_dir on its own SSD, move other disk writers elsewhere, and measure the disk with `quorate probe disk DIR`.";
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    judge_appends(
+        consul
+            .responding_members(facts)
+            .map(|(member, native)| (member, &native.metrics, native.settings.known())),
+        policy,
+    )
+}
+
+/// By default, a standby does not show its metrics.
+pub(super) fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    let shown = vault
+        .list_answers(facts)
+        .filter(|(_, server)| server.state == VaultState::Active || server.metrics.known().is_some());
+    judge_appends(shown.map(|(member, server)| (member, &server.metrics, None)), policy)
+}
+
+fn judge_appends<'a>(
+    members: impl Iterator<Item = (&'a Member, &'a Observed<ConsulMetrics>, Option<&'a ConsulSettings>)>,
+    policy: &Policy,
+) -> Outcome {
     let warn = policy.value(&APPEND_WARN);
     let mut idle = 0_usize;
-    let members = consul.responding_members(facts);
-    let mut tally = each_member(members, Severity::Warning, |(_, native), tally| {
-        let Some(metrics) = tally.need("its metrics", &native.metrics, Severity::Warning) else { return };
+
+    let mut tally = each_member(members, Severity::Warning, |(_, metrics, settings), tally| {
+        let Some(metrics) = tally.need("its metrics", metrics, Severity::Warning) else { return };
         let Some((metric, sample)) = metrics.log_sync_sample() else {
             idle += 1;
             return;
         };
-        let lease = native.settings.known().and_then(|settings| settings.lease_ms);
+        let lease = settings.and_then(|settings| settings.lease_ms);
         let values = vec![
             ("mean", Value::Millis(sample.mean)),
             ("slowest", Value::Millis(sample.max)),
             ("samples", Value::Count(sample.count)),
             ("metric", Value::from(metric)),
-            ("store", Value::from(log_store_name(native, metrics))),
+            ("store", Value::from(log_store_name(settings, metrics))),
         ];
         let message = if lease.is_some_and(|lease| sample.max > lease / 2.0) {
             "an append to the log ({store}) took {slowest}, more than half of the leader lease ({lease}): a delay as \
@@ -61,9 +83,9 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) 
 }
 
 /// The type of log store: from the metrics it publishes, else from its settings.
-fn log_store_name(native: &ConsulMember, metrics: &ConsulMetrics) -> &'static str {
+fn log_store_name(settings: Option<&ConsulSettings>, metrics: &ConsulMetrics) -> &'static str {
     let mut names = metrics.samples.keys().chain(metrics.gauges.keys()).chain(metrics.counters.keys());
-    let configured = native.settings.known().and_then(|settings| settings.log_store.as_deref());
+    let configured = settings.and_then(|settings| settings.log_store.as_deref());
     if names.clone().any(|name| name.starts_with("raft.boltdb.")) {
         "BoltDB"
     } else if names.any(|name| name.starts_with("raft.wal.")) {

@@ -1,6 +1,6 @@
-//! learner-stuck for Consul: servers that autopilot does not make voters.
+//! learner-stuck for Consul and Vault: servers that autopilot does not make voters.
 
-use crate::facts::{CommonFacts, ConsulFacts, Member};
+use crate::facts::{AutopilotHealth, CommonFacts, ConsulFacts, Member, Observed};
 use crate::finding::{Outcome, Problem, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -12,15 +12,24 @@ pub(super) const NON_VOTER_WARN: Threshold = Threshold {
 };
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
+    judge_non_voters(&consul.health, facts, policy, |member| is_read_replica(consul, member))
+}
+
+pub(super) fn judge_non_voters(
+    health: &Observed<AutopilotHealth>,
+    facts: &CommonFacts,
+    policy: &Policy,
+    never_votes: impl Fn(&Member) -> bool,
+) -> Outcome {
     if facts.members.is_empty() {
         let why = facts.membership.reason().unwrap_or("the raft configuration has no server");
         return Outcome::unknown(format!("whether every server is a voter: {why}"), Severity::Warning);
     }
     let limit = policy.value(&NON_VOTER_WARN);
-    let waiting = facts.members.iter().filter(|m| !m.voter && !is_read_replica(consul, m));
+    let waiting = facts.members.iter().filter(|m| !m.voter && !never_votes(m));
     let mut tally = Tally::new();
     let waiting = tally.judge_each(waiting, |member, tally| {
-        let Some(health) = tally.need("why it does not vote", &consul.health, Severity::Warning) else {
+        let Some(health) = tally.need("why it does not vote", health, Severity::Warning) else {
             return;
         };
         let health = health.servers.get(&member.id);
