@@ -59,7 +59,7 @@ pub(super) const PROFILE: Profile = Profile {
         has_vote_groups: false,
         removes_dead_servers: false,
         hands_over_at_stop: true,
-        can_rejoin_empty: false,
+        can_rejoin_empty: true,
         can_adopt_empty_history: false,
         starts_silent: false,
         starts_sealed: true,

@@ -302,11 +302,13 @@ fn judge_data(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProb
 fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -> StartProblem {
     let mount = "If its disk is only not mounted, mount it.";
     if !scene.is_serving {
+        let effect = match scene.backend.profile().members.starts_sealed {
+            true => "cannot join",
+            false => "can help to form a cluster without the data",
+        };
         return problem(
             StartFault::Outvotes,
-            format!(
-                "it has no data in {dir}, and without a quorum it can help to form a cluster without the data"
-            ),
+            format!("it has no data in {dir}, and without a quorum it {effect}"),
             format!("{mount} Otherwise see what is left: `quorate recover plan`."),
         );
     }
