@@ -1,5 +1,5 @@
 name: quorate check
-description: Fail the job if an etcd, ZooKeeper or Consul cluster has a problem
+description: Fail the job if an etcd, ZooKeeper, Consul or Vault cluster has a problem
 
 inputs:
   target:

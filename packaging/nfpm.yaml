@@ -9,7 +9,7 @@ license: Apache-2.0
 section: admin
 priority: optional
 description: |-
-  Operations toolkit for etcd, ZooKeeper and Consul
+  Operations toolkit for etcd, ZooKeeper, Consul and Vault
   quorate checks clusters, saves and verifies snapshots, recovers a cluster
   that has lost its quorum, and runs recovery drills on temporary clusters.
   The systemd timers for checks, backups and pruning are not enabled.

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: quorate
-description: Exporter, status page and backups for etcd, ZooKeeper and Consul
+description: Exporter, status page and backups for etcd, ZooKeeper, Consul and Vault
 type: application
 version: 0.2.0
 appVersion: 0.2.0
