@@ -9,7 +9,7 @@ import uuid
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MANIFESTS = ROOT / "tests/pods/manifests"
-SETS = {"etcd": "etcd", "zookeeper": "zk", "consul": "consul-server"}
+SETS = {"etcd": "etcd", "zookeeper": "zk", "consul": "consul-server", "vault": "vault"}
 # The processors are shared with a whole Kubernetes.
 SLOW = "--timeout 20s"
 WITH_TLS = [
