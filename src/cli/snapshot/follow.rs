@@ -24,7 +24,7 @@ const ELECTION_TTL: Duration = Duration::from_secs(15);
 /// Save snapshots, and every change between them
 ///
 /// Runs until it is stopped. It saves full snapshots to REPOSITORY, and ships the changes of etcd and ZooKeeper a few seconds
-/// after they are made. `quorate snapshot rebuild` makes a snapshot of any moment from them. Of Consul it saves full snapshots
+/// after they are made. `quorate snapshot rebuild` makes a snapshot of any moment from them. Of Consul and Vault it saves full snapshots
 /// only, and none while nothing changes.
 ///
 /// Run it on several machines: one is elected with a lock in the cluster, and the others wait. One that makes no progress
@@ -50,7 +50,7 @@ pub(in crate::cli) struct FollowArgs {
     recipients: RecipientArgs,
     /// Time between full snapshots
     ///
-    /// Default: 1h; for Consul, 5m.
+    /// Default: 1h; for Consul and Vault, 5m.
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     every: Option<Duration>,
     /// etcd: time between hashes, with which a rebuild is compared
@@ -117,7 +117,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     };
     interrupt::catch_ctrl_c_and_term();
     // An error in a file is given with its line in the config file.
-    settings.open_locks(target)?;
+    settings.open_backend(target)?;
     // Each repository has its own writer.
     let place = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, follower.repository.place().as_bytes());
     let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place.as_ref()[..4])))?;

@@ -4,6 +4,7 @@
 use super::login::LOGIN_PAUSE;
 use super::outbox::Outbox;
 use super::{Complaint, Follower, Progress, RETRY_PAUSE, STALL_TIME, TICK};
+use crate::backend::OpenError;
 use crate::diagnostic;
 use crate::failure::Failure;
 use crate::interrupt;
@@ -63,7 +64,10 @@ impl Follower {
     async fn run_with_each_login(&self, request: &LockRequest, outbox: &Outbox) -> Result<(), Failure> {
         let mut follower = self.clone();
         loop {
-            let locks = open_locks(&follower.target)?;
+            let locks = match open_locks(&follower.target) {
+                Err(OpenError::Unsupported(_)) => return self.run_unelected(request, outbox).await,
+                opened => opened?,
+            };
             let election = Election {
                 follower: &follower,
                 locks: locks.as_ref(),

@@ -1,6 +1,7 @@
 //! Credentials that change while a shipper runs. The file and the server get a new password at different times, in either order.
 
 use super::{ASK_TIMEOUT, Complaint, Follower, run_blocking};
+use crate::backend::OpenError;
 use crate::diagnostic;
 use crate::lock::{LockRequest, open_locks};
 use crate::target::Target;
@@ -34,7 +35,11 @@ impl Follower {
         let read_login = self.read_login.clone();
         let auth = run_blocking(move || read_login()).await.flatten().map_err(|failure| failure.message)?;
         let target = Target { auth, ..self.target.clone() };
-        let locks = open_locks(&target).map_err(|error| error.to_string())?;
+        let locks = match open_locks(&target) {
+            // A token exists on the servers before it is in a file.
+            Err(OpenError::Unsupported(_)) => return Ok(target),
+            opened => opened.map_err(|error| error.to_string())?,
+        };
         let deadline = Deadline::after(target.extend_timeout(ASK_TIMEOUT));
         locks.list_queue(&request.name, deadline).await.map_err(|error| error.to_string())?;
         Ok(target)

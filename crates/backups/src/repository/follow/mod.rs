@@ -10,6 +10,7 @@ mod etcd;
 mod login;
 pub(super) mod outbox;
 mod snapshots;
+mod unelected;
 mod zookeeper;
 
 use super::coverage::Moment;
