@@ -118,7 +118,7 @@ fn a_renewed_certificate_is_not_older_than_the_baseline() {
 fn other_files_are_named_as_that() {
     let text = format_baseline(&record_baseline(&etcd_cluster(3).0, None)).expect("text");
     let refusal = |text: &str| parse_baseline(text).expect_err("refused");
-    assert!(refusal(&text.replace("format = 1", "format = 2\nlater = 1")).contains("newer quorate"));
+    assert!(refusal(&text.replace("format = 1", "format = 3\nlater = 1")).contains("newer quorate"));
     assert!(refusal(&text.replace("backend", "system")).contains("line 3"));
     assert!(refusal(&text.replace("authentication", "authentcation")).contains("no setting `authentcation`"));
     assert!(

@@ -25,7 +25,7 @@ pub(super) const CHECK: Check = Check {
     thresholds: &[WRITES_WARN, BYTES_WARN],
     sources: &[
         "etcd: a watch on all keys, for the window or 64 MiB",
-        "ZooKeeper and Consul: the end of the transaction log, on a member's machine",
+        "ZooKeeper, Consul and Vault: the end of the transaction log, on a member's machine",
     ],
     rules: &[Rule::Whole {
         judge,

@@ -121,7 +121,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     } else {
         MISSING_VOTER_RUNS
     };
-    let hazards = cut_off.map(|voter| Hazard::Removal(voter.id.clone()));
+    let hazards =
+        cut_off.filter(|voter| !voter.role.is_inactive()).map(|voter| Hazard::Removal(voter.id.clone()));
     Outcome::from_problem(problem.with_remedy(remedy).with_hazards(hazards))
 }
 

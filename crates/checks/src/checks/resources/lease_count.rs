@@ -4,7 +4,7 @@ use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
-    key: "leases_warn",
+    key: "lease_count_warn",
     default: Limit::Count(256_000.0),
     source: "Vault vault/expiration.go: maxLeaseThreshold, above which it logs a warning",
 };

@@ -7,19 +7,24 @@ pub fn vault_cluster(n: usize) -> TestFacts {
     let mut facts = consul_cluster(n).0;
     let consul = facts.native.consul().expect("facts of Consul").clone();
     let leader = VaultLeader {
-        api_address: consul.members[0].endpoint.clone(),
+        api_address: facts.common.members[0].endpoint.clone().unwrap_or_default(),
         cluster_address: facts.common.members[0].peer_urls.concat(),
     };
-    let servers = consul.members.into_iter().map(|member| VaultServer {
-        state: if member.endpoint == leader.api_address { VaultState::Active } else { VaultState::Standby },
-        endpoint: member.endpoint,
+    let servers = consul.members.into_iter().zip(&facts.common.endpoints).map(|(member, at)| VaultServer {
+        state: if at.url == leader.api_address { VaultState::Active } else { VaultState::Standby },
+        endpoint: at.url.clone(),
         version: "2.0.1".into(),
         cluster_id: Some("c1".into()),
         seal: VaultSeal { kind: "shamir".into(), threshold: 3, shares: 5, ..VaultSeal::default() },
         leader: Some(leader.clone()),
         committed_index: Some(1000),
         applied_index: Some(1000),
-        metrics: member.metrics,
+        metrics: member.metrics.and_then(|metrics| {
+            Observed::Known(ConsulMetrics {
+                gauges: [("expire.num_leases".to_owned(), 1.0)].into(),
+                ..metrics.clone()
+            })
+        }),
         has_peers_file: Some(false),
         is_cut_off: false,
     });

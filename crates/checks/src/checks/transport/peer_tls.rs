@@ -26,6 +26,10 @@ pub(super) const CHECK: Check = Check {
                      rolling restarts with portUnification (zookeeperAdmin.md, \"Upgrading existing non-TLS \
                      cluster\").",
         },
+        Rule::Vault {
+            judge: judge_vault,
+            remedy: "Nothing to do: Vault makes the certificates of its cluster port itself.",
+        },
         Rule::Common {
             judge,
             remedy: Remedy {
@@ -57,6 +61,12 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         |l| &l.plaintext,
         |_, sockets| Problem::new(sockets.severity(), "the peer port does not use TLS"),
     )
+}
+
+/// Its cluster port has no setting to turn TLS off.
+fn judge_vault(_: &crate::facts::VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    crate::finding::each_member(facts.answering_servers(), crate::finding::Severity::Warning, |_, _| {})
+        .into_outcome()
 }
 
 #[cfg(test)]

@@ -1,13 +1,19 @@
 //! What is known about releases: `releases.toml`. `releases.md` says how to refresh it.
 
 use super::release::Release;
-use crate::finding::Severity;
+use crate::finding::{Outcome, Rule, Severity};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use std::sync::LazyLock;
 
 static KNOWN_RELEASES: LazyLock<KnownReleases> =
     LazyLock::new(|| toml::from_str(include_str!("releases.toml")).expect("a test reads it"));
+
+/// OpenBao reports the same version numbers for other releases.
+pub(super) const NO_LIST_FOR_VAULT: Rule = Rule::Vault {
+    judge: |_, _, _| Outcome::unknown("quorate has no list of the releases of Vault", Severity::Info),
+    remedy: "Compare the version with the release notes and the security bulletins of Vault or OpenBao.",
+};
 
 pub(super) fn known_releases() -> &'static KnownReleases {
     &KNOWN_RELEASES

@@ -32,6 +32,7 @@ pub(super) const CHECK: Check = Check {
             remedy: "Back up the data, then upgrade to the newest patch release of a supported release line, one \
                      server at a time, the leader last.",
         },
+        super::releases::NO_LIST_FOR_VAULT,
         Rule::Consul {
             judge: judge_consul,
             remedy: "Take a snapshot, then upgrade one minor version at a time as the upgrade notes say: servers \
