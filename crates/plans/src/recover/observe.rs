@@ -111,7 +111,7 @@ pub(super) async fn complete_situation(
     match target.backend {
         BackendKind::Etcd => {}
         BackendKind::Vault => {
-            if operator.snapshot.is_some() && !operator.replaces_data && may_need_recovery(&facts) {
+            if !operator.replaces_data && may_need_recovery(&facts) {
                 gather::read_vault_landmarks(hosts, &mut sites).await;
             }
         }

@@ -7,6 +7,8 @@ use crate::offline::vault::verify_archive;
 use crate::value::format_count;
 use std::path::Path;
 
+const WITH_OLD_KEYS: &str = "if you have the keys from the time of the backup, add --skip-trial";
+
 impl Trial<'_> {
     pub(super) async fn try_vault(
         &self,
@@ -23,8 +25,11 @@ impl Trial<'_> {
              that it has your token. If it does not, the run stops once a server is active: log in, and resume with the new token."
                 .to_owned(),
         );
-        if self.situation.find_present_source(&self.situation.facts.common).is_none() {
+        if !self.situation.replaces_data {
             return Ok(());
+        }
+        if self.situation.find_present_source(&self.situation.facts.common).is_none() {
+            return Err(Failure::refused("no server is active, so it is not known whether the present keys unseal the backup. Nothing was stopped").hint(WITH_OLD_KEYS));
         }
         let present = self
             .copy_present_data(files)
@@ -35,12 +40,12 @@ impl Trial<'_> {
             Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped"))
         })?;
         report.changes.push(format!("The cluster has {}.", describe_data(&present)));
-        if present.root_key_hash == backup.root_key_hash {
+        if backup.root_key_hash.is_some() && present.root_key_hash == backup.root_key_hash {
             return Ok(());
         }
         Err(self
             .refuse("its root key is not sealed like that of the cluster, as after a rekey, so the present keys may not unseal it")
-            .hint("if you have the keys from the time of the backup, add --skip-trial"))
+            .hint(WITH_OLD_KEYS))
     }
 }
 

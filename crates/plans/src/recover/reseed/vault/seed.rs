@@ -81,12 +81,13 @@ fn choose_survivor<'a>(
         let has_files = matches!(site.disk.known(), Some(Some(_)))
             && site.vault.database_bytes.is_some()
             && site.consul.log_store().is_some();
-        let Some(end) = end.filter(|_| has_files) else {
+        let damage = site.consul.landmarks.as_ref().and_then(|read| read.as_ref().err()).map(String::as_str);
+        let Some(end) = end.filter(|_| has_files && damage.is_none()) else {
             return Err(Refusal::new(
                 RefusalRule::Undecided,
                 format!(
                     "the data of {name} in {dir} cannot be read: {}",
-                    site.disk.reason().unwrap_or("a file is missing or damaged")
+                    site.disk.reason().or(damage).unwrap_or("a file is missing or damaged")
                 ),
                 format!(
                     "`quorate inspect` on {} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",
