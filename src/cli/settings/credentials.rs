@@ -13,7 +13,7 @@ use crate::target::{Auth, LockScope, Secret, Target, TlsFiles};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// The one that is set, of the system's own variable and that of its fork. If both have an address, they mean two clusters.
+/// The one that is set, of the system's own variable and that of its fork. The fork's never goes to the system's own address.
 fn choose_variable(names: &ClientVariables, name: Option<&str>, context: &Context) -> Option<String> {
     let list_set = |name: Option<&str>| {
         let of_fork = name.zip(names.fork_prefix).map(|(name, (own, fork))| name.replacen(own, fork, 1));
@@ -21,9 +21,9 @@ fn choose_variable(names: &ClientVariables, name: Option<&str>, context: &Contex
     };
     let [own, of_fork] = list_set(name);
     match list_set(names.endpoints) {
-        [Some(_), Some(_)] => own,
+        [Some(_), _] => own,
         [None, Some(_)] => of_fork.or(own),
-        [_, None] => own.or(of_fork),
+        [None, None] => own.or(of_fork),
     }
 }
 
