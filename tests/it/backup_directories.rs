@@ -55,7 +55,7 @@ fn a_fresh_backup_counts_under_any_name() {
 
 #[test]
 fn a_snapshot_of_vault_or_nomad_is_no_backup_of_consul() {
-    for (file, product) in [("vault", "Vault"), ("nomad", "Nomad")] {
+    for (file, what) in [("vault", "a backup of vault"), ("nomad", "a snapshot of Nomad")] {
         for (name, pack) in [
             ("a.snap", "cp f $to"),
             ("a.db", "cp f $to"),
@@ -66,17 +66,30 @@ fn a_snapshot_of_vault_or_nomad_is_no_backup_of_consul() {
         ] {
             let home = Home::new();
             shell(&home, &format!("mkdir b; to=b/{name}; cp $DATA/consul/{file}.snap f; {pack}"));
-            let (path, what) = (format!("b/{name}"), format!("a snapshot of {product}"));
+            let path = format!("b/{name}");
+            // No server restores an archive without gzip.
+            let is_unpacked = (file, name) == ("vault", "a.tar.zst");
+            let what = if is_unpacked { "an unpacked snapshot of Vault" } else { what };
             let findings = list_findings(&home, "consul", "b");
             assert_eq!(findings.as_array().map(Vec::len), Some(1), "{findings:#}");
             assert!(
-                findings[0]["severity"] == "critical" && findings.to_string().contains(&what),
+                findings[0]["severity"] == "critical" && findings.to_string().contains(what),
                 "{findings:#}"
             );
+            if file == "vault" {
+                let (listed, code) = if is_unpacked { (0, 2) } else { (1, 0) };
+                assert_eq!(list(&home, "b").len(), listed, "{name}");
+                home.run(&["snapshot", "verify", &path]).exits(code).prints(&["Vault snapshot"]);
+                home.run(&["inspect", &path]).exits(code).prints(&["Vault snapshot"]);
+                home.run(&["recover", "plan", "p", "--snapshot", &path])
+                    .exits(4)
+                    .says(&["not a backup of consul"]);
+                continue;
+            }
             assert_eq!(list(&home, "b"), [""; 0]);
-            home.run(&["snapshot", "verify", &path]).exits(64).says(&[&what]);
-            home.run(&["inspect", &path]).exits(64).says(&[&what]);
-            home.run(&["recover", "plan", "p", "--snapshot", &path]).exits(4).says(&[&what]);
+            home.run(&["snapshot", "verify", &path]).exits(64).says(&[what]);
+            home.run(&["inspect", &path]).exits(64).says(&[what]);
+            home.run(&["recover", "plan", "p", "--snapshot", &path]).exits(4).says(&[what]);
         }
     }
 }

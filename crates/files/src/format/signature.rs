@@ -123,9 +123,8 @@ impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Signature::Bbolt => "a bbolt database",
-            Signature::RaftSnapshot(RaftProduct::Vault) | Signature::RaftTar(RaftProduct::Vault) => {
-                "a snapshot of Vault"
-            }
+            Signature::RaftSnapshot(RaftProduct::Vault) => "a snapshot of Vault",
+            Signature::RaftTar(RaftProduct::Vault) => "an unpacked snapshot of Vault",
             Signature::RaftSnapshot(RaftProduct::Nomad) | Signature::RaftTar(RaftProduct::Nomad) => {
                 "a snapshot of Nomad, not of Consul"
             }

@@ -52,7 +52,7 @@ pub fn read_vault_files(path: &Path) -> Result<VaultFiles, Unrecognised> {
         (files.is_snapshot, files.data, damages) = (true, Some(data), found);
     }
     match &files.data {
-        Some(data) if data.index == 0 && !files.is_snapshot => {
+        Some(data) if data.index == 0 && !files.is_snapshot && damages.is_empty() => {
             files.notes.push("It has no data: this server has joined no cluster.".to_owned())
         }
         Some(data) if damages.is_empty() => describe_missing(data)

@@ -4,8 +4,8 @@ use crate::facts::{Landmark, Landmarks, SampleLimits, StoredSeal, VaultData};
 use crate::format::prefixes::{KeyChange, PrefixTally};
 use sha2::{Digest, Sha256};
 
-/// The key that quorate writes in the cubbyhole of its token.
-pub const PROBE_KEY: &str = "quorate.probe";
+/// The key that quorate writes in the cubbyhole of its token. Stored paths do not name their engine, so the suffix tells it from a secret.
+pub const PROBE_KEY: &str = "quorate.probe-7c1e9f42b6d0";
 const KEYRING: &str = "core/keyring";
 const SEAL_CONFIG: &str = "core/seal-config";
 /// Encrypted by the seal.

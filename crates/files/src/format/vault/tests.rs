@@ -118,3 +118,9 @@ fn repeated_blocks_stay_apart_in_hcl_and_json() {
     );
     assert_eq!((settings.api_address.as_deref(), settings.seal), (Some("https://b:8200"), None));
 }
+
+#[test]
+fn a_secret_is_not_taken_for_the_probe() {
+    assert!(!super::is_housekeeping("logical/1/quorate.probe"));
+    assert!(super::is_housekeeping(&format!("logical/1/2/{}", super::PROBE_KEY)));
+}

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// It ends with `format::vault::PROBE_KEY`. The default policy allows it.
-pub(super) const PROBE_PATH: &str = "cubbyhole/quorate.probe";
+pub(super) const PROBE_PATH: &str = "cubbyhole/quorate.probe-7c1e9f42b6d0";
 /// Only version 2 of the key-value engine has conditional writes.
 const MARK_PATH: &str = "quorate/data/upkeep";
 const NO_MARK_MOUNT: &str =
