@@ -230,7 +230,7 @@ fn a_flag_has_one_kind_of_value_everywhere() {
                 "FILE" | "DIR" | "PATH" | "FILE|DIR" | "REPOSITORY" => "PATH",
                 "LAB" => "NAME",
                 "X.Y.Z" => "VERSION",
-                "etcd|zookeeper|consul" => "BACKEND",
+                "etcd|zookeeper|consul|vault" => "BACKEND",
                 other => other.trim_end_matches(",…"),
             };
             // In these two, `--key` selects a key, and the private key of TLS is `--client-key`.

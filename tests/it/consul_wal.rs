@@ -178,7 +178,7 @@ fn a_data_directory_of_vault_is_not_taken_for_that_of_consul() {
     assert_eq!(inspect(&home, &home.path("data"), 0)["data_dir"]["log"]["first"], 1);
     home.file("data/vault.db", "destroyed");
     for path in ["data", "data/vault.db", "data/raft", "data/raft/wal", "data/raft/wal/wal-meta.db"] {
-        home.run(&["inspect", path]).exits(64).says(&["data directory of Vault"]);
-        home.run(&["snapshot", "verify", path]).exits(64).says(&["data directory of Vault"]);
+        home.run(&["inspect", path]).exits(2).prints(&["Vault data", "vault.db"]);
+        home.run(&["snapshot", "verify", path]).exits(2).prints(&["Vault data", "vault.db"]);
     }
 }

@@ -136,7 +136,7 @@ fn a_snapshot_with_a_newer_manifest_is_kept_and_not_trusted() {
         cluster.run(&["snapshot", "save", "--to", name]).exits(0);
     }
     let manifest = cluster.home.path("backups/a.db.json");
-    let newer = set_field(&manifest, "schema", json!("quorate.snapshot/v2"));
+    let newer = set_field(&manifest, "schema", json!("quorate.snapshot/v3"));
     let orphan = cluster.home.path("backups/gone.db.json");
     write_json(&orphan, &newer);
 
@@ -159,9 +159,9 @@ fn newer_records_of_checks_and_jobs_are_not_replaced() {
     cluster.check(&[]).says(&["warning", NEWER]);
     assert_eq!(read_json(&last_run_file(&cluster)), newer);
     let facts = cluster.home.path("facts.json");
-    write_json(&facts, &json!([{ "format": 2 }]));
+    write_json(&facts, &json!([{ "format": 3 }]));
     cluster.check(&["--save-facts", "facts.json"]).exits(64).says(&["the facts file was written by a newer"]);
-    assert_eq!(read_json(&facts), json!([{ "format": 2 }]));
+    assert_eq!(read_json(&facts), json!([{ "format": 3 }]));
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let record = r#"{"format":2}"#;
@@ -217,13 +217,13 @@ fn a_newer_config_or_facts_file_is_named_as_that() {
     let home = Home::new();
     home.file("one.toml", "format = 1\n");
     home.run(&["config", "show", "--config", "one.toml"]).exits(0);
-    home.file("two.toml", "later = true\nformat = 9\n");
+    home.file("two.toml", "later = true\nformat = 10\n");
     assert_newer(home.run(&["config", "show", "--config", "two.toml"]), 64);
 
     let mut facts = read_json(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/facts/lost.json"));
     facts[0].as_object_mut().expect("an object").remove("format");
     write_json(&home.path("one.json"), &facts);
     home.run(&["check", "--facts", "one.json"]).exits(2);
-    write_json(&home.path("two.json"), &json!([{ "format": 2, "common": "another shape" }]));
+    write_json(&home.path("two.json"), &json!([{ "format": 3, "common": "another shape" }]));
     assert_newer(home.run(&["check", "--facts", "two.json"]), 64);
 }
