@@ -49,7 +49,7 @@ fn recordings_hold(system: &str) {
     run_python("causes/replay.py", &[system]);
 }
 
-cases!(recordings_hold { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+cases!(recordings_hold { etcd("etcd"), zookeeper("zookeeper"), consul("consul"), vault("vault") });
 
 #[test]
 fn every_cause_has_a_provocation() {
@@ -80,6 +80,7 @@ cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30"), one_of_zookeep
     consul_0("consul", "1.14.11", &choose_part(0, 3)),
     consul_1("consul", "1.14.11", &choose_part(1, 3)),
     consul_2("consul", "1.14.11", &choose_part(2, 3)),
+    vault("vault", "2.0.1", &choose_part(0, 1)),
 } sweep {
     etcd_3_4("etcd", "3.4.23", "0/1"),
     etcd_3_5("etcd", "3.5.35", "0/1"),

@@ -97,7 +97,8 @@ impl Home {
         let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
         let theirs = std::env::vars().map(|(name, _)| name);
         for name in theirs.filter(|n| {
-            n.starts_with("ETCDCTL_") || n.starts_with("CONSUL_") || FOREIGN.contains(&n.as_str())
+            ["ETCDCTL_", "CONSUL_", "VAULT_", "BAO_"].iter().any(|prefix| n.starts_with(prefix))
+                || FOREIGN.contains(&n.as_str())
         }) {
             command.env_remove(name);
         }

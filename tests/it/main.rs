@@ -78,6 +78,7 @@ mod trust;
 mod truth;
 mod untrusted;
 mod upkeep;
+mod vault;
 mod watch;
 mod without_proc;
 mod zookeeper;

@@ -1,0 +1,209 @@
+"""Recoveries of real Vault clusters."""
+
+import hashlib
+import json
+import os
+import random
+import shutil
+import signal
+
+from harness import VaultTest, until
+
+RECOVER = ("recover", "run", "--yes")
+
+
+class Recover(VaultTest):
+    def find_run(self):
+        return max(run["run"] for run in json.loads(self.quorate("recover", "status", "-o", "json", codes=(0, 75)))["runs"])
+
+    def test_waits_for_the_key_holders(self):
+        self.start_cluster()
+        self.quorate(*RECOVER, codes=[4], says=["has a quorum"])
+        n1, n2, n3 = self.servers
+        n1.kill()
+        self.lose_quorum([n2])
+        self.quorate(*RECOVER, codes=[4], says=["n1 is stopped", "Start its server first"])
+        self.holds_keys = False
+        n1.start()
+        self.quorate(*RECOVER, codes=[4], says=["Unseal"])
+        n1.lose_disk()
+        n2.start()
+        self.quorate("recover", "run", "--dry-run")
+        self.quorate("recover", "plan", says=["that of n3", "2 of its 3 unseal keys"])
+        run = self.spawn(*RECOVER)
+        self.read_until(run, f"has 0 of 2 keys: `vault operator unseal -address={n3.url}`")
+        n3.ask("sys/unseal", {"key": self.keys[0]})
+        self.read_until(run, "has 1 of 2 keys")
+        run.send_signal(signal.SIGINT)
+        self.assertEqual(run.wait(30), 75)
+        self.holds_keys = True
+        self.quorate("recover", "resume", "--yes", XDG_STATE_HOME=str(self.dir / "colleague/state"))
+        self.assertEqual(self.count_voters(), 3)
+        self.assert_whole()
+        self.assert_no_secret_is_kept()
+
+    def test_refuses_a_survivor_with_a_damaged_page(self):
+        self.start_cluster()
+        self.lose_quorum(self.servers[:2])
+        with open(self.servers[2].data / "vault.db", "r+b") as file:
+            content = file.read()
+            for start in range(0, len(content), 4096):
+                page = content[start : start + 4096]
+                if page[8:10] == b"\x02\0" and b"sys/policy/" in page:
+                    file.seek(start)
+                    file.write(bytes(16))
+        self.quorate(*RECOVER, codes=[4], says=["n3", "its database is damaged"])
+
+    def test_rolls_back_until_a_client_writes(self):
+        self.start_cluster()
+        self.lose_quorum(self.servers[:2])
+        database = self.servers[2].data / "vault.db"
+        self.quorate(*RECOVER)
+        run = self.find_run()
+        kept = database.with_name(f"vault.db.quorate-{run}").stat().st_ino
+        self.quorate("recover", "rollback", "--yes", "--run", run)
+        self.assertEqual((database.stat().st_ino, [server.runs() for server in self.servers]), (kept, [False, False, True]))
+        until("it is unsealed", lambda: self.servers[2].ask("sys/leader"))
+        self.quorate(*RECOVER)
+        self.write()
+        self.quorate("recover", "rollback", "--yes", "--run", self.find_run(), codes=[4], says=["a client may have written"])
+        self.assert_whole()
+
+    def test_takes_the_best_of_two_sealed_survivors(self):
+        self.start_cluster(5, raft_wal="true", node_id=None)
+        behind, ahead = self.servers[3:]
+        behind.kill()
+        self.write()
+        self.holds_keys = False
+        self.lose_quorum(self.servers[:3])
+        ahead.kill()
+        behind.start()
+        ahead.start()
+        run = self.spawn(*RECOVER)
+        self.read_until(run, "n5 is sealed")
+        self.holds_keys = True
+        self.assertEqual(run.wait(240), 0, run.stderr.read())
+        self.assert_whole()
+        self.assertFalse(any((server.data / "raft/raft.db").exists() for server in self.servers))
+
+    def test_leaves_out_servers_without_a_host(self):
+        self.start_cluster()
+        n1, n2, n3 = self.servers
+        self.declare([n3])
+        n1.kill()
+        n2.kill()
+        self.quorate(*RECOVER, codes=[4], says=["--assume-dead=n1,n2"])
+        self.quorate(*RECOVER, "--assume-dead=n1,n2")
+        self.write()
+        n1.start()
+        until("it is unsealed", lambda: n1.ask("sys/leader"))
+        self.quorate("recover", "status", "prod", codes=[2], says=["n1"])
+        self.assert_whole([n3])
+        n1.kill()
+        self.declare(self.servers)
+        self.quorate("member", "add", "n1", "--yes")
+        self.quorate("member", "add", "n2", "--yes")
+        self.assert_whole()
+
+    def restore_twice(self):
+        self.quorate("snapshot", "save", "--to", "a.snap")
+        digest = hashlib.sha256((self.dir / "a.snap").read_bytes()).digest()
+        self.write()
+        self.quorate(*RECOVER, "--snapshot", "a.snap", codes=[4], says=["--replace-data"])
+        self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data")
+        self.assertNotIn(self.written.pop(), self.administer("secret/?list=true")["data"]["keys"])
+        self.assert_whole()
+        self.lose_quorum(self.servers[:2])
+        self.quorate(*RECOVER, "--snapshot", "a.snap", codes=[4], says=["n3 is left"])
+        self.lose_quorum(self.servers[2:])
+        self.servers[1].start()
+        shutil.rmtree(self.dir / "state")
+        self.quorate(*RECOVER, "--snapshot", "a.snap")
+        self.write()
+        self.assert_whole()
+        self.assertEqual(hashlib.sha256((self.dir / "a.snap").read_bytes()).digest(), digest)
+
+    def test_restores_a_backup(self):
+        self.start_cluster()
+        self.restore_twice()
+        nonce = self.administer("sys/rekey/init", {"secret_shares": 1, "secret_threshold": 1})["nonce"]
+        self.keys = [self.administer("sys/rekey/update", {"key": key, "nonce": nonce}) for key in self.keys][-1]["keys"]
+        self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["rekey", "Nothing was stopped"])
+        self.lose_quorum(self.servers[:2])
+        self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["no server is active", "--skip-trial"])
+
+    def test_with_auto_unseal(self):
+        self.start_cluster(transit=True, retry_join=True)
+        self.lose_quorum(self.servers[:2])
+        self.quorate(*RECOVER, says=["transit seal"])
+        self.assert_whole()
+        self.restore_twice()
+        self.quorate("restart", "--yes")
+        self.servers[1].lose_disk()
+        self.quorate("member", "replace", "n2", "--yes")
+        self.assert_whole()
+
+
+class Histories(VaultTest):
+    """A client writes wherever it can. quorate is killed twice, and then an old disk returns."""
+
+    def write_anywhere(self):
+        for server in self.servers:
+            key = os.urandom(6).hex()
+            if self.is_writing and server.ask(f"secret/{key}", {"value": key}, self.root, timeout=2):
+                self.written.append(key)
+
+    def play(self, number):
+        seed = int(os.environ.get("QUORATE_SEED", "1")) * 100 + number
+        dice = random.Random(seed)
+        print(f"seed {seed}")
+        self.start_cluster(transit=number % 3 == 2, retry_join=number % 2 == 1, raft_wal=dice.choice(["true", None]))
+        survivor, *lost = dice.sample(self.servers, 3)
+        self.write()
+        if dice.random() < 0.5:
+            # The plan states the loss of these writes, and they must not come back with an old disk.
+            survivor.kill()
+            for at in range(40):
+                self.administer(f"secret/late/{at}", {"value": "late"})
+        self.lose_quorum(lost)
+        if not survivor.runs():
+            survivor.start()
+        self.is_writing = False
+        self.repeat(self.write_anywhere)
+        words = RECOVER
+        for step in sorted(dice.sample(range(2, 21), 2)):
+            run = self.spawn(*words)
+            while (line := run.stderr.readline()) and not (line[:2].isdigit() and int(line[:2]) >= step):
+                print(line, end="")
+            run.kill()
+            self.assertIn(run.wait(), (0, -signal.SIGKILL))
+            self.is_writing |= dice.random() < 0.6
+            words = ("recover", "resume", "--yes")
+            if dice.random() < 0.5:
+                self.quorate("recover", "rollback", "--yes", codes=(0, 4, 75))
+                if self.code == 0:
+                    until("the survivor answers", survivor.health)
+                    words = RECOVER
+        self.is_writing = True
+        self.quorate(*words)
+        self.assert_whole()
+        lost[0].kill()
+        shutil.rmtree(lost[0].data)
+        (lost[0].dir / "lost").rename(lost[0].data)
+        dice.choice([survivor, lost[1]]).kill()
+        lost[0].start()
+        self.write()
+        for server in self.servers:
+            if not server.runs():
+                server.start()
+        self.assert_whole()
+        self.assertNotIn("late/", self.administer("secret/?list=true")["data"]["keys"])
+        self.write()
+        self.is_writing = False
+        lost[0].kill()
+        stored = json.loads(self.quorate("inspect", str(lost[0].data), "-o", "json"))
+        self.assertGreater(stored["data"]["term"], 1000)
+
+
+for history in range(10):
+    setattr(Histories, f"test_{history}", lambda self, number=history: self.play(number))
