@@ -1875,7 +1875,7 @@ _quorate() {
                     return 0
                     ;;
                 --backend)
-                    COMPREPLY=($(compgen -W "etcd zookeeper consul" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "etcd zookeeper consul vault" -- "${cur}"))
                     return 0
                     ;;
                 --server-version)
@@ -2032,7 +2032,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --by-hand --note --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --by-hand --note --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --unseal-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2063,7 +2063,7 @@ _quorate() {
                     return 0
                     ;;
                 --backend)
-                    COMPREPLY=($(compgen -W "etcd zookeeper consul" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "etcd zookeeper consul vault" -- "${cur}"))
                     return 0
                     ;;
                 --server-version)
@@ -2075,6 +2075,10 @@ _quorate() {
                     return 0
                     ;;
                 --verify-with)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --unseal-with)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4200,7 +4204,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__lab__subcmd__up)
-            opts="-o -v -h --nodes --tls --tls-days --no-client-cert-auth --server-version --dir --name --isolated --with-apiserver --server-arg --timeout --output --config --color --verbose --help etcd zookeeper consul"
+            opts="-o -v -h --nodes --tls --tls-days --no-client-cert-auth --server-version --dir --name --isolated --with-apiserver --server-arg --timeout --output --config --color --verbose --help etcd zookeeper consul vault"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

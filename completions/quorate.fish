@@ -70,7 +70,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l server-name -d
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
@@ -117,7 +117,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l server-name
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
@@ -160,7 +160,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand status" -l server-name -
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -388,7 +388,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -s n -l count -d 'Number of writes' -r
@@ -446,7 +446,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -469,7 +469,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l peer-urls -d 'Peer URLs of the new member' -r
@@ -502,7 +502,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
@@ -529,7 +529,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
@@ -557,7 +557,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l peer-urls -d 'New peer URLs [default: the old ones]' -r
@@ -591,7 +591,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l peer-urls -d 'Its new peer URLs' -r
@@ -619,7 +619,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
@@ -655,7 +655,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l server-name -
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l min-free -d 'Leave out members with less of their file free' -r
@@ -687,7 +687,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l server-name 
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l command -d 'Shell command for each machine, while its member is stopped' -r
@@ -738,7 +738,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
@@ -769,7 +769,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l to -d 'Repository, instead of the second argument' -r -F
@@ -831,7 +831,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l from-time -d 'With a repository: the first moment, such as 2026-03-01T14:03:00Z or "10m ago"' -r
@@ -882,7 +882,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l key -d 'Select this key; can be repeated' -r
@@ -963,7 +963,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l server-name -
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand backup" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l member -d 'Member to save from' -r
@@ -1007,7 +1007,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Members that will not come back' -r
@@ -1018,7 +1018,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backup-token-file -d 'Consul: file with a management token at the time of the backup' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
 false\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -1039,7 +1039,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l ignore-repository -d 'Do not look whether the repository has newer data than the members'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l allow-foreign-snapshot -d 'Accept a snapshot that was saved from another cluster'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l skip-trial -d 'Do not try the backup first'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l alone -d 'ZooKeeper and Consul: make the server that is left the only voter'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l alone -d 'Except for etcd: make the server that is left the only voter'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1054,7 +1054,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Members that will not come back' -r
@@ -1065,7 +1065,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backup-token-file -d 'Consul: file with a management token at the time of the backup' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
 false\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -1083,7 +1083,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l ignore-repository -d 'Do not look whether the repository has newer data than the members'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l allow-foreign-snapshot -d 'Accept a snapshot that was saved from another cluster'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l skip-trial -d 'Do not try the backup first'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l alone -d 'ZooKeeper and Consul: make the server that is left the only voter'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l alone -d 'Except for etcd: make the server that is left the only voter'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l dry-run -d 'Check all preconditions; change nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l all -d 'All clusters in the config file'
@@ -1100,7 +1100,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
@@ -1108,7 +1108,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-token-file -d 'Consul: file with a management token at the time of the backup' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -1132,7 +1132,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
@@ -1140,7 +1140,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-token-file -d 'Consul: file with a management token at the time of the backup' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -1164,7 +1164,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l run -d 'Run [default: the only unfinished one]' -r
@@ -1214,7 +1214,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
@@ -1239,7 +1239,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -1263,7 +1263,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -1301,7 +1301,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
@@ -1326,7 +1326,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -1385,12 +1385,14 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-time -d 'Moment of a repository [default: the newest]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l identity -d 'File with the private key of an encrypted backup' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l backend -d 'System: etcd, zookeeper or consul [default: etcd]' -r -f -a "etcd\t''
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l backend -d 'etcd, zookeeper, consul or vault [default: etcd]' -r -f -a "etcd\t''
 zookeeper\t''
-consul\t''"
+consul\t''
+vault\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l server-version -d 'Server version [default: first one found]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l nodes -d 'Number of members' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l verify-with -d 'Your own test of the recovered cluster' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l unseal-with -d 'With `restore` of Vault: a command that unseals it' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l max-outage -d 'Longest outage allowed [default: 5m; by hand 30m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l evidence -d 'Directory of the evidence [default: $QUORATE_EVIDENCE, or in the state directory]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
@@ -1420,7 +1422,8 @@ singleton-job\t''
 naive-lock\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l backend -d 'Count only drills of this system' -r -f -a "etcd\t''
 zookeeper\t''
-consul\t''"
+consul\t''
+vault\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l server-version -d 'Count only drills with this server version, such as 3.6 or 3.6.16' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l fail-on -d 'Severity that fails' -r -f -a "warning\t'Also one that is due soon'
 critical\t'One that is due'"
@@ -1471,7 +1474,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l ssh -d 'User for SSH to the machines of the other members' -r
@@ -1505,7 +1508,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -1595,7 +1598,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -1622,7 +1625,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'

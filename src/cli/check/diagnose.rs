@@ -46,7 +46,7 @@ pub(in crate::cli) struct DiagnoseArgs {
     window: Duration,
     /// Also read what is expensive
     ///
-    /// All keys of one member for their sizes, or a snapshot of Consul; large logs; and what `check --deep` reads.
+    /// All keys of one member for their sizes, or a snapshot of Consul or Vault; large logs; and what `check --deep` reads.
     #[arg(long)]
     deep: bool,
     /// Also write an archive to keep or send

@@ -25,7 +25,7 @@ use std::time::Duration;
 /// Measure how long a cluster takes to commit a write
 ///
 /// Writes a small value to a scratch key, one write after the other, and measures the latency of each write. The
-/// writes go to the leader if it can be reached. The key has a lease (Consul: a session) and is removed at the end; if
+/// writes go to the leader if it can be reached. The key has a lease (Consul: a session; Vault: it is in the cubbyhole of the token) and is removed at the end; if
 /// quorate is killed, the lease removes it within one or two minutes. Each write adds one revision to the cluster's
 /// history until the next compaction.
 #[derive(Debug, Args)]

@@ -175,8 +175,8 @@ impl PodSearch<'_> {
     async fn read_cluster(&self, set: Value, deadline: Deadline) -> Result<FoundCluster, Failure> {
         let url = format_url(&set);
         let unusable = |why: &str| Failure::usage(format!("{url}: {why}"));
-        let (backend, container) =
-            recognise_set(&set).ok_or_else(|| unusable("it runs no server of etcd, ZooKeeper or Consul"))?;
+        let (backend, container) = recognise_set(&set)
+            .ok_or_else(|| unusable("it runs no server of etcd, ZooKeeper, Consul or Vault"))?;
         let namespace = read_text(&set["metadata"]["namespace"]);
         let budgets = format!("/apis/policy/v1/namespaces/{}/poddisruptionbudgets", encode(namespace));
         let claims = path_beside(&set, "persistentvolumeclaims");
