@@ -25,7 +25,7 @@ fn run_alone(home: &Home, script: &str) -> CommandResult {
 fn a_machine_without_servers_says_what_to_do_as_root() {
     run_alone(&Home::new(), "quorate check")
         .exits(64)
-        .says(&["no server of etcd, ZooKeeper or Consul was found here", "etcd://HOST:2379"]);
+        .says(&["no server of etcd, ZooKeeper, Consul or Vault was found here", "etcd://HOST:2379"]);
 }
 
 fn the_servers_of_this_machine_are_the_target_as_root(system: &str) {

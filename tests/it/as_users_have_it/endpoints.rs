@@ -25,7 +25,7 @@ fn a_list_of_endpoints_is_read_in_every_usual_spelling() {
     }
     run(&home, "status --timeout=20s", &[("ETCDCTL_ENDPOINTS", &format!("HTTP://{one},"))]).exits(0);
     run(&home, &format!("status etcd://{one},zk://{other}"), &[]).exits(64).shows(&["etcd", "zookeeper"]);
-    run(&home, &format!("status {one}"), &[]).exits(64).shows(&["which backend", "zk or consul"]);
+    run(&home, &format!("status {one}"), &[]).exits(64).shows(&["which backend", "zk, consul or vault"]);
     run(&home, "status zk://a.invalid/x,b.invalid/y", &[]).exits(64).shows(&["two chroots"]);
 }
 
