@@ -99,6 +99,11 @@ class Answers(Operator):
             self.tokens.clear()
             self.check("--backend", "vault", **variables)
             self.assertEqual(self.tokens, {(self.hosts[0], expected)})
+        both = {"VAULT_ADDR": url, "VAULT_TOKEN": "own", "BAO_ADDR": f"http://{self.hosts[1]}:8200", "BAO_TOKEN": "fork"}
+        for host, expected in [(self.hosts[0], "own"), (self.hosts[1], "fork")]:
+            self.tokens.clear()
+            self.check(f"vault://{host}", **both)
+            self.assertEqual(self.tokens, {(host, expected)})
         self.assertEqual(self.check(VAULT_ADDR=url, CONSUL_HTTP_ADDR=f"{self.hosts[0]}:1")["backend"], "consul")
 
     def test_saved_facts_give_the_same_findings(self):

@@ -178,6 +178,7 @@ fn make_target(
             .map_err(|reason| Failure::usage(format!("endpoint `{endpoint}`: {reason}")))?;
         endpoints.push(endpoint);
     }
+    let context = &credentials::choose_client(backend, &endpoints, context);
     Ok(Target {
         tls: credentials::ad_hoc_tls(backend, args, context),
         auth: credentials::ad_hoc_auth(backend, args, context)?,

@@ -2,7 +2,7 @@
 //! never from an argument.
 
 use super::TargetArgs;
-use crate::address::redact_user;
+use crate::address::{Address, redact_user};
 use crate::cli::Context;
 use crate::config::ClusterConfig;
 use crate::facts::BackendKind;
@@ -25,6 +25,26 @@ fn choose_variable(names: &ClientVariables, name: Option<&str>, context: &Contex
         [None, Some(_)] => of_fork.or(own),
         [None, None] => own.or(of_fork),
     }
+}
+
+/// A shell can be set up for a system and for its fork. The fork's address then gets none of the other variables.
+pub(super) fn choose_client(backend: BackendKind, endpoints: &[String], context: &Context) -> Context {
+    let names = &backend.profile().variables;
+    let points_here = |name: &str| {
+        let url = context.var(name)?;
+        let address = Address::parse(url, false, if url.starts_with("https:") { 443 } else { 80 }).ok()?;
+        let parse =
+            |endpoint: &String| Address::parse(endpoint, false, backend.profile().client.ports[0]).ok();
+        Some(endpoints.iter().filter_map(parse).any(|given| given.authority() == address.authority()))
+    };
+    let mut chosen = context.clone();
+    if let Some((name, (own, fork))) = names.endpoints.zip(names.fork_prefix)
+        && points_here(name) == Some(false)
+        && points_here(&name.replacen(own, fork, 1)) == Some(true)
+    {
+        chosen.env.retain(|name, _| !name.starts_with(own));
+    }
+    chosen
 }
 
 /// TLS files of a target that no config file declares. The variables are those of the system's own client.

@@ -111,6 +111,7 @@ fn make_target(servers: &[InstalledServer], args: &TargetArgs, context: &Context
     let backend = servers[0].backend;
     let found = &servers[0].tls;
     let endpoints: Vec<String> = servers.iter().map(|server| server.endpoint.clone()).collect();
+    let context = &credentials::choose_client(backend, &endpoints, context);
     let given = credentials::ad_hoc_tls(backend, args, context);
     let has_pair = given.cert.is_some() || given.key.is_some();
     let found = if has_pair {
