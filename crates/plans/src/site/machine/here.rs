@@ -68,9 +68,31 @@ async fn add_chosen_members(
     }
 }
 
-/// Several clusters can share a machine, and have the same names. On loopback, only ports tell them apart.
+/// Several clusters can share a machine, and have the same names. On loopback, only addresses tell them apart.
 fn is_same(server: &InstalledServer, member: Option<&Member>, address: &Address) -> bool {
     let own = Address::parse(server.endpoint.trim_start_matches("zk+tls://"), false, 1);
-    own.is_ok_and(|own| own.port == address.port)
+    own.is_ok_and(|own| is_same_listener(&own, address))
         || !address.is_loopback() && member.is_some_and(|member| member.name == server.name)
+}
+
+/// A name or localhost can stand for any address of this machine. Two other addresses can each have a server on the same port.
+fn is_same_listener(one: &Address, other: &Address) -> bool {
+    let is_specific =
+        |address: &Address| address.has_ip() && !matches!(address.host.as_str(), "127.0.0.1" | "::1");
+    one.port == other.port && (one.host == other.host || !is_specific(one) || !is_specific(other))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn servers_on_two_addresses_of_one_machine_are_told_apart() {
+        let parse = |text| Address::parse(text, false, 1).expect("an address");
+        let is_same = |one, other| is_same_listener(&parse(one), &parse(other));
+        assert!(is_same("10.0.0.1:1", "10.0.0.1:1") && is_same("10.0.0.1:1", "n1:1"));
+        assert!(is_same("127.0.0.1:1", "10.0.0.1:1") && is_same("10.0.0.1:1", "[::1]:1"));
+        assert!(!is_same("10.0.0.1:1", "10.0.0.2:1") && !is_same("127.0.0.2:1", "127.0.0.3:1"));
+        assert!(!is_same("127.0.0.1:1", "127.0.0.1:2"));
+    }
 }
