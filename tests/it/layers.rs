@@ -149,7 +149,7 @@ fn the_map_names_every_module() {
 }
 
 /// Where common code chooses the code of a system. Each has a `match` without `_`, so a new system does not compile without it.
-const REGISTRIES: [&str; 17] = [
+const REGISTRIES: [&str; 18] = [
     "model/src/profile/mod.rs",
     "model/src/facts/files/mod.rs",
     "checks/src/causes/mod.rs",
@@ -161,6 +161,7 @@ const REGISTRIES: [&str; 17] = [
     "plans/src/plan/driver.rs",
     "plans/src/plan/client_writes.rs",
     "plans/src/plan/operation/raise_lock_epoch.rs",
+    "plans/src/site/gather/raft.rs",
     "plans/src/site/machine/settings.rs",
     "plans/src/recover/observe.rs",
     "plans/src/recover/reseed/system.rs",

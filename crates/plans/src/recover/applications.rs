@@ -26,7 +26,7 @@ impl Situation {
         for site in self.sites.values() {
             let copy = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known());
             states.extend(copy.and_then(|copy| Some(&copy.database.as_ref()?.landmarks)));
-            states.extend(site.consul.landmarks.iter().flatten().map(|(state, _)| state));
+            states.extend(site.raft.landmarks.iter().flatten().map(|(state, _)| state));
         }
         states
             .extend(self.zookeeper.server_files.values().filter_map(|files| Some(&files.known()?.landmarks)));

@@ -31,8 +31,8 @@ impl<'a> MemberData<'a> {
 impl Situation {
     /// Of a server of ZooKeeper or Consul.
     pub(super) fn find_member_data(&self, member: &Member) -> MemberData<'_> {
-        let of_consul = self.sites.get(&member.name).and_then(|site| site.consul.landmarks.as_ref());
-        let landmarks = match (self.zookeeper.server_files.get(&member.name), of_consul) {
+        let of_raft = self.sites.get(&member.name).and_then(|site| site.raft.landmarks.as_ref());
+        let landmarks = match (self.zookeeper.server_files.get(&member.name), of_raft) {
             (Some(files), _) => match files.known() {
                 Some(files) if files.find_harmful_damage().is_some() => {
                     Err("its files are damaged".to_owned())

@@ -63,7 +63,7 @@ pub(super) async fn observe_situation(
     };
     if target.backend.profile().recovery.forgets_members_at_restart
         && facts.common.unconfirmed_membership_reason().is_some()
-        && let Some(members) = gather::read_consul_members(hosts, &sites).await
+        && let Some(members) = gather::read_raft_members(hosts, &sites).await
     {
         remember_members(target, members, &ask)?;
         facts = backend.observe(&ask).await;

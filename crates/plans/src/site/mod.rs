@@ -1,6 +1,7 @@
 //! A member's place: its host, its service and its directories, as they are found, and what steps do there.
 
 mod consul;
+mod raft;
 pub mod container_hold;
 pub(crate) mod declarations;
 mod etcd;
@@ -94,6 +95,7 @@ pub struct Site {
     pub etcd: EtcdSite,
     pub zookeeper: ZookeeperSite,
     pub consul: ConsulSite,
+    pub raft: raft::RaftSite,
     pub vault: VaultSite,
 }
 
@@ -134,6 +136,7 @@ impl Site {
             etcd: EtcdSite::default(),
             zookeeper: ZookeeperSite::default(),
             consul: ConsulSite::default(),
+            raft: raft::RaftSite::default(),
             vault: VaultSite::default(),
         }
     }

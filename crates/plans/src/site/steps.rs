@@ -62,7 +62,7 @@ impl Site {
             LogFormat::Wal => vec![self.data_dir.join("member/snap/db")],
             LogFormat::RaftStore => {
                 let mut stores = ConsulLogStore::ALL;
-                stores.sort_by_key(|store| Some(*store) != self.consul.log_store());
+                stores.sort_by_key(|store| Some(*store) != self.raft.log_store());
                 let logs = stores.map(|store| self.data_dir.join("raft").join(store.database_path()));
                 logs.into_iter().chain(self.database_path()).collect()
             }

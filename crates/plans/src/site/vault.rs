@@ -1,4 +1,4 @@
-//! What only the place of a Vault server has. Its log is described like that of Consul.
+//! What only the place of a Vault server has.
 use super::Site;
 use super::planned_rename::PlannedRename;
 use crate::discovery::VaultSetup;

@@ -208,7 +208,7 @@ async fn observe_stored_members(
     ask: &ObserveOptions,
     scratch: &Path,
 ) -> Result<Option<Facts>, Failure> {
-    let Some(members) = gather::read_consul_members(hosts, sites).await else { return Ok(None) };
+    let Some(members) = gather::read_raft_members(hosts, sites).await else { return Ok(None) };
     let ask = ObserveOptions { state_dir: ask.state_dir.clone().or(Some(scratch.to_owned())), ..ask.clone() };
     remember_members(target, members, &ask)?;
     Ok(Some(open_backend(target)?.observe(&ask).await))

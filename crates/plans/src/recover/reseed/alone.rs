@@ -23,7 +23,7 @@ impl StoppedSurvivor<'_> {
     /// `None` without a log of Consul.
     pub(super) fn log_replayable(&self) -> Option<AnyCondition> {
         let log = LogReplayable { host: self.site.host.clone(), raft_dir: self.site.data_part() };
-        self.site.consul.log_store().map(|_| log.into())
+        self.site.raft.log_store().map(|_| log.into())
     }
 }
 
@@ -47,7 +47,7 @@ impl ReseedChoice<'_> {
     /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
     pub(super) fn appends_lock_epoch(&self) -> bool {
         !self.is_lossless()
-            && self.stopped_survivor().is_some_and(|survivor| survivor.site.consul.log_store().is_some())
+            && self.stopped_survivor().is_some_and(|survivor| survivor.site.raft.log_store().is_some())
     }
 
     /// Beside a lone survivor, the lost voters are still a quorum of the old member list.

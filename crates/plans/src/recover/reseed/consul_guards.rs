@@ -69,7 +69,7 @@ fn check_servers_meet(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
 
 /// It is left from an attempt by hand.
 fn check_no_peers_file(site: &Site) -> Result<(), Refusal> {
-    if !site.consul.has_raft_file("peers.json") {
+    if !site.raft.has_file("peers.json") {
         return Ok(());
     }
     let file = path_text(&site.data_part().join("peers.json"));
@@ -80,7 +80,7 @@ fn check_no_peers_file(site: &Site) -> Result<(), Refusal> {
 }
 
 pub(super) fn check_peers_info(survivor: &StoppedSurvivor<'_>) -> Result<(), Refusal> {
-    if survivor.site.consul.has_raft_file("peers.info") {
+    if survivor.site.raft.has_file("peers.info") {
         return Ok(());
     }
     let file = path_text(&survivor.site.data_part().join("peers.info"));

@@ -61,10 +61,10 @@ impl<'a> ReseedChoice<'a> {
         if site.service.standing.prevents_start().is_some() {
             return Err("its service would not start again");
         }
-        if site.consul.log_store().is_none() {
+        if site.raft.log_store().is_none() {
             return Err("its directory `raft` has no log");
         }
-        if site.consul.has_raft_file("peers.json") {
+        if site.raft.has_file("peers.json") {
             return Err("it would read a peers.json when it starts");
         }
         if site.free.known().is_none_or(|free| *free < disk.db_bytes.saturating_mul(2)) {

@@ -19,7 +19,7 @@ impl ReseedChoice<'_> {
             return None;
         }
         let setup = site.consul.setup.as_ref();
-        if let Some(store) = setup.and_then(|setup| setup.log_store).or(site.consul.log_store()) {
+        if let Some(store) = setup.and_then(|setup| setup.log_store).or(site.raft.log_store()) {
             return Some(store);
         }
         let Some(version) = self.find_version(member, site) else {
@@ -32,7 +32,7 @@ impl ReseedChoice<'_> {
             return self.survivors.iter().any(is_old).then_some(ConsulLogStore::BoltDb);
         };
         let has_wal_with_this_version = |member: &&Member| {
-            self.situation.sites.get(&member.name).and_then(|site| site.consul.log_store())
+            self.situation.sites.get(&member.name).and_then(|site| site.raft.log_store())
                 == Some(ConsulLogStore::Wal)
                 && member.version.known().map(|text| version_numbers(text)).as_ref() == Some(&version)
         };
@@ -59,7 +59,7 @@ impl ReseedChoice<'_> {
     /// Whether a step reads or writes a WAL.
     pub(super) fn involves_wal(&self) -> bool {
         let is_wal = |store| store == Some(ConsulLogStore::Wal);
-        self.situation.sites.values().any(|site| is_wal(site.consul.log_store()))
+        self.situation.sites.values().any(|site| is_wal(site.raft.log_store()))
             || self.joiners.iter().any(|(member, site)| is_wal(self.find_log_store(member, site)))
     }
 
@@ -105,11 +105,11 @@ mod tests {
             let mut situation = consul_situation(false);
             situation.consul.can_repeat_tokens = Some(false);
             situation.facts.common.members[0].version = Observed::Known("1.18.2".into());
-            situation.sites.get_mut("n1").expect("a site").consul.raft_files = vec![of_survivor.into()];
+            situation.sites.get_mut("n1").expect("a site").raft.files = vec![of_survivor.into()];
             situation.sites.get_mut("n3").expect("a site").program = Observed::unknown("not found");
             let site = situation.sites.get_mut("n2").expect("a site");
             site.consul.setup = setting.map(|log_store| ConsulSetup { log_store, ..ConsulSetup::default() });
-            site.consul.raft_files = vec![old_log.into()];
+            site.raft.files = vec![old_log.into()];
             site.program = Observed::Known(("consul".into(), version.into()));
             let plan = plan_recovery(&situation).expect("a plan");
             let case = format!("{setting:?} {old_log} {version} {of_survivor}");

@@ -31,7 +31,7 @@ impl ReseedChoice<'_> {
                 && site.service.standing.prevents_start().is_none()
                 && matches!(site.disk.known(), Some(Some(_)))
                 && (site.backend.profile().files.log != LogFormat::RaftStore
-                    || site.consul.log_store().is_some())
+                    || site.raft.log_store().is_some())
         };
         let sites = &self.situation.sites;
         left.into_iter()

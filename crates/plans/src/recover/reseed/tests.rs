@@ -322,7 +322,7 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
         let mut situation = consul_situation(false);
         situation.consul.can_repeat_tokens = can_repeat_tokens;
         situation.consul.restart_survivor = restart_survivor;
-        situation.sites.get_mut("n1").expect("a site").consul.raft_files = vec![log.into()];
+        situation.sites.get_mut("n1").expect("a site").raft.files = vec![log.into()];
         plan_recovery(&situation)
     };
     for (can_repeat_tokens, asked, log, restarts) in [
@@ -362,7 +362,7 @@ fn a_consul_survivor_without_a_new_epoch_needs_stopped_jobs() {
         let mut situation = Situation { alone, ..consul_situation(false) };
         situation.consul.can_repeat_tokens = can_repeat_tokens;
         let site = situation.sites.get_mut("n1").expect("a site");
-        site.consul.raft_files = vec!["peers.info".into()];
+        site.raft.files = vec!["peers.info".into()];
         assert_needs_stopped_jobs(situation, "has no log");
     }
 }

@@ -175,7 +175,7 @@ fn build_situation(backend: BackendKind, part: &Path, members: &[ModelMember]) -
 fn build_site(mut site: Site, member: &ModelMember) -> Site {
     site.data_dir.clone_from(&member.dir);
     site.service.trace.path.clone_from(&member.dir);
-    site.consul.raft_files = vec!["raft.db".into(), "peers.info".into()];
+    site.raft.files = vec!["raft.db".into(), "peers.info".into()];
     site.vault.database_bytes = (member.fate != Fate::LostDisk).then_some(1 << 20);
     if member.fate == Fate::LostDisk {
         site.disk = Observed::Known(None);

@@ -138,6 +138,7 @@ fn damaged_copy(name: &str) -> Box<EtcdFiles> {
 fn sample_site(name: &str) -> Site {
     let path = PathBuf::from(format!("/data/{name}"));
     Site {
+        raft: Default::default(),
         backend: BackendKind::Etcd,
         host: LOCAL_HOST.into(),
         spec: HostSpec::Local,

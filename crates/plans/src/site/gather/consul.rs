@@ -1,8 +1,7 @@
 //! The files of Consul servers that decide whether they can talk to each other, and that list them.
 
 use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
-use crate::backend::membership::ListedMembers;
-use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks, ListedMember};
+use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks};
 use crate::files::FileSource;
 use crate::format::consul::{
     LAST_SEEN_FILE, META_FILE, STATE_FILE, SnapshotMeta, parse_last_seen, parse_meta, read_log_keys,
@@ -30,10 +29,6 @@ pub(super) async fn inspect_consul(
     host: &dyn Host,
     deadline: Deadline,
 ) {
-    site.consul.raft_files = host.list_dir(&site.data_part(), deadline).await.unwrap_or_default();
-    if site.database_path().is_some() {
-        return super::vault::inspect_vault(site, host, deadline).await;
-    }
     if let Ok(text) = host.read_file(&site.data_dir.join(LAST_SEEN_FILE), SETTINGS_LIMIT, deadline).await {
         site.consul.has_last_seen_file = true;
         site.consul.last_seen = parse_last_seen(&text);
@@ -60,49 +55,7 @@ pub(super) async fn inspect_consul(
     }
 }
 
-/// The members in the files of the running servers, if all of them have the same. With access control, a server that was restarted
-/// without a leader knows no token, and reports nothing.
-pub async fn read_consul_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
-    let mut lists = Vec::new();
-    for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
-        lists.push(read_stored_members(hosts, site).await?);
-    }
-    // An empty Vault server takes no part until it has joined.
-    lists.retain(|list| !list.is_empty() || sites.values().all(|site| site.database_path().is_none()));
-    lists.dedup_by(|one, other| one.keys().eq(other.keys()));
-    let [mut members] = <[_; 1]>::try_from(lists).ok()?;
-    for (name, site) in sites {
-        if let Some(member) = site.identity.known().and_then(|id| members.get_mut(id.as_ref()?))
-            && member.name.is_empty()
-        {
-            member.name.clone_from(name);
-        }
-    }
-    Some(members).filter(|members| !members.is_empty())
-}
-
-async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
-    let host = hosts.open(&site.spec).ok()?;
-    let servers = match site.database_path() {
-        Some(_) => super::vault::read_stored_servers(host.as_ref(), site).await?,
-        None => read_stored_servers(host.as_ref(), site).await?,
-    };
-    let members = servers.into_iter().map(|server| {
-        let name = server.name.unwrap_or_default();
-        (
-            server.id,
-            ListedMember {
-                name,
-                voter: server.voter,
-                peer_urls: vec![server.address],
-                client_urls: Vec::new(),
-            },
-        )
-    });
-    Some(members.collect())
-}
-
-async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<Vec<ConsulStoredServer>> {
+pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<Vec<ConsulStoredServer>> {
     let mut snapshot = SnapshotMeta::default();
     if let Some((_, dir)) = find_consul_snapshot(host, &site.data_part()).await.ok()? {
         let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
@@ -115,7 +68,7 @@ async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<Vec<ConsulS
 /// Of each server that runs. They are read from its files: after a restart, a server sends no snapshot without a leader.
 pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
     for site in sites.values_mut().filter(|site| site.running.known() == Some(&true)) {
-        site.consul.landmarks = Some(read_stored_landmarks(hosts, site).await);
+        site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
     }
 }
 
@@ -129,7 +82,7 @@ pub async fn read_consul_survivor(
     if let Some((_, site)) = running.max_by_key(|(name, _)| copies.get(*name).and_then(|copy| copy.position))
         && measure_stored_state(hosts, site).await.is_some_and(|bytes| bytes <= MAX_SEARCHED_BYTES)
     {
-        site.consul.landmarks = Some(read_stored_landmarks(hosts, site).await);
+        site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
     }
 }
 
@@ -138,7 +91,7 @@ async fn measure_stored_state(hosts: &Hosts, site: &Site) -> Option<u64> {
     let host = hosts.open(&site.spec).ok()?;
     let raft_dir = site.data_part();
     let mut files = list_segments(host.as_ref(), &raft_dir).await.ok()?;
-    files.push(raft_dir.join(site.consul.log_store()?.database_path()));
+    files.push(raft_dir.join(site.raft.log_store()?.database_path()));
     files.extend(
         find_consul_snapshot(host.as_ref(), &raft_dir).await.ok()?.map(|(_, dir)| dir.join(STATE_FILE)),
     );

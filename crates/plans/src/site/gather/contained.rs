@@ -1,7 +1,7 @@
 //! Places of servers in pods and containers: their volumes, as a helper sees them.
 
 use super::{
-    FileReading, HOST_TIMEOUT, consul, find_lock_holder, inspect_disk, installed, layout, read_service_state,
+    FileReading, HOST_TIMEOUT, find_lock_holder, inspect_disk, installed, layout, raft, read_service_state,
     read_version, restore_tool_names, server,
 };
 use crate::backend::zookeeper::RunningConfig;
@@ -161,7 +161,7 @@ async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHo
     }
     site.identity = installed::read_identity(site, host, deadline).await;
     if site.backend.profile().files.log == LogFormat::RaftStore {
-        consul::inspect_consul(site, member, host, deadline).await;
+        raft::inspect_raft(site, member, host, deadline).await;
         site.program = find_version(host, &[site.backend.profile().program], "version").await;
     }
 }

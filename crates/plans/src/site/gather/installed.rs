@@ -71,7 +71,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         site.zookeeper.config = config.map_or_else(Observed::unknown, Observed::Known);
     }
     if site.backend.profile().files.log == LogFormat::RaftStore {
-        super::consul::inspect_consul(site, member, host, deadline).await;
+        super::raft::inspect_raft(site, member, host, deadline).await;
     }
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
     let free = free_space_near(host, &site.data_dir, deadline).await;

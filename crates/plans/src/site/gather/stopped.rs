@@ -1,7 +1,7 @@
 //! What will still be known of a running member once its server has stopped. A process shows its program and its directories; without
 //! it, only the unit, the manifest and the config file do.
 
-use super::{HOST_TIMEOUT, consul, find_programs, installed, launch};
+use super::{HOST_TIMEOUT, find_programs, installed, launch, raft};
 use crate::discovery;
 use crate::facts::Observed;
 use crate::host::{Host, Hosts};
@@ -30,7 +30,7 @@ pub async fn inspect_as_stopped(hosts: &Hosts, member: &DeclaredMember, running:
             site.image_programs.clear();
             find_programs(&mut site, member, None, host, deadline).await;
         }
-        LogFormat::RaftStore => consul::inspect_consul(&mut site, member, host, deadline).await,
+        LogFormat::RaftStore => raft::inspect_raft(&mut site, member, host, deadline).await,
         LogFormat::TransactionLog => {}
     }
     site

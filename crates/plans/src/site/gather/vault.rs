@@ -43,7 +43,7 @@ pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<
 /// Of each server that runs.
 pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
     for site in sites.values_mut().filter(|site| site.running.known() == Some(&true)) {
-        site.consul.landmarks =
+        site.raft.landmarks =
             Some(read_landmarks(hosts, site).await.map(|state| (state, KeyWrites::default())));
     }
 }

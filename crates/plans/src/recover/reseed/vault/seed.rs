@@ -80,8 +80,8 @@ fn choose_survivor<'a>(
             chosen.situation.copies.get(&member.name).map_or(Some(Position::default()), |copy| copy.position);
         let has_files = matches!(site.disk.known(), Some(Some(_)))
             && site.vault.database_bytes.is_some()
-            && site.consul.log_store().is_some();
-        let damage = site.consul.landmarks.as_ref().and_then(|read| read.as_ref().err()).map(String::as_str);
+            && site.raft.log_store().is_some();
+        let damage = site.raft.landmarks.as_ref().and_then(|read| read.as_ref().err()).map(String::as_str);
         let Some(end) = end.filter(|_| has_files && damage.is_none()) else {
             return Err(Refusal::new(
                 RefusalRule::Undecided,

@@ -178,7 +178,7 @@ impl VaultSteps<'_> {
                 .setup
                 .as_ref()
                 .map(|setup| setup.log_store)
-                .or(site.consul.log_store())
+                .or(site.raft.log_store())
                 .unwrap_or_default(),
             owner: self.find_owner(site),
             work_dir: self.list.evidence_dir(),

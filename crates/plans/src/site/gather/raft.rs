@@ -1,0 +1,69 @@
+//! The files of servers that use HashiCorp's Raft library.
+
+use super::{Hosts, consul, vault};
+use crate::backend::membership::ListedMembers;
+use crate::facts::{BackendKind, ListedMember};
+use crate::host::Host;
+use crate::site::Site;
+use crate::target::DeclaredMember;
+use crate::transport::Deadline;
+use std::collections::BTreeMap;
+
+pub(super) async fn inspect_raft(
+    site: &mut Site,
+    member: &DeclaredMember,
+    host: &dyn Host,
+    deadline: Deadline,
+) {
+    site.raft.files = host.list_dir(&site.data_part(), deadline).await.unwrap_or_default();
+    match site.backend {
+        BackendKind::Consul => consul::inspect_consul(site, member, host, deadline).await,
+        BackendKind::Vault => vault::inspect_vault(site, host, deadline).await,
+        BackendKind::Etcd | BackendKind::Zookeeper => {}
+    }
+}
+
+/// The members in the files of the running servers, if all of them have the same. With access control, a server that was restarted
+/// without a leader knows no token, and reports nothing.
+pub async fn read_raft_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
+    let mut lists = Vec::new();
+    for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
+        lists.push(read_stored_members(hosts, site).await?);
+    }
+    // An empty Vault server takes no part until it has joined.
+    lists.retain(|list| {
+        !list.is_empty() || sites.values().all(|site| !site.backend.profile().members.starts_sealed)
+    });
+    lists.dedup_by(|one, other| one.keys().eq(other.keys()));
+    let [mut members] = <[_; 1]>::try_from(lists).ok()?;
+    for (name, site) in sites {
+        if let Some(member) = site.identity.known().and_then(|id| members.get_mut(id.as_ref()?))
+            && member.name.is_empty()
+        {
+            member.name.clone_from(name);
+        }
+    }
+    Some(members).filter(|members| !members.is_empty())
+}
+
+async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
+    let host = hosts.open(&site.spec).ok()?;
+    let servers = match site.backend {
+        BackendKind::Vault => vault::read_stored_servers(host.as_ref(), site).await?,
+        BackendKind::Consul => consul::read_stored_servers(host.as_ref(), site).await?,
+        BackendKind::Etcd | BackendKind::Zookeeper => return None,
+    };
+    let members = servers.into_iter().map(|server| {
+        let name = server.name.unwrap_or_default();
+        (
+            server.id,
+            ListedMember {
+                name,
+                voter: server.voter,
+                peer_urls: vec![server.address],
+                client_urls: Vec::new(),
+            },
+        )
+    });
+    Some(members.collect())
+}

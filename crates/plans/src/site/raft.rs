@@ -1,0 +1,23 @@
+//! What the place of a server has if it uses HashiCorp's Raft library, as Consul and Vault do.
+
+use crate::facts::{ConsulLogStore, KeyWrites, Landmarks};
+use std::ffi::OsString;
+
+#[derive(Debug, Clone, Default)]
+pub struct RaftSite {
+    /// Names in its directory `raft`.
+    pub files: Vec<OsString>,
+    /// Of its state, with the writes in its log. Read only after a loss of the quorum.
+    pub landmarks: Option<Result<(Landmarks, KeyWrites), String>>,
+}
+
+impl RaftSite {
+    pub(crate) fn has_file(&self, name: &str) -> bool {
+        self.files.iter().any(|file| file == name)
+    }
+
+    /// The store of its files; `None` without a log.
+    pub(crate) fn log_store(&self) -> Option<ConsulLogStore> {
+        ConsulLogStore::find_used(|name| self.has_file(name))
+    }
+}
