@@ -453,7 +453,7 @@ fn check_file(
         FileFacts::Etcd(files) => files.verdict() != FilesVerdict::Damaged && files.has_readable_database(),
         // A data directory has several snapshots: damage to the newest one is a finding.
         FileFacts::Zookeeper(_) => true,
-        FileFacts::Consul(_) | FileFacts::Vault(_) => files.verdict() != FilesVerdict::Damaged,
+        _ => files.verdict() != FilesVerdict::Damaged,
     };
     if !usable {
         let name = backup.name();

@@ -91,7 +91,7 @@ fn verify_files(
     let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),
-        FileFacts::Zookeeper(_) | FileFacts::Consul(_) | FileFacts::Vault(_) => FilesReport::new(&files, now),
+        _ => FilesReport::new(&files, now),
     };
     print_files(&files, &document, detail, args.output, context)?;
     if verifies && fetched.rebuilt.is_some() {

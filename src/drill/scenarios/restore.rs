@@ -8,9 +8,7 @@ use crate::drill::oracle::{ClientWrite, WriteOperation};
 use crate::drill::system::SnapshotKeys;
 use crate::drill::vault;
 use crate::drill::writer::PREFIX;
-use crate::facts::{
-    ConsulFilesKind, EtcdFilesKind, FileFacts, FilesVerdict, Trouble, TroubleKind, ZookeeperFilesKind,
-};
+use crate::facts::{FileFacts, FilesVerdict, Trouble, TroubleKind};
 use crate::files::FileSource;
 use crate::format::source::Damage;
 use crate::lab::state::LabMember;
@@ -122,23 +120,11 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
         opened => opened?,
     };
     let files = backup.read_files(ReadOptions { log_dir: None, now })?;
-    if !is_backup(&files) {
+    let contents = files.contents();
+    if !contents.is_backup {
         return Err(ScenarioError(format!("{} is not a backup that can be restored", path.display())));
     }
-    let counted = match &files {
-        FileFacts::Etcd(files) => {
-            files.database.as_ref().map(|data| (data.keys, data.revision.cast_unsigned()))
-        }
-        FileFacts::Consul(files) => {
-            files.snapshot.as_ref().map(|data| (data.keys.count, data.index.unwrap_or_default()))
-        }
-        FileFacts::Vault(files) => files.data.as_ref().map(|data| (data.entries.total.count, data.index)),
-        FileFacts::Zookeeper(files) => {
-            let zxid = |text: &str| u64::from_str_radix(text.trim_start_matches("0x"), 16).ok();
-            let last = files.start.as_ref().and_then(|start| zxid(&start.last_zxid));
-            files.tree.as_ref().zip(last).map(|(tree, last)| (tree.nodes, last))
-        }
-    };
+    let counted = contents.keys.zip(contents.end);
     let Some((keys, position)) = counted.filter(|_| files.verdict() != FilesVerdict::Damaged) else {
         let name = path.display().to_string();
         let shown = quote::command_line("quorate snapshot verify", &[&name]);
@@ -146,16 +132,6 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
     };
     let manifest = read_manifest(backup.path())?;
     Ok(Ok(SavedData { files, backup, keys, position, manifest }))
-}
-
-/// Of ZooKeeper a copied data directory, else one file.
-fn is_backup(files: &FileFacts) -> bool {
-    match files {
-        FileFacts::Etcd(files) => matches!(files.kind, EtcdFilesKind::Snapshot | EtcdFilesKind::Database),
-        FileFacts::Consul(files) => files.kind == ConsulFilesKind::Archive,
-        FileFacts::Vault(files) => files.is_snapshot,
-        FileFacts::Zookeeper(files) => files.kind == ZookeeperFilesKind::DataDirectory,
-    }
 }
 
 fn open_saved_keys(files: &FileFacts) -> Result<SnapshotKeys, ScenarioError> {

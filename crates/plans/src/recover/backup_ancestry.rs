@@ -2,7 +2,7 @@
 //! that was wiped counts from the beginning, and can have the same ids as before.
 
 use super::situation::Situation;
-use crate::facts::{EtcdFiles, FileFacts, KeyWrites, Landmarks, Member};
+use crate::facts::{EtcdFiles, KeyWrites, Landmarks, Member};
 use crate::offline::{Ancestry, judge_ancestry};
 use crate::plan::refusal::{Refusal, RefusalRule};
 
@@ -49,12 +49,9 @@ impl Situation {
     }
 
     pub(super) fn find_backup_landmarks(&self) -> Option<&Landmarks> {
-        match (&self.etcd.backup, self.files_backup.as_ref().map(|backup| &backup.files)) {
-            (Some(given), _) => Some(&given.copy.database.as_ref()?.landmarks),
-            (None, Some(FileFacts::Zookeeper(files))) => Some(&files.landmarks),
-            (None, Some(FileFacts::Consul(files))) => Some(&files.snapshot.as_ref()?.landmarks),
-            (None, Some(FileFacts::Vault(files))) => Some(&files.data.as_ref()?.landmarks),
-            (None, Some(FileFacts::Etcd(_)) | None) => None,
+        match &self.etcd.backup {
+            Some(given) => Some(&given.copy.database.as_ref()?.landmarks),
+            None => self.files_backup.as_ref()?.files.contents().landmarks,
         }
     }
 

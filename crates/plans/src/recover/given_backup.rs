@@ -79,7 +79,7 @@ impl ReadBackup {
                     ClusterOrigin { name: plan.cluster, ..ClusterOrigin::from_files(files) },
                     Some(plan.made_at.to_string()),
                 ),
-                None => (ClusterOrigin::from_files(files), find_last_time(files)),
+                None => (ClusterOrigin::from_files(files), files.contents().last_time.map(str::to_owned)),
             },
         };
         backup.origin = Some(BackupOrigin {
@@ -124,15 +124,6 @@ impl ReadBackup {
 fn find_saving_plan(path: &Path) -> Option<Plan> {
     let lines = read_journal(&path.parent()?.parent()?.join(JOURNAL_FILE)).ok()?;
     recorded_plan(&lines).filter(|plan| plan.find_present_copy() == Some(path)).cloned()
-}
-
-/// The latest time that the files themselves contain.
-fn find_last_time(files: &FileFacts) -> Option<String> {
-    match files {
-        FileFacts::Consul(files) => files.snapshot.as_ref()?.taken_at.clone(),
-        FileFacts::Zookeeper(files) => files.logs.iter().rev().find_map(|log| log.last_time.clone()),
-        FileFacts::Etcd(_) | FileFacts::Vault(_) => None,
-    }
 }
 
 fn refuse_unopened(error: OpenError) -> Failure {

@@ -2,6 +2,7 @@
 
 mod applications;
 mod consul;
+mod contents;
 mod etcd;
 mod etcd_database;
 mod etcd_log;
@@ -11,6 +12,7 @@ mod zookeeper;
 
 pub use applications::*;
 pub use consul::*;
+pub use contents::*;
 pub use etcd::*;
 pub use etcd_database::*;
 pub use etcd_log::*;

@@ -50,6 +50,14 @@ pub fn is_about_settings(reason: &str) -> bool {
 }
 
 impl ZookeeperFiles {
+    pub fn find_last_zxid(&self) -> Option<&str> {
+        if let Some(start) = &self.start {
+            return Some(&start.last_zxid);
+        }
+        let snapshot = self.snapshots.first()?;
+        snapshot.ended_at.as_deref().or(snapshot.zxid.as_deref())
+    }
+
     /// Damage in what a server loads. It skips a snapshot that it cannot read, and loses nothing if the logs after an older one
     /// are complete.
     pub fn find_harmful_damage(&self) -> Option<&StoredDamage> {

@@ -2,7 +2,7 @@
 
 use super::ReseedChoice;
 use super::steps::ReseedSteps;
-use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member, Observed, ZookeeperFiles};
+use crate::facts::{BackendKind, FileFacts, Member, Observed};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
 use crate::profile::RestoreNeeds;
@@ -24,7 +24,7 @@ pub(super) fn is_backup_newest(situation: &Situation) -> bool {
 }
 
 fn goes_further(situation: &Situation) -> bool {
-    let end = situation.files_backup.as_ref().and_then(GivenBackup::find_end);
+    let end = situation.files_backup.as_ref().and_then(|backup| backup.files.contents().end);
     situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
 }
 
@@ -109,29 +109,14 @@ impl GivenBackup {
     /// How far it goes, as a phrase.
     pub(super) fn position(&self) -> String {
         match &self.files {
-            FileFacts::Zookeeper(files) => match find_last_zxid(files) {
+            FileFacts::Zookeeper(files) => match files.find_last_zxid() {
                 Some(zxid) => format!("zxid {zxid}"),
                 None if files.snapshots.is_empty() => "an unknown zxid".to_owned(),
                 None => "zxid unknown".to_owned(),
             },
-            FileFacts::Consul(files) => match &files.snapshot {
-                Some(ConsulSnapshot { index: Some(index), .. }) => format!("index {index}"),
-                _ => "an unknown index".to_owned(),
-            },
-            FileFacts::Vault(_) => format!("index {}", self.find_end().unwrap_or_default()),
-            FileFacts::Etcd(_) => "an unknown revision".to_owned(),
-        }
-    }
-
-    /// Its last zxid or index.
-    pub(super) fn find_end(&self) -> Option<u64> {
-        match &self.files {
-            FileFacts::Consul(files) => files.snapshot.as_ref()?.index,
-            FileFacts::Zookeeper(files) => {
-                u64::from_str_radix(find_last_zxid(files)?.strip_prefix("0x")?, 16).ok()
+            files => {
+                files.contents().end.map_or("an unknown index".to_owned(), |index| format!("index {index}"))
             }
-            FileFacts::Vault(files) => Some(files.data.as_ref()?.index),
-            FileFacts::Etcd(_) => None,
         }
     }
 
@@ -187,12 +172,4 @@ impl ReseedSteps<'_> {
             step.effect = vec![path_exists(LOCAL_HOST, &to)];
         });
     }
-}
-
-fn find_last_zxid(files: &ZookeeperFiles) -> Option<&str> {
-    if let Some(start) = &files.start {
-        return Some(&start.last_zxid);
-    }
-    let snapshot = files.snapshots.first()?;
-    snapshot.ended_at.as_deref().or(snapshot.zxid.as_deref())
 }

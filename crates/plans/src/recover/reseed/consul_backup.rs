@@ -36,7 +36,7 @@ pub(super) fn choose_restored_data<'a>(
 ) -> Result<RestoredData<'a>, Refusal> {
     let snapshot = match &backup.files {
         FileFacts::Consul(files) => files.snapshot.as_ref(),
-        FileFacts::Etcd(_) | FileFacts::Zookeeper(_) | FileFacts::Vault(_) => None,
+        _ => None,
     };
     let snapshot = snapshot.ok_or_else(|| refuse_undecided("the backup is not a snapshot of Consul"))?;
     let last = snapshot.index.unwrap_or_default();

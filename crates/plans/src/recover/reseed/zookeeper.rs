@@ -109,7 +109,7 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
         check_reads_backup(member, site, files)?;
     }
     let position = backup.position();
-    let zxid = backup.find_end();
+    let zxid = backup.files.contents().end;
     let end =
         Position::from_zxid(zxid.ok_or_else(|| refuse_undecided("the last zxid of the backup is unknown"))?);
     let epoch = end.term;
