@@ -4,8 +4,6 @@ use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::{ConsulSituation, EtcdSituation, Situation, ZookeeperSituation};
 use crate::backend::consul::{Consul, LockUse};
-use crate::backend::membership::ListedMembers;
-use crate::backend::vault::Vault;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::{BackendKind, Facts, Observed};
 use crate::failure::Failure;
@@ -65,7 +63,7 @@ pub(super) async fn observe_situation(
         && facts.common.unconfirmed_membership_reason().is_some()
         && let Some(members) = gather::read_raft_members(hosts, &sites).await
     {
-        remember_members(target, members, &ask)?;
+        backend.remember_members(members, &ask);
         facts = backend.observe(&ask).await;
     }
     quorum::mark_dead_members(&mut facts.common, operator.dead);
@@ -170,20 +168,6 @@ pub(super) async fn complete_situation(
             stored_lock_epoch: lock_use.epoch,
         },
     })
-}
-
-/// They count while no server reports any.
-pub(super) fn remember_members(
-    target: &Target,
-    members: ListedMembers,
-    ask: &ObserveOptions,
-) -> Result<(), Failure> {
-    match target.backend {
-        BackendKind::Consul => Consul::open(target.clone())?.remember_members(members, ask),
-        BackendKind::Vault => Vault::open(target.clone())?.remember_members(members, ask),
-        BackendKind::Etcd | BackendKind::Zookeeper => {}
-    }
-    Ok(())
 }
 
 fn has_remote_hosts(target: &Target) -> bool {

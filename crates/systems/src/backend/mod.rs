@@ -86,6 +86,9 @@ pub trait Backend: Send {
     /// From now on it may leave out whatever the quorum does not rest on, as long as all voters serve.
     fn limit_to_quorum(&mut self) {}
 
+    /// From now on, these are the members while no server reports any. For systems that forget them at a restart.
+    fn remember_members(&self, _: membership::ListedMembers, _: &ObserveOptions) {}
+
     /// Ends the connections that it has kept, and keeps the rest.
     fn close_connections(&self);
 

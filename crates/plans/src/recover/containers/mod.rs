@@ -8,7 +8,7 @@ mod steps;
 mod tests;
 mod together;
 
-use super::observe::{SeenCluster, complete_situation, remember_members};
+use super::observe::{SeenCluster, complete_situation};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::Situation;
 
@@ -210,8 +210,9 @@ async fn observe_stored_members(
 ) -> Result<Option<Facts>, Failure> {
     let Some(members) = gather::read_raft_members(hosts, sites).await else { return Ok(None) };
     let ask = ObserveOptions { state_dir: ask.state_dir.clone().or(Some(scratch.to_owned())), ..ask.clone() };
-    remember_members(target, members, &ask)?;
-    Ok(Some(open_backend(target)?.observe(&ask).await))
+    let backend = open_backend(target)?;
+    backend.remember_members(members, &ask);
+    Ok(Some(backend.observe(&ask).await))
 }
 
 /// etcd makes its own.

@@ -41,7 +41,8 @@ use crate::backend::commit_probe::CommitProbe;
 use crate::backend::connection::Connection;
 use crate::backend::hashicorp::{last_run, metrics};
 use crate::backend::key_store::KeyStore;
-use crate::backend::membership::Membership;
+use crate::backend::last_run::LastRun;
+use crate::backend::membership::{ListedMembers, Membership};
 use crate::backend::memory::Kept;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
@@ -99,6 +100,15 @@ impl Backend for Consul {
 
     fn keep_state(&mut self, memory: Arc<RunMemory>) {
         self.connection.memory = Some(memory);
+    }
+
+    fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
+        merge::add_declared_names(&mut members, self);
+        self.connection.save_last_run(
+            options,
+            LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
+            None,
+        );
     }
 
     fn close_connections(&self) {

@@ -3,9 +3,7 @@
 use super::Consul;
 use super::connect::{ServerConnection, require_success};
 use super::parse::parse_gossip_servers;
-use crate::backend::last_run::LastRun;
-use crate::backend::membership::ListedMembers;
-use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, ObserveOptions};
+use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX};
 use crate::consent::Consent;
 use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
@@ -19,16 +17,6 @@ const WRITE_TIME: Duration = Duration::from_secs(1);
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Consul {
-    /// From now on, these are the members while no server reports any.
-    pub fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
-        super::merge::add_declared_names(&mut members, self);
-        self.connection.save_last_run(
-            options,
-            LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
-            None,
-        );
-    }
-
     /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for
     /// a leader only every 0.4 s: clients could come first.
     async fn write_lock_epoch(

@@ -17,7 +17,8 @@ pub use recovery::JoinRequest;
 
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::connection::Connection;
-use crate::backend::membership::Membership;
+use crate::backend::last_run::LastRun;
+use crate::backend::membership::{ListedMembers, Membership};
 use crate::backend::memory::Kept;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
@@ -78,6 +79,20 @@ impl Backend for Vault {
 
     fn keep_state(&mut self, memory: Arc<RunMemory>) {
         self.connection.memory = Some(memory);
+    }
+
+    fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
+        for (id, member) in &mut members {
+            member.name = Some(std::mem::take(&mut member.name))
+                .filter(|name| !name.is_empty())
+                .unwrap_or_else(|| id.clone());
+        }
+        identify::add_named_addresses(self, &mut members);
+        self.connection.save_last_run(
+            options,
+            LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
+            None,
+        );
     }
 
     fn close_connections(&self) {

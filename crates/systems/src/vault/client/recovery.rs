@@ -2,13 +2,9 @@
 
 use super::Vault;
 use super::connect::parse_data;
-use super::identify::add_named_addresses;
 use super::keys::PROBE_PATH;
 use super::query::{CONFIGURATION, read_status};
 use super::snapshots::SNAPSHOT;
-use crate::backend::ObserveOptions;
-use crate::backend::last_run::LastRun;
-use crate::backend::membership::ListedMembers;
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind, VaultServer};
 use crate::transport::Deadline;
@@ -28,21 +24,6 @@ pub struct JoinRequest<'a> {
 }
 
 impl Vault {
-    /// From now on, these are the members while no server reports any.
-    pub fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
-        for (id, member) in &mut members {
-            member.name = Some(std::mem::take(&mut member.name))
-                .filter(|name| !name.is_empty())
-                .unwrap_or_else(|| id.clone());
-        }
-        add_named_addresses(self, &mut members);
-        self.connection.save_last_run(
-            options,
-            LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
-            None,
-        );
-    }
-
     /// What a server tells without a token.
     pub async fn fetch_status(&self, endpoint: &str, deadline: Deadline) -> Result<VaultServer, Trouble> {
         let api = self.open_api(endpoint)?;
