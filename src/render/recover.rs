@@ -187,8 +187,8 @@ fn write_cluster_ids(plan: &Plan, page: &mut Page) {
     if !plan.purpose.is_recovery() {
         return writeln!(page, "- Cluster: {}", format_code(&plan.cluster_id));
     }
-    writeln!(page, "- Old cluster: {}", format_code(&plan.cluster_id));
-    if let Some(id) = &plan.new_cluster_id {
+    if let Some(id) = plan.find_shown_cluster_id() {
+        writeln!(page, "- Old cluster: {}", format_code(&plan.cluster_id));
         writeln!(page, "- New cluster: {}", format_code(id));
     }
 }

@@ -83,6 +83,7 @@ class Recover(VaultTest):
         self.read_until(run, "n5 is sealed")
         self.holds_keys = True
         self.assertEqual(run.wait(240), 0, run.stderr.read())
+        self.assertIn("prod is recovered.", run.stdout.read())
         self.assert_whole()
         self.assertFalse(any((server.data / "raft/raft.db").exists() for server in self.servers))
 

@@ -349,7 +349,7 @@ impl RunSession<'_> {
 
     /// One line. After a rollback, the data is compared with what the plan saw.
     async fn describe_end(&self) -> String {
-        let Plan { cluster, run_id, new_cluster_id, steps, purpose, source, .. } = self.plan;
+        let Plan { cluster, run_id, steps, purpose, source, .. } = self.plan;
         if !purpose.is_recovery() {
             let noun = purpose.noun();
             return match self.way {
@@ -369,8 +369,8 @@ impl RunSession<'_> {
                 .plan
                 .find_present_copy()
                 .map(|path| format!("Its data from before: {}\n", path.display()));
-            let id = new_cluster_id.as_deref().unwrap_or("");
-            return format!("{cluster} is recovered: cluster {id}.\n{}", kept.unwrap_or_default());
+            let id = self.plan.find_shown_cluster_id().map_or(String::new(), |id| format!(": cluster {id}"));
+            return format!("{cluster} is recovered{id}.\n{}", kept.unwrap_or_default());
         }
         let mut first_conditions = steps.iter().take(1).flat_map(|step| &step.pre);
         let compared = match first_conditions.find(|condition| condition.condition().outdates_plan()) {

@@ -1,6 +1,7 @@
 //! Names of runs and of their clusters.
 
-use crate::facts::CommonFacts;
+use super::Plan;
+use crate::facts::{BackendKind, CommonFacts};
 use crate::failure::Failure;
 use crate::value::format_hex;
 use jiff::Timestamp;
@@ -40,4 +41,13 @@ pub fn identify_cluster(common: &CommonFacts) -> String {
         .collect();
     members.sort();
     format_hex(&Sha256::digest(members.concat()))[..ID_DIGITS].to_owned()
+}
+
+impl Plan {
+    /// That of the recovered cluster. `None` if it has an id of its own, which its sealed servers did not tell.
+    pub fn find_shown_cluster_id(&self) -> Option<&str> {
+        let starts_sealed = BackendKind::from_name(&self.backend)
+            .is_some_and(|backend| backend.profile().members.starts_sealed);
+        self.new_cluster_id.as_deref().filter(|id| !(starts_sealed && id.len() == ID_DIGITS))
+    }
 }

@@ -49,7 +49,7 @@ pub async fn read_raft_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) ->
 async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
     let host = hosts.open(&site.spec).ok()?;
     let servers = match site.backend {
-        BackendKind::Vault => vault::read_stored_servers(host.as_ref(), site).await?,
+        BackendKind::Vault => vault::read_stored_servers(host.as_ref(), site).await.ok()?,
         BackendKind::Consul => consul::read_stored_servers(host.as_ref(), site).await?,
         BackendKind::Etcd | BackendKind::Zookeeper => return None,
     };

@@ -31,13 +31,17 @@ pub(super) async fn inspect_vault(site: &mut Site, host: &dyn Host, deadline: De
 }
 
 /// Empty for a server that has joined no cluster.
-pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<Vec<ConsulStoredServer>> {
-    let applied = read_applied(host, &site.data_part()).await.ok()?;
+pub(super) async fn read_stored_servers(
+    host: &dyn Host,
+    site: &Site,
+) -> Result<Vec<ConsulStoredServer>, String> {
+    let applied = read_applied(host, &site.data_part()).await?;
     if applied.index == 0 {
-        return Some(Vec::new());
+        return Ok(Vec::new());
     }
-    let log = open_consul_log(host, &site.data_part()).await.ok()?;
-    read_last_configuration(&log.open_store().ok()?, applied.index, applied.servers).ok()
+    let log = open_consul_log(host, &site.data_part()).await?;
+    let store = log.open_store().map_err(|damage| damage.to_string())?;
+    read_last_configuration(&store, applied.index, applied.servers).map_err(|damage| damage.to_string())
 }
 
 /// Of each server that runs.
@@ -50,6 +54,7 @@ pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Si
 
 async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<Landmarks, String> {
     let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+    read_stored_servers(host.as_ref(), site).await.map_err(|why| format!("its member list: {why}"))?;
     if read_applied(host.as_ref(), &site.data_part()).await?.index == 0 {
         return Ok(LandmarkSampler::default().into_landmarks(0));
     }

@@ -8,6 +8,8 @@ use super::snapshots::SNAPSHOT;
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind, VaultServer};
 use crate::transport::Deadline;
+use crate::transport::tls_files::{TlsReader, read_tls_file};
+use base64::prelude::*;
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -41,14 +43,13 @@ impl Vault {
     ) -> Result<(), Trouble> {
         let api = self.open_api(endpoint)?;
         let tls = &self.connection.target.tls;
-        let ca = tls.ca.as_ref().and_then(|path| match tls.in_memory.get(path) {
-            Some(content) => Some(String::from_utf8_lossy(content).into_owned()),
-            None => crate::trust::read_text(path).ok(),
-        });
-        // The file of a CA can have a key too.
-        let blocks = ca.iter().flat_map(|text| text.split_inclusive("-----END CERTIFICATE-----"));
-        let ca: Vec<&str> =
-            blocks.filter_map(|block| block.get(block.rfind("-----BEGIN CERTIFICATE-----")?..)).collect();
+        let authorities = TlsReader { files: tls, read: &read_tls_file }
+            .read_authorities()
+            .map_err(|error| Trouble::new(TroubleKind::TlsFailure, error.to_string()))?;
+        let to_pem = |der| {
+            format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----", BASE64_STANDARD.encode(der))
+        };
+        let ca: Vec<String> = authorities.iter().map(to_pem).collect();
         let join = async |address: &str, deadline| {
             let body = json!({ "leader_api_addr": address, "leader_ca_cert": ca.join("\n"), "leader_tls_servername": tls.server_name });
             api.write("sys/storage/raft/join", &body, deadline).await.map(drop)

@@ -6,7 +6,7 @@ mod steps;
 use super::alone::StoppedSurvivor;
 use super::rollback::UNTIL_WRITE;
 use super::{ReseedChoice, liveness};
-use crate::facts::{Member, StoredSeal};
+use crate::facts::{Member, MembershipSource, StoredSeal};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{MemberOutcome, MemberPlan, Plan};
 use crate::quorum::have_quorum;
@@ -140,6 +140,14 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
     notes.extend(seed.is_address_assumed.then(|| {
         format!("The `cluster_addr` of {name} was not found. The run stops unless it is {}.", seed.address)
     }));
+    if matches!(chosen.common.membership.known(), Some(MembershipSource::Declared | MembershipSource::Given))
+    {
+        notes.push("The servers show no common member list. Make sure that the cluster has no server but those of this plan.".to_owned());
+    }
+    let is_listed = |name: &&String| members.iter().any(|member| member.name == **name);
+    notes.extend(chosen.situation.sites.keys().filter(|name| !is_listed(name)).map(|name| {
+format!("{name} is not in the member list, and is left as it is. `quorate member add` lets it join afterwards.")
+}));
     notes.extend(liveness::describe_liveness_probes(chosen.situation));
     notes.extend(describe_unusable_hosts(chosen.situation));
     if have_quorum(chosen.common, chosen.left_out.iter().copied().filter(|member| member.voter)) {

@@ -36,6 +36,9 @@ pub(super) fn choose_seed<'a>(chosen: &ReseedChoice<'a>, places: &[Place<'a>]) -
     let jump = situation.plan_jump(end.index, WRITES_PER_SECOND, situation.bump).distance;
     let source =
         if backup.is_some() { Position { term, index: end.index.saturating_add(jump) } } else { end };
+    if let Some(why) = site.identity.reason() {
+        return Err(refuse_undecided(&format!("the node id of {} cannot be read: {why}", member.label())));
+    }
     let node_id = site.identity.known().cloned().flatten().unwrap_or_else(|| member.id.clone());
     let known = find_address((member, site));
     let address = known.clone().or_else(|| assume_address(chosen, member, backup.map(|(_, data)| data)));
@@ -76,6 +79,7 @@ fn choose_survivor<'a>(
     let mut ranked = Vec::new();
     for &(member, site) in places.iter().filter(|(member, _)| chosen.situation.answers_with_data(member)) {
         let (name, dir) = (member.label(), site.data_dir.display());
+        // Only a drill of readiness has no copies. A host that did not answer has been refused.
         let end =
             chosen.situation.copies.get(&member.name).map_or(Some(Position::default()), |copy| copy.position);
         let has_files = matches!(site.disk.known(), Some(Some(_)))

@@ -1,6 +1,7 @@
 //! All files are in place before the first server starts. So a rollback has stopped all servers before it renames anything.
 use super::Place;
 use super::seed::Seed;
+use crate::facts::ConsulLogStore;
 use crate::format::vault::DATABASE_FILE;
 use crate::plan::run_files::{RESTORED, run_path};
 use crate::plan::{
@@ -173,13 +174,14 @@ impl VaultSteps<'_> {
             to: site.data_part(),
             term: self.seed.start.term,
             voters: BTreeMap::new(),
+            // A server uses a raft.db that it finds, whatever its settings say.
             log_store: site
                 .vault
                 .setup
                 .as_ref()
                 .map(|setup| setup.log_store)
                 .or(site.raft.log_store())
-                .unwrap_or_default(),
+                .unwrap_or(ConsulLogStore::BoltDb),
             owner: self.find_owner(site),
             work_dir: self.list.evidence_dir(),
         }
