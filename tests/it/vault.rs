@@ -18,6 +18,7 @@ cases!(passes {
 } matrix {
     live_answers("record.Live"),
     key_holders("test_recover.Recover.test_waits_for_the_key_holders"),
+    ended_token("test_recover.Recover.test_says_that_the_token_has_ended"),
     damaged_survivor("test_recover.Recover.test_refuses_a_survivor_with_a_damaged_page"),
     rollback("test_recover.Recover.test_rolls_back_until_a_client_writes"),
     two_survivors("test_recover.Recover.test_takes_the_best_of_two_sealed_survivors"),

@@ -42,6 +42,19 @@ class Recover(VaultTest):
         self.assert_whole()
         self.assert_no_secret_is_kept()
 
+    def test_says_that_the_token_has_ended(self):
+        self.start_cluster()
+        self.administer("auth/token/revoke", {"token": self.token})
+        self.write()
+        self.lose_quorum(self.servers[:2])
+        run = self.spawn(*RECOVER)
+        self.read_until(run, f"waiting: {self.servers[2].url}")
+        run.kill()
+        run.wait()
+        self.write_secret_file("token", self.root)
+        self.quorate("recover", "resume", "--yes")
+        self.assert_whole()
+
     def test_refuses_a_survivor_with_a_damaged_page(self):
         self.start_cluster()
         self.lose_quorum(self.servers[:2])

@@ -383,10 +383,12 @@ impl Driver for LiveDriver {
 }
 
 /// Tries the endpoints in turn until a request succeeds, which needs a leader. Returns where it did, or the last error.
-pub(super) async fn try_endpoints<T>(
-    endpoints: &[String],
+pub(super) async fn try_endpoints<'a, T>(
+    driver: &LiveDriver,
+    endpoints: &'a [String],
     request: impl AsyncFn(&str) -> Result<T, String>,
-) -> Result<(&str, T), String> {
+) -> Result<(&'a str, T), String> {
+    let mut quiet = Some(Deadline::after(SERVER_TIMEOUT / 10));
     let limit = Deadline::after(SERVER_TIMEOUT);
     let mut why = String::new();
     while !limit.remaining().is_zero() {
@@ -395,6 +397,9 @@ pub(super) async fn try_endpoints<T>(
                 Ok(answer) => return Ok((endpoint, answer)),
                 Err(error) => why = format!("{endpoint}: {error}"),
             }
+        }
+        if quiet.take_if(|quiet| quiet.remaining().is_zero()).is_some() {
+            driver.notify(&format!("waiting: {why}"));
         }
         diagnostic::pause(limit.poll_interval(EFFECT_POLL_INTERVAL)).await;
     }

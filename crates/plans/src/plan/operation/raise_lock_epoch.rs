@@ -38,7 +38,7 @@ impl Operation for RaiseLockEpoch {
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let write = async |endpoint: &str| self.write_epoch(endpoint, driver, consent).await;
-        let (endpoint, written) = try_endpoints(&self.endpoints, write).await?;
+        let (endpoint, written) = try_endpoints(driver, &self.endpoints, write).await?;
         let done = serde_json::json!({ "endpoint": endpoint, "epoch": self.epoch, "written": written });
         driver.write_record(&self.record, &done, consent).await
     }

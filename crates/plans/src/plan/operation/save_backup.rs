@@ -47,7 +47,7 @@ impl Operation for SaveBackup {
                 // Raft takes no snapshot while its last entry changes the members, as when autopilot has added a server again.
                 if self.complete {
                     let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
-                    try_endpoints(std::slice::from_ref(&self.endpoint), write).await?;
+                    try_endpoints(driver, std::slice::from_ref(&self.endpoint), write).await?;
                 }
                 let api = driver.backend().snapshots().ok_or("it has no snapshots")?;
                 let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };

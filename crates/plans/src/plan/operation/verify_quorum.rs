@@ -24,7 +24,7 @@ impl Operation for VerifyQuorum {
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
-        let written = try_endpoints(&self.endpoints, write).await;
+        let written = try_endpoints(driver, &self.endpoints, write).await;
         let (endpoint, key) = written.map_err(|why| format!("no write succeeds: {why}"))?;
         // An earlier attempt has written it if only the other effects of the step were missing.
         let earlier = driver.local_host()?.stat(&self.record, Deadline::after(QUERY_TIMEOUT)).await;
