@@ -27,5 +27,6 @@ cases!(passes {
     auto_unseal("test_recover.Recover.test_with_auto_unseal"),
     histories("test_recover.Histories"),
     operations_as_root("test_operate.Operate"),
+    advice("test_operate.Advice"),
     drills("test_operate.Drills"),
 });

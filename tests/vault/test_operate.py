@@ -108,6 +108,39 @@ class Operate(VaultTest):
         self.quorate("restart", "--yes", codes=[4])
 
 
+class Advice(VaultTest):
+    """Each fix is followed as it is printed."""
+
+    def test_a_removed_server_and_a_wrong_cluster_address(self):
+        self.start_cluster()
+        n1, _, n3 = self.servers
+        self.administer("sys/storage/raft/remove-peer", {"server_id": "n3"})
+        until("it knows", lambda: "vault is sealed" in (n3.dir / "log").read_text())
+        self.quorate("inspect", str(n3.dir / "log"), codes=(1, 2), says=["quorate member add"])
+        n3.lose_disk()
+        n3.configure({}, cluster_addr=f"https://{n3.host}:8209")
+        n3.start()
+        assert n3.ask("sys/storage/raft/join", {"leader_api_addr": n1.url})
+        until("it is listed", lambda: ":8209" in str(self.administer("sys/storage/raft/configuration")))
+        self.quorate("check", "--only", "seal", codes=(0, 1), says=["does not reach its `cluster_addr`"])
+        n3.kill()
+        self.quorate("member", "remove", "n3", "--yes")
+        n3.configure({})
+        self.quorate("member", "add", "n3", "--yes")
+        self.assert_whole()
+
+    def test_a_leftover_peers_file(self):
+        self.start_cluster()
+        n3, self.holds_keys = self.servers[2], False
+        n3.kill()
+        (n3.data / "raft/peers.json").write_text(json.dumps([{"id": "n3", "address": f"{n3.host}:8201"}]))
+        n3.start()
+        self.quorate("check", "--only", "seal", codes=(0, 1), says=["move the file out of raft/ first"])
+        (n3.data / "raft/peers.json").rename(n3.dir / "peers.json")
+        self.holds_keys = True
+        self.assert_whole()
+
+
 class Drills(Operator):
     def test_stuck_quorum(self):
         self.quorate("drill", "run", "stuck-quorum", "--backend", "vault", "--tls", QUORATE_VAULT=str(find_vault()))

@@ -1,7 +1,10 @@
 //! What only Vault has: the seal and the state of each server, and what the active one knows of the others. Its autopilot and its
 //! metrics come from the same libraries as those of Consul, and have their types.
 
-use super::{AutopilotConfig, AutopilotHealth, CommonFacts, ConsulMetrics, Member, Observed, TermGrowth};
+use super::{
+    AutopilotConfig, AutopilotHealth, CommonFacts, ConsulMetrics, Member, Observed, TermGrowth, Workload,
+};
+use crate::quote::shell_join;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -82,6 +85,20 @@ pub struct VaultLeader {
     pub api_address: String,
     /// `HOST:PORT`, as in Raft's configuration.
     pub cluster_address: String,
+}
+
+/// What a key holder types. The address of a pod or a container exists only inside its network.
+pub fn format_unseal_command(endpoint: &str, workload: Option<&Workload>) -> String {
+    let address = shell_join(&[format!("-address={endpoint}")]);
+    let contained = workload.and_then(|workload| Some((workload, workload.find_container_at(endpoint)?)));
+    let Some((workload, container)) = contained else { return format!("vault operator unseal {address}") };
+    let name = shell_join(std::slice::from_ref(&container.name));
+    let engine = if workload.place.starts_with("podman:") { "podman" } else { "docker" };
+    match &workload.stateful_set {
+        // The Helm charts set VAULT_ADDR in the pod.
+        Some(set) => format!("{} exec -it {name} -- vault operator unseal", set.kubectl),
+        None => format!("{engine} exec -it {name} vault operator unseal {address}"),
+    }
 }
 
 impl VaultState {

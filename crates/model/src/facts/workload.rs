@@ -183,9 +183,12 @@ impl Workload {
 
     /// Whether its host is one of the containers. quorate connects to no other.
     pub fn has_url(&self, url: &str) -> bool {
-        parse_address(url).is_some_and(|address| {
-            self.containers.iter().any(|one| is_among_hosts(&one.hosts, &address.host))
-        })
+        self.find_container_at(url).is_some()
+    }
+
+    pub(super) fn find_container_at(&self, url: &str) -> Option<&ServerContainer> {
+        let address = parse_address(url)?;
+        self.containers.iter().find(|one| is_among_hosts(&one.hosts, &address.host))
     }
 
     /// An IP address comes last: a new pod can get that of a lost one.

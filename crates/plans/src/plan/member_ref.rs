@@ -63,7 +63,7 @@ impl MemberRef {
             }
             _ if !member.reachable => Err(Delay::Surprise(format!("{name} does not answer"))),
             _ if member.role == Role::Sealed => {
-                Err(Delay::Expected(describe_sealed(name, &self.endpoint, None)))
+                Err(Delay::Expected(describe_sealed(name, &self.endpoint, None, facts.workload.as_ref())))
             }
             _ if member.role == Role::Uninitialized => Err(Delay::Surprise(format!("{name} has no data"))),
             _ if member.leader == Observed::Known(None) => {

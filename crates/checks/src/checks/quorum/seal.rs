@@ -1,8 +1,7 @@
-use crate::facts::{CommonFacts, Member, VaultFacts, VaultServer, VaultState};
+use crate::facts::{CommonFacts, Member, VaultFacts, VaultServer, VaultState, format_unseal_command};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
-use crate::quote::shell_join;
 
 pub(super) const CHECK: Check = Check {
     slug: "seal",
@@ -26,8 +25,13 @@ pub(super) const CHECK: Check = Check {
 pub(in crate::checks) const FOLLOWS: &str =
     "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them.";
 
-const UNSEAL: &str = "Each key holder runs `vault operator unseal {address}`, and enters a key.";
-const MIGRATE: &str = "If the seal is meant to change, each key holder runs `vault operator unseal -migrate {address}`. \
+const UNSEAL: &str = "Each key holder runs `{unseal}`, and enters a key.";
+const UNSEAL_JOINER: &str = "Each key holder runs `{unseal}`, and enters a key. If they have done that, the active server does not \
+                    reach its `cluster_addr`. Open that port; or stop the server, run `quorate member remove`, correct the \
+                    setting, and run `quorate member add`.";
+const READ_PEERS_FILE: &str = "Its unseal forces the member list of that file. Unless you are recovering the cluster by hand, move \
+                    the file out of raft/ first. Then each key holder runs `{unseal}`.";
+const MIGRATE: &str = "If the seal is meant to change, each key holder runs `{unseal} -migrate`. \
                     Otherwise put the earlier `seal` back into its settings, and start it again.";
 const REPAIR_SEAL: &str = "Its log says why its {seal} seal fails: `quorate inspect LOGFILE`. Recovery keys are no substitute \
                     for that service. If it was sealed by hand, restart it.";
@@ -42,7 +46,7 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let severity =
         if quorum::assess_quorum(facts).state.is_serving() { Severity::Warning } else { Severity::Critical };
     let mut tally = each_member(vault.list_answers(facts), Severity::Critical, |(member, server), tally| {
-        tally.add_problems(describe_server(vault, member, server, severity));
+        tally.add_problems(describe_server(vault, facts, member, server, severity));
     });
     if let Some(server) = vault.servers.first() {
         tally.add_evidence("seal", server.seal.kind.as_str());
@@ -52,21 +56,29 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 
 fn describe_server(
     vault: &VaultFacts,
+    facts: &CommonFacts,
     member: &Member,
     server: &VaultServer,
     severity: Severity,
 ) -> Option<Problem> {
     let seal = &server.seal;
+    let is_in_recovery = facts.list_open_runs().iter().any(|run| run.is_recovery);
     let is_new = vault.servers.iter().all(|other| other.state == VaultState::Uninitialized);
     let (message, remedy) = match server.state {
         VaultState::Active | VaultState::Standby => return None,
         VaultState::Sealed if seal.is_migrating => {
             ("sealed: its settings have another seal than its data", MIGRATE)
         }
+        VaultState::Sealed if server.has_peers_file == Some(true) && !is_in_recovery => {
+            ("sealed, with a raft/peers.json", READ_PEERS_FILE)
+        }
         VaultState::Sealed if seal.is_automatic => {
             ("sealed: its {seal} seal has not unsealed it", REPAIR_SEAL)
         }
-        VaultState::Sealed => ("sealed: it has been given {given} of {threshold} keys", UNSEAL),
+        VaultState::Sealed => (
+            "sealed: it has been given {given} of {threshold} keys",
+            if member.voter || member.peer_urls.is_empty() { UNSEAL } else { UNSEAL_JOINER },
+        ),
         VaultState::Uninitialized => (
             "not initialized: it has no data, and has joined no cluster",
             if is_new { INITIALIZE } else { REPLACE },
@@ -77,6 +89,41 @@ fn describe_server(
         .with_value("seal", seal.kind.as_str())
         .with_value("given", seal.progress)
         .with_value("threshold", seal.threshold)
-        .with_value("address", shell_join(&[format!("-address={}", server.endpoint)]));
+        .with_value("unseal", format_unseal_command(&server.endpoint, facts.workload.as_ref()));
     Some(problem.with_remedy(remedy))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checks::testing::vault_cluster;
+    use crate::facts::{NativeFacts, ServerContainer, StatefulSet, Workload};
+
+    #[test]
+    fn the_fix_of_a_sealed_server_depends_on_its_place_and_its_files() {
+        let advise = |change: fn(&mut VaultServer, &mut CommonFacts)| {
+            let mut sample = vault_cluster(3);
+            let NativeFacts::Vault(vault) = &mut sample.0.native else { unreachable!("facts of Vault") };
+            vault.servers[2].state = VaultState::Sealed;
+            change(&mut vault.servers[2], &mut sample.0.common);
+            format!("{:?}", sample.run_check(&CHECK))
+        };
+        assert!(advise(|_, _| ()).contains("vault operator unseal -address=http"));
+        assert!(advise(|server, _| server.has_peers_file = Some(true)).contains(READ_PEERS_FILE));
+        assert!(advise(|_, facts| facts.members[2].voter = false).contains(UNSEAL_JOINER));
+        let in_pod = advise(|server, facts| {
+            server.endpoint = "http://v-2:8200".into();
+            facts.members[2].endpoint = Some(server.endpoint.clone());
+            facts.workload = Some(Workload {
+                containers: vec![ServerContainer {
+                    name: "v-2".into(),
+                    hosts: vec!["v-2".into()],
+                    ..Default::default()
+                }],
+                stateful_set: Some(StatefulSet { kubectl: "kubectl -n a".into(), ..Default::default() }),
+                ..Default::default()
+            });
+        });
+        assert!(in_pod.contains("kubectl -n a exec -it v-2 -- vault operator unseal"), "{in_pod}");
+    }
 }

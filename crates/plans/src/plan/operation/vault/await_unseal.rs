@@ -1,8 +1,8 @@
 use crate::backend::vault::JoinRequest;
-use crate::facts::{VaultSeal, VaultServer, VaultState};
+use crate::facts::{VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
-use crate::{diagnostic, interrupt, quote};
+use crate::{diagnostic, interrupt};
 use futures_util::future::join_all;
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ impl Operation for AwaitUnseal {
             .through
             .first()
             .map(|active| to_argv(["vault", "operator", "raft", "join", &address, active]));
-        join.into_iter().chain([unseal_command(&self.endpoint)]).collect()
+        join.into_iter().chain([to_argv(["vault", "operator", "unseal", &address])]).collect()
     }
 
     fn resources(&self) -> Vec<Resource<'_>> {
@@ -126,14 +126,15 @@ impl AwaitUnseal {
                 ),
             }));
         }
+        let workload = driver.target.containers.as_ref().map(|containers| containers.platform.describe());
         if self.through.is_empty() {
-            self.judge_only_voter(&own)
+            self.judge_only_voter(&own, workload.as_ref())
         } else {
-            self.judge_joiner(&own, &others, goal)
+            self.judge_joiner(&own, &others, goal, workload.as_ref())
         }
     }
 
-    fn judge_only_voter(&self, own: &VaultServer) -> Result<(), Wait> {
+    fn judge_only_voter(&self, own: &VaultServer, workload: Option<&Workload>) -> Result<(), Wait> {
         let name = &self.name;
         let found = own.leader.as_ref().map(|leader| &leader.cluster_address);
         match (own.state, self.address.as_ref().zip(found)) {
@@ -141,7 +142,7 @@ impl AwaitUnseal {
                 "{name} has the cluster address {found}, not {assumed}. Roll back, start it without data, and make a new plan"
             ))),
             (VaultState::Active, _) => Ok(()),
-            (VaultState::Sealed, _) => Err(wait_for_seal(name, own)),
+            (VaultState::Sealed, _) => Err(wait_for_seal(name, own, workload)),
             (VaultState::Standby, _) => {
                 Err(Wait::ForServer(format!("{name} is unsealed, but not active yet")))
             }
@@ -157,6 +158,7 @@ impl AwaitUnseal {
         own: &VaultServer,
         others: &[VaultServer],
         goal: &mut Option<u64>,
+        workload: Option<&Workload>,
     ) -> Result<(), Wait> {
         let name = &self.name;
         if others.iter().any(|other| {
@@ -170,7 +172,7 @@ impl AwaitUnseal {
         match (own.state, find_active(others)) {
             (VaultState::Active, None) if others.iter().any(has_same_leader) => Ok(()),
             (VaultState::Removed, _) => Err(Wait::InVain(format!("{name} was removed from the cluster"))),
-            (VaultState::Sealed, Some(_)) => Err(wait_for_seal(name, own)),
+            (VaultState::Sealed, Some(_)) => Err(wait_for_seal(name, own, workload)),
             (VaultState::Standby, Some(active)) if has_same_leader(active) => {
                 *goal = goal.or(active.applied_index);
                 let has_caught_up = goal.is_some() && own.applied_index >= *goal;
@@ -181,7 +183,7 @@ impl AwaitUnseal {
             }
             (_, None) => {
                 Err(match others.iter().chain([own]).find(|server| server.state == VaultState::Sealed) {
-                    Some(sealed) => wait_for_seal("a voter", sealed),
+                    Some(sealed) => wait_for_seal("a voter", sealed, workload),
                     None => Wait::ForServer("no server is active".to_owned()),
                 })
             }
@@ -193,17 +195,18 @@ fn find_active(servers: &[VaultServer]) -> Option<&VaultServer> {
     servers.iter().find(|server| server.state == VaultState::Active)
 }
 
-fn wait_for_seal(name: &str, server: &VaultServer) -> Wait {
-    let why = describe_sealed(name, &server.endpoint, Some(&server.seal));
+fn wait_for_seal(name: &str, server: &VaultServer, workload: Option<&Workload>) -> Wait {
+    let why = describe_sealed(name, &server.endpoint, Some(&server.seal), workload);
     if server.seal.is_automatic { Wait::ForServer(why) } else { Wait::ForKeys(why) }
 }
 
-fn unseal_command(endpoint: &str) -> Vec<String> {
-    to_argv(["vault", "operator", "unseal", &format!("-address={endpoint}")])
-}
-
-pub(crate) fn describe_sealed(name: &str, endpoint: &str, seal: Option<&VaultSeal>) -> String {
-    let command = quote::shell_join(&unseal_command(endpoint));
+pub(crate) fn describe_sealed(
+    name: &str,
+    endpoint: &str,
+    seal: Option<&VaultSeal>,
+    workload: Option<&Workload>,
+) -> String {
+    let command = format_unseal_command(endpoint, workload);
     match seal {
         Some(seal) if seal.is_automatic => format!("{name} is sealed until its {} seal answers", seal.kind),
         Some(seal) => {
@@ -241,7 +244,8 @@ mod tests {
 
     #[test]
     fn a_joiner_serves_only_behind_the_active_server_of_its_cluster() {
-        let judge = |own| step().judge_joiner(&own, &[server(VaultState::Active, "n1:1", 9)], &mut None);
+        let judge =
+            |own| step().judge_joiner(&own, &[server(VaultState::Active, "n1:1", 9)], &mut None, None);
         assert_eq!(judge(server(VaultState::Standby, "n1:1", 9)), Ok(()));
         assert!(matches!(judge(server(VaultState::Standby, "n1:1", 8)), Err(Wait::ForServer(_))));
         assert!(matches!(judge(server(VaultState::Standby, "old:1", 99)), Err(Wait::ForServer(_))));
@@ -254,9 +258,9 @@ mod tests {
 
     #[test]
     fn an_assumed_address_is_verified() {
-        assert_eq!(step().judge_only_voter(&server(VaultState::Active, "n2:1", 9)), Ok(()));
+        assert_eq!(step().judge_only_voter(&server(VaultState::Active, "n2:1", 9), None), Ok(()));
         assert!(matches!(
-            step().judge_only_voter(&server(VaultState::Active, "n2:2", 9)),
+            step().judge_only_voter(&server(VaultState::Active, "n2:2", 9), None),
             Err(Wait::InVain(_))
         ));
     }
