@@ -97,6 +97,12 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         let is_hung = |voter: &&Member| {
             voter.trouble.as_ref().is_some_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
         };
+        let fails_at_tls = |voter: &&Member| {
+            voter.trouble.as_ref().is_some_and(|Trouble { kind, .. }| {
+                kind.is_about_certificate()
+                    || matches!(kind, TroubleKind::PlaintextOnTls | TroubleKind::TlsOnPlaintext)
+            })
+        };
         let is_busy = |voter: &&Member| voter.trouble.as_ref().is_some_and(Trouble::is_defragmenting);
         let busy = silent.iter().copied().filter(is_busy).map(|voter| Hazard::Removal(voter.id.clone()));
         let problem = problem.with_hazards(busy);
@@ -106,6 +112,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             problem.with_remedy(super::unstarted_member::LEAVE_OTHER_CLUSTER)
         } else if silent.iter().all(is_unasked) {
             problem.with_remedy(VOTER_NOT_ASKED)
+        } else if silent.iter().all(fails_at_tls) {
+            problem.with_remedy(TLS_FAILS)
         } else if silent.iter().all(is_hung) {
             problem.with_remedy(VOTER_HANGS)
         } else {
@@ -135,6 +143,9 @@ const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be
                                the client address of every voter, separated by commas or in the config file, or run \
                                the check on their machines.";
 
+const TLS_FAILS: &str = "The missing voter is running, but TLS between this machine and it fails. Check the scheme of its \
+                         endpoint, and the certificates of both sides.";
+
 const VOTER_IS_EMPTY: &str = "The missing voter runs without its data: see seal.";
 
 const VOTER_HANGS: &str = "The missing voter accepts connections and does not answer: it may be paused, or wait for its \
@@ -163,6 +174,12 @@ mod tests {
             format!("{:?}", judge(&facts.common, &Policy::default(), facts.taken_at))
         };
         assert!(advise(TroubleKind::AddressUnknown).contains("may be running"));
+        assert!(
+            [TroubleKind::PlaintextOnTls, TroubleKind::WrongCa]
+                .map(advise)
+                .iter()
+                .all(|text| text.contains(TLS_FAILS))
+        );
         assert!(!advise(TroubleKind::ConnectionRefused).contains("may be running"));
     }
 
