@@ -129,6 +129,37 @@ class Advice(VaultTest):
         self.quorate("member", "add", "n3", "--yes")
         self.assert_whole()
 
+    def test_all_addresses_have_changed(self):
+        self.start_cluster()
+        for server in self.servers:
+            server.kill()
+        for server in self.servers:
+            server.host += "0"
+            server.url = f"http://{server.host}:8200"
+            server.configure({})
+            server.start()
+        self.declare(self.servers)
+        until("all are unsealed", lambda: all(server.ask("sys/leader") for server in self.servers))
+        self.quorate("check", codes=[2], says=["if those have changed"])
+        self.quorate("recover", "run", "--yes", codes=[4], says=["vault-stuck-quorum"])
+        self.quorate("inspect", str(self.servers[0].data), says=["term"])
+        for server in self.servers[1:]:
+            server.kill()
+        self.quorate("recover", "run", "--yes", "--assume-dead=n2,n3")
+        self.assert_whole()
+
+    def test_a_broken_audit_device(self):
+        self.start_cluster(1)
+        self.administer("sys/audit/file", {"type": "file", "options": {"file_path": str(self.dir / "audit/log")}})
+        self.servers[0].kill()
+        (self.dir / "audit").rename(self.dir / "audit.old")
+        (self.dir / "audit").touch()
+        self.servers[0].start()
+        until("it fails", lambda: "failed to setup audit" in (self.servers[0].dir / "log").read_text())
+        self.quorate("check", codes=[2], says=["cannot open its audit log"])
+        (self.dir / "audit").unlink()
+        self.assert_whole()
+
     def test_a_leftover_peers_file(self):
         self.start_cluster()
         n3, self.holds_keys = self.servers[2], False

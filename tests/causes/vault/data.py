@@ -104,3 +104,17 @@ def peers_json_without_ids():
         json.dumps([{"id": server.name, "address": f"{server.address}:8201"}])
     )
     server.stop().start().wait_until_serving()
+
+
+@provokes("audit-device-failed")
+def audit_directory_is_a_file():
+    server = Server().start().wait_until_serving()
+    directory = server.data.with_name("audit")
+    options = {"file_path": str(directory / "audit.log")}
+    server.request("sys/audit/file", {"type": "file", "options": options})
+    server.stop()
+    directory.rename(directory.with_name("audit.old"))
+    directory.touch()
+    yield server.start().unseal().wait_for_line("failed to setup audit table").log
+    directory.unlink()
+    server.wait_until_serving()

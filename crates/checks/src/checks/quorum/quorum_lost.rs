@@ -86,9 +86,9 @@ const START_AND_UNSEAL: LossRemedy = loss_remedy!(
                     run` shows the plan and asks first."
 );
 
-const CONNECT_UNSEALED: &str = "Enough voters are unsealed, so recover nothing. Check that each reaches the cluster port (8201) of \
-                    the others, at the address that `quorate inspect DATA_DIR` lists. `quorate inspect LOGFILE` says \
-                    what fails.";
+const CONNECT_UNSEALED: &str = "Enough voters are unsealed, and have their data. `quorate inspect LOGFILE` says why none stays \
+    active. Each must reach the others at the addresses that `quorate inspect DATA_DIR` lists; the runbook has the steps if those \
+    have changed.";
 
 /// Whether this remedy of the check offers a recovery.
 pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {

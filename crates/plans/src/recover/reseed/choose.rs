@@ -180,7 +180,10 @@ fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
         JoinMethod::ByGossip => {
             "If their addresses have changed, run `consul join ADDRESS` on one of them for each other one."
         }
-        JoinMethod::ByRequest => "Unseal each that is sealed: `vault operator unseal`.",
+        JoinMethod::ByRequest => {
+            "Unseal each that is sealed: `vault operator unseal`. If their addresses have changed: \
+             `quorate runbook show vault-stuck-quorum`."
+        }
         JoinMethod::ByNumber | JoinMethod::AsLearner => {
             "If their addresses have changed, correct the `server.N` lines on each of them, and restart it."
         }
