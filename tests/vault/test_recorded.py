@@ -134,6 +134,10 @@ class Files(Operator):
         self.assertEqual([server["id"] for server in files["data"]["servers"]], ["n1", "n2", "n3"])
         self.assertEqual(files["data"]["index"], files["log"]["last"])
         self.quorate("inspect", "data", "--log", "--prefix", "logical/", says=["put logical/"])
+        whole = (self.dir / "data/vault.db").read_bytes()
+        (self.dir / "data/vault.db").write_bytes(whole[:8192].ljust(len(whole), b"\0"))
+        damages = [str(one) for one in json.loads(self.quorate("inspect", "data", "-o", "json", codes=[2]))["damages"]]
+        self.assertCountEqual(damages, set(damages))
         (self.dir / "data/vault.db").write_bytes((self.dir / "data/vault.db").read_bytes()[:9000])
         self.quorate("inspect", "data", codes=[2], says=["vault.db"])
 

@@ -86,7 +86,13 @@ fn read_setting<T: Message + Default>(database: &Database<'_>, key: &[u8]) -> Re
 pub fn read_database(database: &Database<'_>) -> (VaultData, Damages) {
     let mut tally = EntryTally::default();
     let mut damages = database.walk_buckets(&mut tally).damages;
-    let position = read_position(database).map_err(|damage| damages.push(damage)).unwrap_or_default();
+    let position = read_position(database).unwrap_or_else(|damage| {
+        // The walk has passed the same pages.
+        if !damages.first.contains(&damage) {
+            damages.push(damage);
+        }
+        AppliedPosition::default()
+    });
     (VaultData { servers: position.servers, ..tally.into_data(position.term, position.index) }, damages)
 }
 
