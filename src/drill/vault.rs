@@ -27,6 +27,8 @@ use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
+/// The program `vault` exits with it if the server has refused a request.
+const SERVER_ERROR_CODE: i32 = 2;
 const UNSEALS: &str = "its keys unseal the backup";
 
 pub(super) struct VaultSystem;
@@ -177,12 +179,7 @@ impl DrillContext<'_> {
         began: u64,
     ) -> Result<(), ScenarioError> {
         let unsealed = self.timeline.time_phase("unseal", self.await_key_holders(member)).await;
-        if let Err(ScenarioError(why)) = unsealed {
-            let held = if self.request.unseal_with.is_some() {
-                ExpectationResult::No
-            } else {
-                ExpectationResult::Unseen
-            };
+        if let Err((held, why)) = unsealed {
             self.record_expectation(UNSEALS, held, why);
             return Ok(());
         }
@@ -207,7 +204,12 @@ impl DrillContext<'_> {
         self.run_verify_command().await
     }
 
-    async fn await_key_holders(&self, member: &LabMember) -> Result<VaultServer, ScenarioError> {
+    /// Only keys that the server has been given speak against the backup.
+    async fn await_key_holders(
+        &self,
+        member: &LabMember,
+    ) -> Result<VaultServer, (ExpectationResult, String)> {
+        let mut held = ExpectationResult::Unseen;
         let mut deadline = Deadline::after(self.request.max_outage);
         if let Some(line) = &self.request.unseal_with {
             // Neither the line nor its output is kept: both can contain a key.
@@ -221,9 +223,13 @@ impl DrillContext<'_> {
             let status = deadline
                 .run(command.status())
                 .await
-                .ok_or_else(|| ScenarioError("the --unseal-with command has not ended".into()))??;
+                .ok_or_else(|| (held, "the --unseal-with command has not ended".to_owned()))?
+                .map_err(|error| (held, error.to_string()))?;
+            if matches!(status.code(), Some(0 | SERVER_ERROR_CODE)) {
+                held = ExpectationResult::No;
+            }
             if !status.success() {
-                return Err(ScenarioError(format!("the --unseal-with command failed ({status})")));
+                return Err((held, format!("the --unseal-with command failed ({status})")));
             }
             deadline = Deadline::after(STATUS_TIMEOUT);
         } else {
@@ -235,7 +241,9 @@ impl DrillContext<'_> {
                 quote::shell_join(&options)
             ));
         }
-        await_status(self, member, deadline, |server| server.state.is_unsealed()).await
+        await_status(self, member, deadline, |server| server.state.is_unsealed())
+            .await
+            .map_err(|ScenarioError(why)| (held, why))
     }
 }
 

@@ -93,6 +93,7 @@ class Operate(VaultTest):
         audit.setblocking(False)
         self.assertRaises(BlockingIOError, audit.accept)
         self.quorate(*drill, "--unseal-with", unseal.replace("cat", "head -1"), codes=[2], says=["1 of 2 keys"])
+        self.quorate(*drill, "--unseal-with", "./missing", codes=[3], says=["command failed"])
         self.quorate(*drill, "--max-outage", "2s", codes=[3], says=["vault operator unseal"])
         self.assert_no_secret_is_kept()
 
