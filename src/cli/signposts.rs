@@ -10,7 +10,7 @@ const LIST_BACKUPS: &str = "`quorate snapshot list` lists the backups";
 const PRUNE: &str = "`quorate snapshot prune DIR --keep-last 7` deletes old backups";
 
 /// The command before the word, or nothing; the words; and the hint.
-const SIGNPOSTS: [(&str, &[&str], &str); 14] = [
+const SIGNPOSTS: [(&str, &[&str], &str); 13] = [
     ("", &["health", "healthy", "ruok", "validate"], "`quorate check` judges the health of a cluster"),
     (
         "",
@@ -30,7 +30,6 @@ const SIGNPOSTS: [(&str, &[&str], &str); 14] = [
     ("", &["restore"], RESTORE),
     ("", &["snapshots", "backups"], LIST_BACKUPS),
     ("", &["forget", "prune"], PRUNE),
-    ("snapshot", &["restore"], RESTORE),
     (
         "snapshot",
         &["status", "check"],
@@ -39,11 +38,32 @@ const SIGNPOSTS: [(&str, &[&str], &str); 14] = [
     ("snapshot", &["forget", "delete"], PRUNE),
 ];
 
+/// `snapshot restore` of etcdutl and consul replaces all data. Ours writes chosen keys.
+fn explain_restore(error: &clap::Error, args: &[OsString]) -> Option<Failure> {
+    args.windows(2).find(|pair| *pair == ["snapshot", "restore"])?;
+    let message = match (error.kind(), error.get(ContextKind::InvalidArg)?) {
+        (ErrorKind::MissingRequiredArgument, ContextValue::Strings(names)) if *names == ["<BACKUP>"] => {
+            "no backup is given"
+        }
+        (ErrorKind::UnknownArgument, _)
+            if args.iter().any(|word| word.to_string_lossy().starts_with("--data-dir")) =>
+        {
+            "`snapshot restore` makes no data directory"
+        }
+        _ => return None,
+    };
+    Some(
+        Failure::usage(message)
+            .hint("`quorate snapshot restore BACKUP --prefix PREFIX` writes chosen keys back")
+            .hint(RESTORE),
+    )
+}
+
 pub(super) fn find_signpost(error: &clap::Error, args: &[OsString]) -> Option<Failure> {
     let Some(ContextValue::String(word)) =
         error.get(ContextKind::InvalidSubcommand).filter(|_| error.kind() == ErrorKind::InvalidSubcommand)
     else {
-        return None;
+        return explain_restore(error, args);
     };
     let tree = super::command_tree();
     let mut before = args.iter().skip(1).filter_map(|word| word.to_str()).take_while(|other| other != word);
@@ -54,4 +74,21 @@ pub(super) fn find_signpost(error: &clap::Error, args: &[OsString]) -> Option<Fa
         Failure::usage(format!("there is no command `{}`", format!("{parent} {word}").trim_start()))
             .hint(*hint),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_restore_in_the_manner_of_etcdutl_leads_to_recover() {
+        let leads_on = |line: &str| {
+            let args: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+            let error = crate::cli::command_tree().try_get_matches_from(&args).expect_err("a refusal");
+            format!("{:?}", find_signpost(&error, &args)).contains(RESTORE)
+        };
+        assert!(leads_on("quorate snapshot restore"));
+        assert!(leads_on("quorate snapshot restore a.db --data-dir=d"));
+        assert!(!leads_on("quorate snapshot restore a.db --prefx a"));
+    }
 }
