@@ -17,7 +17,7 @@ pub fn damaged_snapshot_files() -> [ZookeeperFiles; 2] {
     [files(Some(tree)), files(None)]
 }
 
-/// A healthy ZooKeeper 3.9.5 ensemble of `n` servers `n1`…, ids `1`…; `n1` leads. TLS everywhere; the
+/// A healthy ZooKeeper 3.9.7 ensemble of `n` servers `n1`…, ids `1`…; `n1` leads. TLS everywhere; the
 /// AdminServers listen on loopback only.
 pub fn zookeeper_ensemble(n: usize) -> TestFacts {
     let ids: Vec<String> = (1..=n).map(|i| i.to_string()).collect();
@@ -108,7 +108,7 @@ fn zookeeper_common_member(id: &str) -> Member {
         peer_urls: vec![format!("10.0.0.{id}:2888"), format!("10.0.0.{id}:3888")],
         endpoint: Some(format!("10.0.0.{id}:2281")),
         reachable: true,
-        version: Observed::Known("3.9.5".into()),
+        version: Observed::Known("3.9.7".into()),
         leader: Observed::Known(Some("1".into())),
         term: Observed::Known(1),
         quorum_read: Observed::Known(QuorumRead::Served { ms: 1.0 }),
@@ -173,7 +173,7 @@ fn zookeeper_member(id: &str, config: &ZookeeperConfig) -> ZookeeperMember {
         not_serving: false,
         srvr: Observed::Known(ZookeeperSrvr {
             is_keeper: false,
-            version: "3.9.5".into(),
+            version: "3.9.7".into(),
             mode: if leads { "leader" } else { "follower" }.into(),
             read_only: false,
             zxid,

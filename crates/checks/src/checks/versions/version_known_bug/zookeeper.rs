@@ -49,11 +49,10 @@ mod tests {
 
     #[test]
     fn only_silent_loss_is_critical() {
-        assert_problems(&CHECK, &with_version("3.9.6"), &[]);
-        assert_problems(&CHECK, &with_version("3.9.5"), &[]);
-        assert_problems(&CHECK, &with_version("3.8.6"), &[]);
+        assert_problems(&CHECK, &with_version("3.9.7"), &[]);
+        assert_problems(&CHECK, &with_version("3.8.8"), &[]);
         assert_problems(&CHECK, &with_version("3.9.3"), &[Critical]);
-        for warned in ["3.9.4", "3.9.2", "3.8.3", "3.8.0", "3.7.2", "3.6.4", "3.5.10"] {
+        for warned in ["3.9.6", "3.9.4", "3.9.2", "3.8.7", "3.8.3", "3.8.0", "3.7.2", "3.6.4", "3.5.10"] {
             assert_problems(&CHECK, &with_version(warned), &[Warning]);
         }
         assert_unknown(&CHECK, &with_version("3.10.0"), Severity::Info);
@@ -63,7 +62,9 @@ mod tests {
 
     #[test]
     fn a_logged_password_is_reported() {
-        for (version, expected) in [("3.9.5", &[Warning][..]), ("3.9.6", &[]), ("3.8.6", &[Warning])] {
+        // Before 3.9.7 and 3.8.8, one warning is for the other known bugs.
+        let cases = [("3.9.5", &[Warning, Warning][..]), ("3.9.6", &[Warning]), ("3.8.6", &[Warning; 2])];
+        for (version, expected) in cases {
             let mut sample = with_version(version);
             sample.set_file_setting("n2", "metricsProvider.ssl.keyStore.password", Some("(set)"));
             assert_problems(&CHECK, &sample, expected);
