@@ -28,5 +28,6 @@ cases!(passes {
     histories("test_recover.Histories"),
     operations_as_root("test_operate.Operate"),
     advice("test_operate.Advice"),
+    guards("test_guards"),
     drills("test_operate.Drills"),
 });

@@ -2,7 +2,7 @@
 
 use super::identify::{find_answer, find_peer_address, list_members};
 use super::query::{Answer, query_server};
-use super::{Vault, merge, parse_address, parse_api_address};
+use super::{Vault, merge, parse_address, parse_api_address, stalls};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
@@ -32,6 +32,8 @@ pub(super) async fn observe_cluster(vault: &Vault, options: &ObserveOptions) -> 
     find_peers_files(vault, &mut answers);
     let membership = list_members(vault, &answers, last.as_ref());
     let ports = probe_cluster_ports(vault, &membership.0, &answers, deadline).await;
+    // A server that hangs may have used up the time.
+    stalls::mark_stalled(vault, &mut answers, Deadline::after(options.timeout)).await;
     merge::merge_facts(vault, options, (&answers, &ports), membership, last, deadline.elapsed_ms())
 }
 

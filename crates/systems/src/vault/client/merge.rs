@@ -174,7 +174,7 @@ impl MemberMerger<'_> {
 
     /// A standby names its last active server for as long as there is no other. That counts only if nothing contradicts it.
     fn find_leader(&self, standby: &Answer) -> Option<String> {
-        let server = standby.server.as_ref().ok()?;
+        let server = standby.server.as_ref().ok().filter(|_| !standby.details.is_stalled)?;
         let read = standby.details.read.known();
         let is_served = matches!(read, Some(QuorumRead::Served { .. }));
         let named = server.leader.as_ref().filter(|_| is_served || !server.is_cut_off)?;

@@ -9,6 +9,7 @@ mod merge;
 mod query;
 mod recovery;
 mod snapshots;
+mod stalls;
 mod usage;
 
 pub(super) use connect::ServerApi;

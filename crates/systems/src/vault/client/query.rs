@@ -45,6 +45,8 @@ pub(super) struct Details {
     /// A standby passes the request on, so this is the list of its active server.
     pub(super) configuration: Observed<ListedMembers>,
     pub(super) read: Observed<QuorumRead>,
+    /// Whether its log is behind that of the active server, and does not grow.
+    pub(super) is_stalled: bool,
     /// Only one server is asked for it.
     pub(super) cluster: Option<ClusterView>,
     pub(super) denied: BTreeMap<String, String>,
@@ -95,10 +97,10 @@ struct SealPage {
 
 #[derive(Deserialize, Default)]
 #[serde(default)]
-struct LeaderPage {
+pub(super) struct LeaderPage {
     leader_address: String,
     leader_cluster_address: String,
-    raft_committed_index: Option<u64>,
+    pub(super) raft_committed_index: Option<u64>,
     raft_applied_index: Option<u64>,
 }
 

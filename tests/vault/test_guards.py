@@ -1,0 +1,22 @@
+"""What restarts and changes of members must refuse on real Vault clusters."""
+
+from harness import VaultTest, until
+
+
+class Guards(VaultTest):
+    def change_listener(self, server, **settings):
+        server.kill()
+        server.configure({}, listener=[{"tcp": {"address": f"{server.host}:8200", "tls_disable": True} | settings}])
+        server.start()
+        until("it is unsealed", lambda: server.health() in (200, 429))
+
+    def test_a_standby_that_receives_no_log(self):
+        self.start_cluster()
+        n1, n2, n3 = self.servers
+        self.change_listener(n3, cluster_address=f"{n3.host}:8209")
+        # Only the write of the lock leaves it behind.
+        self.quorate("member", "remove", "n2", "--yes", codes=(2, 4, 75))
+        self.quorate("check", "--only", "quorum-margin", codes=(0, 1), says=["n3 (cut off from the leader)"])
+        self.quorate("check", "--before-restart", "n2", codes=[2])
+        self.quorate("restart", "--members", "n2", "--yes", codes=[4])
+        self.assertEqual((self.count_voters(), n1.health(), n2.health()), (3, 200, 429))
