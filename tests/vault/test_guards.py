@@ -20,3 +20,15 @@ class Guards(VaultTest):
         self.quorate("check", "--before-restart", "n2", codes=[2])
         self.quorate("restart", "--members", "n2", "--yes", codes=[4])
         self.assertEqual((self.count_voters(), n1.health(), n2.health()), (3, 200, 429))
+
+    def test_redacted_addresses_are_no_obstacle(self):
+        self.start_cluster()
+        for server in self.servers[::-1]:
+            self.change_listener(server, redact_addresses=True)
+        self.write()
+        self.assert_whole()
+        self.assertEqual(self.check()["quorum"]["state"], "healthy")
+        self.quorate("restart", "--yes")
+        self.lose_quorum(self.servers[:2])
+        self.quorate("recover", "run", "--yes")
+        self.assert_whole()

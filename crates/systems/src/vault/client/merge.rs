@@ -177,6 +177,9 @@ impl MemberMerger<'_> {
         let server = standby.server.as_ref().ok().filter(|_| !standby.details.is_stalled)?;
         let read = standby.details.read.known();
         let is_served = matches!(read, Some(QuorumRead::Served { .. }));
+        if server.leader.is_none() {
+            return self.find_redacted_leader(server, is_served);
+        }
         let named = server.leader.as_ref().filter(|_| is_served || !server.is_cut_off)?;
         let api = parse_api_address(&named.api_address);
         let host = parse_cluster_address(&named.cluster_address)?.host;
@@ -211,6 +214,16 @@ impl MemberMerger<'_> {
             _ => matches!(read, Some(QuorumRead::Failed { refused: true, .. })),
         };
         (is_served || !is_gone).then(|| listed.map_or(&named.cluster_address, |(id, _)| id).clone())
+    }
+
+    /// With `redact_addresses`, no server names the active one.
+    fn find_redacted_leader(&self, standby: &VaultServer, is_served: bool) -> Option<String> {
+        self.list.iter().find_map(|(id, member)| {
+            let active = find_answer(member, self.answers)?.server.as_ref().ok()?;
+            let is_followed = is_served || active.leader.is_none() && !standby.is_cut_off;
+            (active.state == VaultState::Active && active.cluster_id == standby.cluster_id && is_followed)
+                .then(|| id.clone())
+        })
     }
 
     fn explain_silence(&self, id: &str, listed: &ListedMember, tried: Option<&Answer>) -> Trouble {

@@ -173,7 +173,8 @@ impl AwaitUnseal {
             (VaultState::Active, None) if others.iter().any(has_same_leader) => Ok(()),
             (VaultState::Removed, _) => Err(Wait::InVain(format!("{name} was removed from the cluster"))),
             (VaultState::Sealed, Some(_)) => Err(wait_for_seal(name, own, workload)),
-            (VaultState::Standby, Some(active)) if has_same_leader(active) => {
+            // With `redact_addresses`, only its index shows that it follows.
+            (VaultState::Standby, Some(active)) if has_same_leader(active) || active.leader.is_none() => {
                 *goal = goal.or(active.applied_index);
                 let has_caught_up = goal.is_some() && own.applied_index >= *goal;
                 if has_caught_up { Ok(()) } else { Err(Wait::ForServer(format!("{name} is catching up"))) }
