@@ -32,3 +32,11 @@ class Guards(VaultTest):
         self.lose_quorum(self.servers[:2])
         self.quorate("recover", "run", "--yes")
         self.assert_whole()
+
+    def test_a_member_list_that_the_token_cannot_read(self):
+        self.start_cluster()
+        self.check()
+        self.administer("auth/token/revoke", {"token": self.token})
+        self.quorate("check", "--before-restart", "n2", codes=[3], says=["valid token"])
+        self.quorate("restart", "--yes", codes=[4], says=["token"])
+        self.quorate("member", "remove", "n2", "--yes", codes=(3, 4))

@@ -126,7 +126,7 @@ pub fn lacks_address(member: &Member) -> bool {
 
 /// Whether there may be voters that nothing names: only addresses are known.
 pub fn has_unknown_voters(facts: &CommonFacts) -> bool {
-    matches!(facts.membership.known(), Some(MembershipSource::Given))
+    matches!(facts.membership.known(), Some(MembershipSource::Given)) || sealed::is_list_withheld(facts)
 }
 
 /// Whether these voters alone are a quorum.

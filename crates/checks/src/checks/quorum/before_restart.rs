@@ -184,7 +184,11 @@ fn judge_quorum_during_restart(facts: &Facts, member: &Member, policy: &Policy) 
             "this is the only voter: the cluster does not serve during its restart. If you accept that, restart it"
         }
         _ if quorum::has_unknown_voters(&facts.common) => {
-            let why = "how many voters there are: no server reports the member list. Declare all members in the config file";
+            let fix = match facts.common.backend.profile().members.starts_sealed {
+                true => "Give a valid token that may read it",
+                false => "Declare all members in the config file",
+            };
+            let why = format!("how many voters there are: no server reports the member list. {fix}");
             return Outcome::unknown(why, Severity::Critical);
         }
         _ => return judge_other_voters(facts, member, &quorum, policy),
