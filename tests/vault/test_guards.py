@@ -40,3 +40,14 @@ class Guards(VaultTest):
         self.quorate("check", "--before-restart", "n2", codes=[3], says=["valid token"])
         self.quorate("restart", "--yes", codes=[4], says=["token"])
         self.quorate("member", "remove", "n2", "--yes", codes=(3, 4))
+
+    def test_a_run_without_its_lock(self):
+        self.start_cluster()
+        self.find_active().send("DELETE", "sys/mounts/quorate", token=self.root)
+        for words in (["restart", "--dry-run"], ["restart", "--yes"], ["member", "remove", "n2", "--yes"]):
+            self.quorate(*words, codes=[4], says=["vault secrets enable -path=quorate kv-v2"])
+        self.administer("sys/mounts/quorate", {"type": "kv-v2"})
+        self.administer("quorate/config")
+        self.quorate("restart", "--dry-run")
+        self.administer("sys/policies/acl/quorate", {"policy": 'path "*" { capabilities = ["read"] }'})
+        self.quorate("restart", "--yes", codes=[4], says=["may not create quorate/data/upkeep"])

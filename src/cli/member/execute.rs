@@ -17,6 +17,7 @@ use crate::plan::driver::Timeouts;
 use crate::plan::journal::{self, Journal, MemoryStorage};
 use crate::plan::member_change::ChangeResult;
 use crate::plan::runs::RunDirs;
+use crate::plan::upkeep_lock::require_lock;
 use crate::plan::{Plan, new_run_id};
 use crate::quote;
 use crate::render::{self, Page, Style};
@@ -96,10 +97,15 @@ pub(super) fn change_list(
     }
     let done = match report.first_refusal() {
         Some((why, instead)) => Err(Failure::refused(why).hint(instead)),
-        None if order.how.dry_run || list_requests(&report).is_empty() => Ok(()),
-        None => order
-            .ask_consent("This changes the members of the cluster, as shown above.", context)
-            .and_then(|consent| run_list_changes(subject, order, &mut report, &consent, context)),
+        None if list_requests(&report).is_empty() => Ok(()),
+        None => block_on(require_lock(subject.backend.as_ref(), &subject.facts))?.and_then(|()| {
+            if order.how.dry_run {
+                return Ok(());
+            }
+            let consent =
+                order.ask_consent("This changes the members of the cluster, as shown above.", context)?;
+            run_list_changes(subject, order, &mut report, &consent, context)
+        }),
     };
     if done.is_err() && report.steps.iter().any(|step| step.outcome == ChangeOutcome::OnStart) {
         report.start = None;

@@ -20,6 +20,7 @@ use crate::plan::journal::{Journal, JournalFile};
 use crate::plan::refusal::Refusal;
 use crate::plan::rehearse::{RehearsalResult, rehearse};
 use crate::plan::runs::RunDirs;
+use crate::plan::upkeep_lock::require_lock;
 use crate::plan::{AnyCondition, Plan, Purpose, identify_cluster, new_run_id};
 use crate::recover::planning::check_credentials;
 use crate::render;
@@ -193,6 +194,7 @@ impl<'a> UpkeepRun<'a> {
     ) -> Result<(), Failure> {
         let limits = Timeouts { ready: REHEARSAL_PATIENCE, ..self.limits };
         let driver = open_driver(plan, &self.subject.target, limits, self.context)?;
+        block_on(require_lock(self.subject.backend.as_ref(), &self.subject.facts))??;
         for step in block_on(rehearse(plan, &driver))? {
             let message = match &step.verdict {
                 RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. } => continue,

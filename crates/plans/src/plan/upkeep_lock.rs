@@ -5,11 +5,12 @@ use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::executor::{Gate, GateError};
 use super::journal::{JournalLine, JournalRecord};
 use super::{AnyOperation, Plan, Purpose};
-use crate::backend::choose_voter;
 use crate::backend::upkeep_mark::{MARK_KEY, MarkHolder, UpkeepMark};
+use crate::backend::{Backend, choose_voter};
 use crate::consent::Consent;
 use crate::diagnostic;
 use crate::facts::{Facts, Quota};
+use crate::failure::Failure;
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -44,6 +45,20 @@ struct LockState {
     held: Option<(Vec<u8>, Deadline)>,
     /// Who has taken it from this process, as a phrase.
     lost_to: Option<String>,
+}
+
+/// Refuses before the confirmation where a run must not go on without the lock. Without a quorum there is none.
+pub async fn require_lock(backend: &dyn Backend, facts: &Facts) -> Result<(), Failure> {
+    let serves = crate::quorum::assess_quorum(&facts.common).state.is_serving();
+    let voter = choose_voter(backend, facts, false).filter(|_| serves);
+    let Some(endpoint) = voter.and_then(|voter| voter.endpoint.as_ref()) else { return Ok(()) };
+    backend.marks().require_mark(endpoint, Deadline::after(QUERY_TIMEOUT)).await.map_err(|trouble| {
+        Failure::refused(format!(
+            "the lock that keeps other operators out cannot be taken: {}",
+            trouble.detail
+        ))
+        .hint(format!("the rights are in `quorate runbook show {}-hardening`", backend.kind().name()))
+    })
 }
 
 impl Plan {

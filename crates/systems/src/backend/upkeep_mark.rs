@@ -75,6 +75,11 @@ impl UpkeepMark {
 
 #[async_trait(?Send)]
 pub trait MarkStore {
+    /// Fails if this login cannot set the mark, and the system allows no run without it.
+    async fn require_mark(&self, _endpoint: &str, _: Deadline) -> Result<(), Trouble> {
+        Ok(())
+    }
+
     /// What this member has; it needs no quorum.
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble>;
 

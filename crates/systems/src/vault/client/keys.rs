@@ -110,6 +110,12 @@ async fn read_versioned_mark(api: &ServerApi, deadline: Deadline) -> Result<(Opt
 
 #[async_trait(?Send)]
 impl MarkStore for Vault {
+    /// Two runs at once can seal a majority, which then stays sealed until the key holders come.
+    async fn require_mark(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
+        self.read_mark(endpoint, deadline).await?;
+        self.require_rights(endpoint, &[(MARK_PATH, "create"), (MARK_PATH, "update")], deadline).await
+    }
+
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
         Ok(read_versioned_mark(&self.open_api(endpoint)?, deadline).await?.0)
     }

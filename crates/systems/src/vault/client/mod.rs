@@ -71,7 +71,7 @@ impl Backend for Vault {
     }
 
     async fn check_recovery_login(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
-        self.require_recovery_rights(endpoint, deadline).await
+        self.require_rights(endpoint, &recovery::RECOVERY_RIGHTS, deadline).await
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {

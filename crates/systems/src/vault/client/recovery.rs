@@ -13,7 +13,7 @@ use base64::prelude::*;
 use serde_json::json;
 use std::collections::BTreeMap;
 
-const RECOVERY_RIGHTS: [(&str, &str); 3] =
+pub(super) const RECOVERY_RIGHTS: [(&str, &str); 3] =
     [(CONFIGURATION, "read"), (SNAPSHOT, "read"), (PROBE_PATH, "create")];
 
 /// Whom an empty server is to join.
@@ -65,19 +65,20 @@ impl Vault {
         }
     }
 
-    pub(super) async fn require_recovery_rights(
+    pub(super) async fn require_rights(
         &self,
         endpoint: &str,
+        rights: &[(&str, &str)],
         deadline: Deadline,
     ) -> Result<(), Trouble> {
         let path = "sys/capabilities-self";
-        let asked = json!({ "paths": RECOVERY_RIGHTS.map(|(path, _)| path) });
+        let asked = json!({ "paths": Vec::from_iter(rights.iter().map(|(path, _)| path)) });
         let granted: BTreeMap<String, Vec<String>> =
             parse_data(self.open_api(endpoint)?.write(path, &asked, deadline).await?, path)?;
         let has = |path: &str, right: &str| {
             granted.get(path).is_some_and(|all| all.iter().any(|one| one == right || one == "root"))
         };
-        match RECOVERY_RIGHTS.iter().find(|(path, right)| !has(path, right)) {
+        match rights.iter().find(|(path, right)| !has(path, right)) {
             Some((path, right)) => {
                 Err(Trouble::new(TroubleKind::PermissionDenied, format!("the token may not {right} {path}")))
             }
