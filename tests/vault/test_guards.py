@@ -15,9 +15,9 @@ class Guards(VaultTest):
         n1, n2, n3 = self.servers
         self.change_listener(n3, cluster_address=f"{n3.host}:8209")
         # Only the write of the lock leaves it behind.
-        self.quorate("member", "remove", "n2", "--yes", codes=(2, 4, 75))
+        self.quorate("member", "remove", "n2", "--yes", codes=[4], says=["only 1 would be serving"])
         self.quorate("check", "--only", "quorum-margin", codes=(0, 1), says=["n3 (cut off from the leader)"])
-        self.quorate("check", "--before-restart", "n2", codes=[2])
+        self.quorate("check", "--before-restart", "n2", codes=[4])
         self.quorate("restart", "--members", "n2", "--yes", codes=[4])
         self.assertEqual((self.count_voters(), n1.health(), n2.health()), (3, 200, 429))
 
@@ -39,7 +39,7 @@ class Guards(VaultTest):
         self.administer("auth/token/revoke", {"token": self.token})
         self.quorate("check", "--before-restart", "n2", codes=[3], says=["valid token"])
         self.quorate("restart", "--yes", codes=[4], says=["token"])
-        self.quorate("member", "remove", "n2", "--yes", codes=(3, 4))
+        self.quorate("member", "remove", "n2", "--yes", codes=[4])
 
     def test_a_run_without_its_lock(self):
         self.start_cluster()
@@ -51,3 +51,17 @@ class Guards(VaultTest):
         self.quorate("restart", "--dry-run")
         self.administer("sys/policies/acl/quorate", {"policy": 'path "*" { capabilities = ["read"] }'})
         self.quorate("restart", "--yes", codes=[4], says=["may not create quorate/data/upkeep"])
+
+    def test_a_new_server_with_the_id_of_a_member(self):
+        self.start_cluster()
+        n4 = self.add_server("n4", 4)
+        n4.configure({"node_id": "n3"})
+        self.servers.append(n4)
+        self.declare(self.servers)
+        self.quorate("member", "add", "n4", "--yes", "--timeout=20s", codes=[75], says=["has the `node_id` of n3"])
+        self.assertNotIn(f"{n4.host}:8201", str(self.administer("sys/storage/raft/configuration")))
+        n4.kill()
+        n4.configure({})
+        n4.start()
+        self.quorate("recover", "resume", "--yes")
+        self.assert_whole()

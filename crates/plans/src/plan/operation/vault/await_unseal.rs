@@ -1,4 +1,5 @@
 use crate::backend::vault::JoinRequest;
+use crate::discovery::find_servers_of;
 use crate::facts::{VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
@@ -53,6 +54,9 @@ impl Operation for AwaitUnseal {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        if !self.through.is_empty() {
+            self.check_node_id(driver).await?;
+        }
         self.wait(driver, consent).await?;
         match &self.record {
             Some(record) if !is_present(driver.local_host()?, record).await? => {
@@ -71,6 +75,33 @@ impl Operation for AwaitUnseal {
 }
 
 impl AwaitUnseal {
+    /// A server that joins with the id of a member takes its seat. Where commands start a server, only its process shows the id.
+    async fn check_node_id(&self, driver: &LiveDriver) -> Result<(), String> {
+        let declared = driver.target.members.get(&self.name).filter(|_| driver.target.containers.is_none());
+        let Some((spec, dir)) =
+            declared.and_then(|member| member.host.as_ref().zip(member.data_dir.as_ref()))
+        else {
+            return Ok(());
+        };
+        let (host, deadline) = (driver.find_host(&spec.name())?, Deadline::after(driver.limits.host));
+        let found = find_servers_of(&[driver.target.backend], host, spec, false, deadline)
+            .await
+            .map_err(error_text)?;
+        let own = found.servers.into_iter().find(|server| server.member.data_dir.as_ref() == Some(dir));
+        let Some(id) = own.and_then(|server| server.vault?.node_id).filter(|id| *id != self.name) else {
+            return Ok(());
+        };
+        let facts = driver.observe_members().await;
+        match facts.common.find_member(&id).filter(|owner| owner.name != self.name) {
+            Some(owner) => Err(format!(
+                "{} has the `node_id` of {}, and would take its place. Do not unseal it: give it an id of its own, and restart it",
+                self.name,
+                owner.label()
+            )),
+            None => Ok(()),
+        }
+    }
+
     async fn wait(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let limit = Deadline::after(driver.supervisor().map_or(KEY_HOLDER_LIMIT, |_| driver.limits.ready));
         let mut server_limit = Deadline::after(driver.limits.ready);
