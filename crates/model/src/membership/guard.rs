@@ -227,6 +227,12 @@ fn check_remove(
             member.label()
         ));
     }
+    if member.voter && member.role == Role::Sealed {
+        notes.push(format!(
+            "{} is only sealed. After its removal, it cannot return with its data.",
+            member.label()
+        ));
+    }
     if !member.voter {
         return Ok(ChangeVerdict::Allowed { notes });
     }
@@ -269,6 +275,7 @@ fn require_quorum_without_removed(
         return Ok(());
     }
     let instead = match facts.voters().find(|m| !is_serving(m) && m.id != id) {
+        Some(sealed) if sealed.role == Role::Sealed => format!("Unseal {} first.", sealed.label()),
         Some(dead) => format!(
             "Remove {} first, because it is not serving: `{}`. Or start it again.",
             dead.label(),
