@@ -353,14 +353,16 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
     if let Some(kubectl) = &context.kubectl {
         return parse_target(&kubectl.namespace.to_url(), args, config, context, search);
     }
-    if let Some(only) = config.clusters.iter().next().filter(|_| config.clusters.len() == 1) {
-        return Ok(vec![declared(only)?]);
-    }
     let asked = args
         .backend
         .as_deref()
         .and_then(BackendKind::from_name)
         .filter(|backend| vault::is_found_last(*backend));
+    let fitting =
+        || config.clusters.iter().filter(|(_, cluster)| asked.is_none_or(|asked| asked == cluster.backend));
+    if let Some(only) = fitting().next().filter(|_| fitting().count() == 1) {
+        return Ok(vec![declared(only)?]);
+    }
     for backend in
         BackendKind::ALL.into_iter().filter(|backend| asked.is_none() && !vault::is_found_last(*backend))
     {

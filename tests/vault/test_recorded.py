@@ -105,6 +105,8 @@ class Answers(Operator):
             self.check(f"vault://{host}", **both)
             self.assertEqual(self.tokens, {(host, expected)})
         self.assertEqual(self.check(VAULT_ADDR=url, CONSUL_HTTP_ADDR=f"{self.hosts[0]}:1")["backend"], "consul")
+        self.write_secret_file("quorate.toml", f'[clusters.kube]\nbackend = "etcd"\nendpoints = ["{self.hosts[0]}:1"]')
+        self.assertEqual(self.check("--backend", "vault", VAULT_ADDR=url)["backend"], "vault")
 
     def test_saved_facts_give_the_same_findings(self):
         live = self.check(self.replay("one-sealed"), "--save-facts", "facts.json", VAULT_TOKEN=TOKEN)
