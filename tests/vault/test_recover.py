@@ -140,9 +140,13 @@ class Recover(VaultTest):
     def test_restores_a_backup(self):
         self.start_cluster()
         self.restore_twice()
+        self.quorate("backup")
         nonce = self.administer("sys/rekey/init", {"secret_shares": 1, "secret_threshold": 1})["nonce"]
         self.keys = [self.administer("sys/rekey/update", {"key": key, "nonce": nonce}) for key in self.keys][-1]["keys"]
         self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["rekey", "Nothing was stopped"])
+        self.quorate("drill", "run", "readiness", "prod", codes=[2], says=["after a rekey"])
+        self.quorate("backup")
+        self.quorate("drill", "run", "readiness", "prod")
         self.lose_quorum(self.servers[:2])
         self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["no server is active", "--skip-trial"])
 

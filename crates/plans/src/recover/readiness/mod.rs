@@ -214,6 +214,21 @@ impl Survey {
                 return Precondition::new(what, String::new(), obstacles);
             }
         };
+        match trial.has_other_keys(&self.situation.facts.common).await {
+            Ok(true) => obstacles.push(Obstacle {
+                why: "the root key of the backup is not sealed like that of the cluster, as after a rekey"
+                    .to_owned(),
+                fix: "Save a new backup. Keep the earlier keys for as long as the earlier backups."
+                    .to_owned(),
+            }),
+            Err(why) if obstacles.is_empty() => {
+                return Precondition::unknown(
+                    what,
+                    format!("its keys were not compared with those of the cluster: {why}"),
+                );
+            }
+            Ok(false) | Err(_) => {}
+        }
         if let Some(compacted) = report.compacted.as_ref().filter(|_| plan.is_some() && obstacles.is_empty())
         {
             situation = situation.with_compacted(Some(&compacted.files));

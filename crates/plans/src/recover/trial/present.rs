@@ -32,7 +32,11 @@ impl Trial<'_> {
         Ok(present)
     }
 
-    async fn receive_from(&self, member: &Member, dir: &Path) -> Result<UnnamedSnapshot, Box<dyn Error>> {
+    pub(super) async fn receive_from(
+        &self,
+        member: &Member,
+        dir: &Path,
+    ) -> Result<UnnamedSnapshot, Box<dyn Error>> {
         if self.target.backend.profile().backups.format == SnapshotFormat::ServerFiles {
             let site = self.situation.sites.get(&member.name).ok_or("the host of the leader is not known")?;
             let volumes = self.target.containers.as_ref().map(|containers| containers.volumes.clone());

@@ -1,15 +1,35 @@
 //! A snapshot of Vault serves only once it is unsealed, and quorate has no keys. It is compared with the data that it replaces.
-use super::{Trial, TrialFiles, TrialReport};
-use crate::facts::VaultData;
+use super::{ClearTextDir, Trial, TrialFiles, TrialReport};
+use crate::facts::{CommonFacts, FileFacts, Role, VaultData};
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::offline::vault::verify_archive;
 use crate::value::format_count;
+use std::error::Error;
 use std::path::Path;
 
 const WITH_OLD_KEYS: &str = "if you have the keys from the time of the backup, add --skip-trial";
 
 impl Trial<'_> {
+    /// Whether the cluster has other keys by now than its backup. False for a backup that needs none.
+    pub(in crate::recover) async fn has_other_keys(
+        &self,
+        serving: &CommonFacts,
+    ) -> Result<bool, Box<dyn Error>> {
+        let Some(FileFacts::Vault(files)) = self.situation.files_backup.as_ref().map(|backup| &backup.files)
+        else {
+            return Ok(false);
+        };
+        let active = serving
+            .reachable_members()
+            .find(|member| member.role == Role::Leader)
+            .ok_or("no active server answers")?;
+        let dir = ClearTextDir::create_in(self.scratch)?;
+        let present = dir.path().join("present");
+        self.receive_from(active, dir.path()).await?.save_at(&present)?;
+        Ok(read_data(&present)?.root_key_hash != files.data.as_ref().and_then(|data| data.root_key_hash))
+    }
+
     pub(super) async fn try_vault(
         &self,
         files: &TrialFiles,
