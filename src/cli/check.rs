@@ -94,6 +94,7 @@ pub(super) struct CheckArgs {
     /// etcd snapshots and data directories: encryption at rest, members, alarms, users, readiness for an
     /// upgrade. ZooKeeper snapshots and data directories: data that a start would lose, open ACLs, values that are too large.
     /// Consul snapshots and data directories: age, readable secrets, Vault data, whether they can be restored.
+    /// Those of Vault: whether they can be restored, a leftover peers.json.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["facts", "save_facts", "targets", "endpoints", "all"])]
     snapshot: Option<PathBuf>,
     #[command(flatten)]

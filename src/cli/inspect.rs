@@ -324,7 +324,19 @@ fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     let copies = args
         .paths
         .iter()
-        .map(|path| Ok(reader.open(path)?.read_as_etcd()?))
+        .map(|path| {
+            let copy = reader.open(path)?;
+            copy.read_as_etcd().map_err(|error| match offline::detect_backend(copy.path()) {
+                Some(_) => Failure {
+                    hints: vec![
+                        "--survivors is for etcd. Inspect each copy alone, and compare where their logs end"
+                            .to_owned(),
+                    ],
+                    ..error.into()
+                },
+                None => error.into(),
+            })
+        })
         .collect::<Result<Vec<_>, Failure>>()?;
     let ranking = rank_copies(&copies, args.voters.map(usize::from))?;
     let unread = copies.iter().any(|copy| !copy.gaps.is_empty());

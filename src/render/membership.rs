@@ -149,7 +149,8 @@ pub fn write_start_instructions(start: &StartReport, page: &mut Page) {
         writeln!(page, "  {}", escape(&quote::shell_join(std::slice::from_ref(argument))));
     }
     if !start.environment.is_empty() {
-        writeln!(page, "or with these environment variables:");
+        let lead = if start.arguments.is_empty() { "\nStart the new server" } else { "or" };
+        writeln!(page, "{lead} with these environment variables:");
     }
     for (name, value) in &start.environment {
         writeln!(page, "  {}={}", escape(name), escape(&quote::shell_join(std::slice::from_ref(value))));

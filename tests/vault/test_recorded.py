@@ -82,6 +82,7 @@ class Answers(Operator):
         self.check(f"vault://{standby}", VAULT_TOKEN=TOKEN)
         self.quorate(*save, f"vault://{standby}", codes=[2], says=["follows no redirect"], VAULT_TOKEN=TOKEN)
         self.assertEqual(self.tokens, {(standby, TOKEN)})
+        self.quorate("snapshot", "save", f"vault://{active}", "./", "--all-members", codes=[64], says=["only the active"])
         self.quorate(*save, f"vault://{standby},{active}", VAULT_TOKEN=TOKEN)
         self.assertEqual(json.loads((self.dir / "a.snap.json").read_text())["schema"], "quorate.snapshot/v2")
 
@@ -136,6 +137,7 @@ class Files(Operator):
         self.assertEqual([server["id"] for server in files["data"]["servers"]], ["n1", "n2", "n3"])
         self.assertEqual(files["data"]["index"], files["log"]["last"])
         self.quorate("inspect", "data", "--log", "--prefix", "logical/", says=["put logical/"])
+        self.quorate("inspect", "--survivors", "data", codes=[64], says=["is for etcd"])
         whole = (self.dir / "data/vault.db").read_bytes()
         (self.dir / "data/vault.db").write_bytes(whole[:8192].ljust(len(whole), b"\0"))
         damages = [str(one) for one in json.loads(self.quorate("inspect", "data", "-o", "json", codes=[2]))["damages"]]

@@ -48,8 +48,8 @@ impl ChangeOptions {
 /// It joins as a learner, which receives the log but does not vote. If the config file has `host`, `data_dir` and `service`
 /// of NAME, quorate starts it there, waits until it has caught up, and gives it a vote. Old data there is renamed and kept.
 ///
-/// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`. A Consul or Vault server adds
-/// itself when it starts, and autopilot gives it a vote.
+/// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`. A Consul or Vault server with
+/// `retry_join` adds itself, and autopilot gives it a vote.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", new_member_operand),

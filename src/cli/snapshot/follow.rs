@@ -27,8 +27,9 @@ const ELECTION_TTL: Duration = Duration::from_secs(15);
 /// after they are made. `quorate snapshot rebuild` makes a snapshot of any moment from them. Of Consul and Vault it saves full snapshots
 /// only, and none while nothing changes.
 ///
-/// Run it on several machines: one is elected with a lock in the cluster, and the others wait. One that makes no progress
-/// for 30 s hands over. It needs no private key, and deletes no backup. The check `recovery-point` reports how far it is behind.
+/// Run it on several machines: except for Vault, one is elected with a lock in the cluster, and the others wait. One that makes no
+/// progress for 30 s hands over. It needs no private key, and deletes no backup.
+/// The check `recovery-point` reports how far it is behind.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(

@@ -25,7 +25,7 @@ use std::time::Duration;
 /// Save a snapshot and verify it
 ///
 /// Saves the data of the most recent member to FILE, or to a new file in DIR. The file gets its name only after
-/// all its checksums and records are verified; its manifest is FILE.json. This works without a quorum: one remaining
+/// all its checksums and records are verified; its manifest is FILE.json. Except for Vault, this needs no quorum: one remaining
 /// member is enough. A snapshot of ZooKeeper is a data directory, with which a server starts.
 ///
 /// In a bucket, or with --encrypt-to, it is compressed with zstd after it was verified in $TMPDIR. - is standard output.
@@ -62,7 +62,7 @@ pub(in crate::cli) struct SaveArgs {
     to: Option<PathBuf>,
     /// Member to save from
     ///
-    /// Give its name, id or address. Default: the most recent one that is not the leader.
+    /// Give its name, id or address. Default: the most recent one that is not the leader; for Consul and Vault, the leader.
     #[arg(long = "member", alias = "from", value_name = "MEMBER")]
     from: Option<String>,
     /// Save one snapshot per member to DIR

@@ -129,6 +129,11 @@ impl SaveRun<'_> {
     ) -> Result<(), Failure> {
         let ranked = rank_candidates(self.facts).map_err(|error| self.choose_failure(error))?;
         if self.options.all_members {
+            if self.target.backend.profile().members.starts_sealed {
+                return Err(
+                    Failure::usage("only the active server saves a snapshot").hint("leave out --all-members")
+                );
+            }
             for member in ranked {
                 let place = add_member_to_name(place, &member.label);
                 let choice = MemberChoice { member, why: "asked for with --all-members".into() };
