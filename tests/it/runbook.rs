@@ -106,7 +106,7 @@ fn every_command_of_zookeeper_in_a_page_is_one() {
         parsed += 1;
     }
     assert!(parsed > 10, "{parsed} commands");
-    const WORDS: [&str; 8] = ["srvr", "mntr", "ruok", "conf", "cons", "stat", "isro", "wchs"];
+    const WORDS: [&str; 9] = ["srvr", "mntr", "ruok", "conf", "cons", "stat", "isro", "wchs", "dump"];
     for (page, command) in by_hand("echo ") {
         let word = command.split_whitespace().nth(1).expect("a word");
         assert!(!command.contains("| nc ") || WORDS.contains(&word), "{page}: {command}");
