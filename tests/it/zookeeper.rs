@@ -81,7 +81,9 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
     let healthy = cluster.wait_until_warm().exits(0).json();
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(healthy["clusters"][0]["members"][0]["version"], "3.9.5");
-    assert_eq!((failing(&healthy, "critical"), beyond_plain(&healthy)), (vec![], vec![]), "{healthy:#}");
+    assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
+    assert_eq!(beyond_plain(&healthy), ["version-known-bug"], "{healthy:#}");
+    assert!(says(&healthy, "version-known-bug").contains("fixed in 3.9.7"), "{healthy:#}");
     assert_eq!(found(&healthy, "unknown", "critical"), [""; 0], "{healthy:#}");
 
     let leader = cluster.with_role("leader").remove(0);
