@@ -23,8 +23,7 @@ pub(super) const CHECK: Check = Check {
             etcd: "Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, `quorate member replace` removes the member \
                    first, then adds its replacement as a learner.",
             zookeeper: "Start the missing voter with its own dataDir and myid; `quorate inspect LOGFILE` says why it stopped. If its disk is lost, \
-                        `quorate member replace` starts it empty, with the same myid, while the other voters serve: it copies \
-                        the data from the leader.",
+                        `quorate member replace` lets it copy the data from the leader.",
             consul: "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, remove the server (`quorate \
                      member replace`), start a replacement with an empty data directory, and wait \
                      until it is a voter.",
