@@ -358,9 +358,8 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
         .as_deref()
         .and_then(BackendKind::from_name)
         .filter(|backend| vault::is_found_last(*backend));
-    let fitting =
-        || config.clusters.iter().filter(|(_, cluster)| asked.is_none_or(|asked| asked == cluster.backend));
-    if let Some(only) = fitting().next().filter(|_| fitting().count() == 1) {
+    let only = config.clusters.iter().next().filter(|_| config.clusters.len() == 1);
+    if let Some(only) = only.filter(|(_, cluster)| asked.is_none_or(|asked| asked == cluster.backend)) {
         return Ok(vec![declared(only)?]);
     }
     for backend in

@@ -18,6 +18,7 @@ class Guards(VaultTest):
         self.quorate("member", "remove", "n2", "--yes", codes=[4], says=["only 1 would be serving"])
         self.quorate("check", "--only", "quorum-margin", codes=(0, 1), says=["n3 (cut off from the leader)"])
         self.quorate("check", "--before-restart", "n2", codes=[4])
+        self.quorate("check", "--before-restart", "n2", "--timeout=1s", codes=(3, 4))
         self.quorate("restart", "--members", "n2", "--yes", codes=[4])
         self.assertEqual((self.count_voters(), n1.health(), n2.health()), (3, 200, 429))
 
@@ -40,6 +41,8 @@ class Guards(VaultTest):
         self.quorate("check", "--before-restart", "n2", codes=[3], says=["valid token"])
         self.quorate("restart", "--yes", codes=[4], says=["token"])
         self.quorate("member", "remove", "n2", "--yes", codes=[4])
+        self.servers[2].kill()
+        self.assertEqual(self.check()["quorum"]["state"], "at-risk")
 
     def test_a_run_without_its_lock(self):
         self.start_cluster()

@@ -7,6 +7,7 @@ mod verdict_tests;
 mod votes;
 mod vouching;
 
+pub use sealed::is_list_withheld;
 pub use vouching::{fails_read_alone, mark_stopped_member, mark_vouched_members};
 
 use crate::facts::{CommonFacts, Member, MembershipSource, Observed, QuorumRead, TroubleKind, VoteRule};
@@ -126,7 +127,7 @@ pub fn lacks_address(member: &Member) -> bool {
 
 /// Whether there may be voters that nothing names: only addresses are known.
 pub fn has_unknown_voters(facts: &CommonFacts) -> bool {
-    matches!(facts.membership.known(), Some(MembershipSource::Given)) || sealed::is_list_withheld(facts)
+    matches!(facts.membership.known(), Some(MembershipSource::Given))
 }
 
 /// Whether these voters alone are a quorum.

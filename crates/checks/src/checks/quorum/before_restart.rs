@@ -183,12 +183,12 @@ fn judge_quorum_during_restart(facts: &Facts, member: &Member, policy: &Policy) 
         _ if quorum.voters == 1 => {
             "this is the only voter: the cluster does not serve during its restart. If you accept that, restart it"
         }
+        _ if quorum::is_list_withheld(&facts.common) => {
+            let why = "how many voters there are. Give a valid token that may read the member list";
+            return Outcome::unknown(why, Severity::Critical);
+        }
         _ if quorum::has_unknown_voters(&facts.common) => {
-            let fix = match facts.common.backend.profile().members.starts_sealed {
-                true => "Give a valid token that may read it",
-                false => "Declare all members in the config file",
-            };
-            let why = format!("how many voters there are: no server reports the member list. {fix}");
+            let why = "how many voters there are: no server reports the member list. Declare all members in the config file";
             return Outcome::unknown(why, Severity::Critical);
         }
         _ => return judge_other_voters(facts, member, &quorum, policy),
@@ -221,6 +221,7 @@ fn judge_silent_member(facts: &Facts, member: &Member, quorum: &Quorum, policy: 
     let others_suffice = || {
         let others = OtherVoters::find(facts, member, quorum, policy);
         !quorum::has_unknown_voters(&facts.common)
+            && !quorum::is_list_withheld(&facts.common)
             && quorum::have_quorum(&facts.common, others.in_step.into_iter())
     };
     if is_down || !member.voter || others_suffice() {

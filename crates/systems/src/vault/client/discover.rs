@@ -32,8 +32,8 @@ pub(super) async fn observe_cluster(vault: &Vault, options: &ObserveOptions) -> 
     find_peers_files(vault, &mut answers);
     let membership = list_members(vault, &answers, last.as_ref());
     let ports = probe_cluster_ports(vault, &membership.0, &answers, deadline).await;
-    // A server that hangs may have used up the time.
-    stalls::mark_stalled(vault, &mut answers, Deadline::after(options.timeout)).await;
+
+    stalls::mark_stalled(vault, &mut answers).await;
     merge::merge_facts(vault, options, (&answers, &ports), membership, last, deadline.elapsed_ms())
 }
 

@@ -12,7 +12,9 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-pub(super) async fn mark_stalled(vault: &Vault, answers: &mut [Answer], deadline: Deadline) {
+/// It has its own time limit: a server that hangs may have used up that of the check.
+pub(super) async fn mark_stalled(vault: &Vault, answers: &mut [Answer]) {
+    let deadline = Deadline::after(2 * PATIENCE);
     let mut servers = answers.iter().filter_map(|answer| answer.server.as_ref().ok());
     let Some(active) = servers.find(|server| server.state == VaultState::Active).cloned() else { return };
     let watches = answers.iter_mut().map(async |answer| {
