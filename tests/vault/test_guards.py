@@ -66,5 +66,7 @@ class Guards(VaultTest):
         n4.kill()
         n4.configure({})
         n4.start()
+        self.write_secret_file("weak", self.administer("auth/token/create", {"policies": ["default"]})["auth"]["client_token"])
+        self.quorate("recover", "resume", "--yes", "--token-file=weak", codes=[75], says=["cannot be taken"])
         self.quorate("recover", "resume", "--yes")
         self.assert_whole()

@@ -17,7 +17,7 @@ use crate::plan::driver::Timeouts;
 use crate::plan::journal::{self, Journal, MemoryStorage};
 use crate::plan::member_change::ChangeResult;
 use crate::plan::runs::RunDirs;
-use crate::plan::upkeep_lock::require_lock;
+use crate::plan::upkeep_lock::{change_needs_lock, require_lock};
 use crate::plan::{Plan, new_run_id};
 use crate::quote;
 use crate::render::{self, Page, Style};
@@ -98,7 +98,7 @@ pub(super) fn change_list(
     let done = match report.first_refusal() {
         Some((why, instead)) => Err(Failure::refused(why).hint(instead)),
         None if list_requests(&report).is_empty() => Ok(()),
-        None => block_on(require_lock(subject.backend.as_ref(), &subject.facts))?.and_then(|()| {
+        None => check_lock(subject, &report).and_then(|()| {
             if order.how.dry_run {
                 return Ok(());
             }
@@ -123,6 +123,13 @@ pub(super) fn change_list(
         }
     })?;
     done.map(|()| 0)
+}
+
+fn check_lock(subject: &ObservedCluster, report: &ChangeReport) -> Result<(), Failure> {
+    match list_requests(report).iter().any(|(change, _)| change_needs_lock(change)) {
+        true => block_on(require_lock(subject.backend.as_ref(), &subject.facts))?,
+        false => Ok(()),
+    }
 }
 
 /// The changes that the servers are asked for, each with its words.

@@ -106,7 +106,7 @@ impl RunSession<'_> {
         let steps = async {
             // A rollback starts members again, and waits for nobody.
             if self.way != RunMode::Rollback {
-                lock.acquire(consent, &has_ended).await.map_err(GateError::LockHeld)?;
+                lock.acquire(consent, &has_ended).await?;
             }
             let steps = async {
                 if let Some(copy) = &copy {

@@ -53,21 +53,19 @@ pub async fn require_lock(backend: &dyn Backend, facts: &Facts) -> Result<(), Fa
     let voter = choose_voter(backend, facts, false).filter(|_| serves);
     let Some(endpoint) = voter.and_then(|voter| voter.endpoint.as_ref()) else { return Ok(()) };
     backend.marks().require_mark(endpoint, Deadline::after(QUERY_TIMEOUT)).await.map_err(|trouble| {
-        Failure::refused(format!(
-            "the lock that keeps other operators out cannot be taken: {}",
-            trouble.detail
-        ))
-        .hint(format!("the rights are in `quorate runbook show {}-hardening`", backend.kind().name()))
+        Failure::refused(GateError::NoLock(trouble.detail).to_string())
+            .hint(format!("the rights are in `quorate runbook show {}-hardening`", backend.kind().name()))
     })
 }
 
+/// A new leader, a vote or a corrected URL may be the repair that another run is waiting for.
+pub fn change_needs_lock(change: &MembershipChange) -> bool {
+    matches!(change, MembershipChange::Add { .. } | MembershipChange::Remove { .. })
+}
+
 impl Plan {
-    /// A new leader, a vote or a corrected URL may be the repair that another run is waiting for.
     fn needs_lock(&self) -> bool {
-        let is_repair = |action: &AnyOperation| {
-            matches!(action, AnyOperation::ChangeMembers(list)
-                if !matches!(list.change, MembershipChange::Add { .. } | MembershipChange::Remove { .. }))
-        };
+        let is_repair = |action: &AnyOperation| matches!(action, AnyOperation::ChangeMembers(list) if !change_needs_lock(&list.change));
         !self.purpose.is_recovery() && !self.steps.iter().all(|step| is_repair(&step.action))
     }
 }
@@ -82,19 +80,26 @@ impl<'a> UpkeepLock<'a> {
         UpkeepLock { driver, plan, holder, clock, state: Mutex::default() }
     }
 
-    /// The error says who holds it, as a phrase. `has_ended` is true for a holder that this machine knows to be dead.
+    /// `has_ended` is true for a holder that this machine knows to be dead.
     pub async fn acquire(
         &self,
         consent: &Consent,
         has_ended: &dyn Fn(&UpkeepMark) -> bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), GateError> {
         if !self.plan.needs_lock() {
             return Ok(());
         }
-        match self.try_acquire(consent, has_ended).await {
+        let facts = self.driver.observe_members().await;
+        match self.try_acquire(&facts, consent, has_ended).await {
             Ok(None) => Ok(()),
-            Ok(Some(other)) => Err(other.describe()),
+            Ok(Some(other)) => Err(GateError::LockHeld(other.describe())),
             Err(why) => {
+                // Without a quorum, the run may be what brings it back.
+                if self.driver.target.backend.profile().members.starts_sealed
+                    && crate::quorum::assess_quorum(&facts.common).state.is_serving()
+                {
+                    return Err(GateError::NoLock(why));
+                }
                 let alerts = if self.plan.purpose == Purpose::Restart { ", and alerts may fire" } else { "" };
                 self.driver.notify(&format!(
                     "warning: other operators are not kept out{alerts} during this run, because {MARK_KEY} was not written: {why}"
@@ -107,18 +112,18 @@ impl<'a> UpkeepLock<'a> {
     /// Returns the mark of a holder that is alive.
     async fn try_acquire(
         &self,
+        facts: &Facts,
         consent: &Consent,
         has_ended: &dyn Fn(&UpkeepMark) -> bool,
     ) -> Result<Option<UpkeepMark>, String> {
         let mut state = self.state.lock().await;
-        let facts = self.driver.observe_members().await;
-        if is_near_quota(&facts) {
+        if is_near_quota(facts) {
             return Err("the database is at its quota".to_owned());
         }
         if !crate::quorum::assess_quorum(&facts.common).state.is_serving() {
             return Err("the cluster has no quorum".to_owned());
         }
-        state.endpoint = Some(self.choose_endpoint(&facts)?);
+        state.endpoint = Some(self.choose_endpoint(facts)?);
         for _ in 0..SWAP_ATTEMPTS {
             let mut found = self.read(&mut state).await?;
             let other = found.as_deref().and_then(UpkeepMark::parse).filter(|mark| {

@@ -25,4 +25,6 @@ pub enum GateError {
     LockHeld(String),
     #[error("this run has lost its lock: {0}")]
     LockLost(String),
+    #[error("the lock that keeps other operators out cannot be taken: {0}")]
+    NoLock(String),
 }
