@@ -58,7 +58,8 @@ class Guards(VaultTest):
     def test_a_new_server_with_the_id_of_a_member(self):
         self.start_cluster()
         n4 = self.add_server("n4", 4)
-        n4.configure({"node_id": "n3"})
+        (n4.dir / "link").symlink_to(n4.data)
+        n4.configure({"node_id": "n3", "path": str(n4.dir / "link")})
         self.servers.append(n4)
         self.declare(self.servers)
         self.quorate("member", "add", "n4", "--yes", "--timeout=20s", codes=[75], says=["has the `node_id` of n3"])

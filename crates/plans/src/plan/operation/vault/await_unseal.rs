@@ -29,6 +29,13 @@ pub struct AwaitUnseal {
     pub record: Option<PathBuf>,
 }
 
+#[derive(Default)]
+struct SeenJoiner {
+    has_answered: bool,
+    /// The index of the active server when this one first followed it. A busy cluster is always a little ahead.
+    goal: Option<u64>,
+}
+
 /// Why the server does not serve yet, as a phrase.
 #[derive(Debug, PartialEq)]
 enum Wait {
@@ -54,9 +61,6 @@ impl Operation for AwaitUnseal {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        if !self.through.is_empty() {
-            self.check_node_id(driver).await?;
-        }
         self.wait(driver, consent).await?;
         match &self.record {
             Some(record) if !is_present(driver.local_host()?, record).await? => {
@@ -87,8 +91,22 @@ impl AwaitUnseal {
         let found = find_servers_of(&[driver.target.backend], host, spec, false, deadline)
             .await
             .map_err(error_text)?;
-        let own = found.servers.into_iter().find(|server| server.member.data_dir.as_ref() == Some(dir));
-        let Some(id) = own.and_then(|server| server.vault?.node_id).filter(|id| *id != self.name) else {
+        let dir = host.real_path(dir, deadline).await.map_err(error_text)?;
+        let mut own = None;
+        for server in found.servers {
+            if let Some(used) = &server.member.data_dir
+                && host.real_path(used, deadline).await.is_ok_and(|used| used == dir)
+            {
+                own = server.vault;
+            }
+        }
+        if own.is_none() {
+            driver.notify(&format!(
+                "warning: the settings of {} were not found: make sure that its `node_id` is its own",
+                self.name
+            ));
+        }
+        let Some(id) = own.and_then(|setup| setup.node_id).filter(|id| *id != self.name) else {
             return Ok(());
         };
         let facts = driver.observe_members().await;
@@ -106,9 +124,9 @@ impl AwaitUnseal {
         let limit = Deadline::after(driver.supervisor().map_or(KEY_HOLDER_LIMIT, |_| driver.limits.ready));
         let mut server_limit = Deadline::after(driver.limits.ready);
         let mut quiet = Deadline::after(QUIET_TIME);
-        let (mut goal, mut said) = (None, String::new());
+        let (mut seen, mut said) = (SeenJoiner::default(), String::new());
         loop {
-            let (why, needs_keys) = match self.advance(driver, consent, &mut goal).await {
+            let (why, needs_keys) = match self.advance(driver, consent, &mut seen).await {
                 Ok(()) => return Ok(()),
                 Err(Wait::InVain(why)) => return Err(why),
                 Err(Wait::ForKeys(why)) => (why, true),
@@ -131,12 +149,11 @@ impl AwaitUnseal {
         }
     }
 
-    /// `goal`: the index of the active server when this one first followed it. A busy cluster is always a little ahead.
     async fn advance(
         &self,
         driver: &LiveDriver,
         consent: &Consent,
-        goal: &mut Option<u64>,
+        seen: &mut SeenJoiner,
     ) -> Result<(), Wait> {
         let (vault, name) = (driver.vault().map_err(Wait::InVain)?, &self.name);
         let fetch = |endpoint| vault.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT));
@@ -144,6 +161,9 @@ impl AwaitUnseal {
             tokio::join!(fetch(&self.endpoint), join_all(self.through.iter().map(|url| fetch(url))));
         let own =
             own.map_err(|trouble| Wait::ForServer(format!("{name} does not answer ({})", trouble.name())))?;
+        if !self.through.is_empty() && !std::mem::replace(&mut seen.has_answered, true) {
+            self.check_node_id(driver).await.map_err(Wait::InVain)?;
+        }
         let others: Vec<VaultServer> = others.into_iter().flatten().collect();
         if let Some(active) = find_active(&others).filter(|_| own.state == VaultState::Uninitialized) {
             let advertised = active.leader.as_ref().map(|leader| leader.api_address.as_str());
@@ -161,7 +181,7 @@ impl AwaitUnseal {
         if self.through.is_empty() {
             self.judge_only_voter(&own, workload.as_ref())
         } else {
-            self.judge_joiner(&own, &others, goal, workload.as_ref())
+            self.judge_joiner(&own, &others, &mut seen.goal, workload.as_ref())
         }
     }
 
@@ -199,12 +219,16 @@ impl AwaitUnseal {
                 "{name} is in another cluster, as after `vault operator init`: stop it"
             )));
         }
-        let has_same_leader = |other: &VaultServer| own.leader.is_some() && other.leader == own.leader;
+        // With `redact_addresses`, no server names its leader.
+        let has_same_leader = |other: &VaultServer| {
+            other.leader == own.leader
+                && (own.leader.is_some() || other.state == VaultState::Standby && !other.is_cut_off)
+        };
         match (own.state, find_active(others)) {
             (VaultState::Active, None) if others.iter().any(has_same_leader) => Ok(()),
             (VaultState::Removed, _) => Err(Wait::InVain(format!("{name} was removed from the cluster"))),
             (VaultState::Sealed, Some(_)) => Err(wait_for_seal(name, own, workload)),
-            // With `redact_addresses`, only its index shows that it follows.
+            // Then only its index shows that it follows.
             (VaultState::Standby, Some(active)) if has_same_leader(active) || active.leader.is_none() => {
                 *goal = goal.or(active.applied_index);
                 let has_caught_up = goal.is_some() && own.applied_index >= *goal;
