@@ -17,7 +17,7 @@ pub mod consul;
 pub mod vault;
 pub mod zookeeper;
 
-pub use ancestry::{Ancestry, RECOVERY_JUMP, SharedPast, judge_ancestry};
+pub use ancestry::{Ancestry, RECOVERY_JUMP, SharedPast, is_recovery_jump, judge_ancestry};
 pub use etcd::{
     ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, Playback, PossibleLoss, RankError, RankedCopy,
     Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files, read_stored_members,

@@ -4,7 +4,7 @@
 
 use super::situation::Situation;
 use crate::format::consul::TERM_JUMP;
-use crate::offline::RECOVERY_JUMP;
+use crate::offline::is_recovery_jump;
 use crate::plan::parse_run_time;
 use crate::profile::Consensus;
 use jiff::Timestamp;
@@ -16,9 +16,6 @@ pub(super) const ELECTIONS_PER_SECOND: u64 = 1;
 
 /// More than servers of Consul begin while they have no quorum.
 const TERMS_PER_SECOND: u64 = 10;
-
-/// Half of what a recovery adds to the epoch of ZooKeeper.
-const RECOVERY_EPOCHS: u64 = 500;
 
 /// 2026-01-01, in seconds since 1970.
 const CLOCK_START: u64 = 1_767_225_600;
@@ -51,14 +48,10 @@ impl Situation {
         seen.saturating_add(choose_jump(until_limit, TERM_JUMP, true).distance)
     }
 
-    /// Whether a recovery lies between two revisions, zxids or indexes. Writes and elections do not get as far as its usual jump.
+    /// Whether a recovery lies between two revisions, zxids or indexes.
     pub(super) fn is_raised_by_recovery(&self, earlier: u64, later: u64) -> bool {
-        let distance = later.saturating_sub(earlier);
         self.is_raised_by_undone_run(earlier, later)
-            || match self.facts.common.backend.profile().consensus {
-                Consensus::Zab => distance >> 32 >= RECOVERY_EPOCHS,
-                Consensus::Raft => distance >= RECOVERY_JUMP,
-            }
+            || is_recovery_jump(self.facts.common.backend, later.saturating_sub(earlier))
     }
 
     /// Soon after another recovery, a run jumps only as far as the clock has gone on. Its id says where that was.

@@ -1,6 +1,7 @@
 //! Which snapshot, and which changes after it, come closest to a moment; and what they lack of it. They never go beyond it.
 
 use super::{Base, Coverage, CoveredSpan, Point, SpanKind, count_positions};
+use crate::offline::is_recovery_jump;
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -258,16 +259,18 @@ impl Coverage<'_> {
     fn find_ambiguity(&self, way: &Way, moment: Moment) -> Option<Shortfall> {
         let Moment::Position(position, None) = moment else { return None };
         let timelines = self.number_timelines();
-        // A recovery that was rolled back has jumped over it, and no write followed.
+        // A recovery jumps over positions. One that was rolled back can have jumped less far, but no write followed.
         let has_passed = |at: usize| {
             let base = &self.bases()[at];
             let has_later_write =
                 || self.find_last_write(at).is_none_or(|last| last.cast_signed() >= position);
-            self.find_end(base).position >= position && (base.position() <= position || has_later_write())
+            let is_skipped = is_recovery_jump(self.backups.backend, base.position().abs_diff(position));
+            self.find_end(base).position >= position
+                && (base.position() <= position || !is_skipped && has_later_write())
         };
         let has_had_it =
             |timeline: usize| (0..timelines.len()).any(|at| timelines[at] == timeline && has_passed(at));
-        // A recovered cluster goes on far above the positions that it had.
+
         let other = (0..self.bases().len()).rev().find(|at| {
             timelines[*at] != timelines[way.base]
                 && self.bases()[*at].is_before(moment)

@@ -184,6 +184,25 @@ fn a_moment_after_a_wipe_is_refused_and_a_revision_of_both_lives_needs_a_time() 
 }
 
 #[test]
+fn a_revision_that_a_recovery_has_skipped_was_not_had_twice() {
+    let mut own = Followed::start();
+    own.write(2);
+    let go_on = |own: &mut Followed| {
+        own.cluster.ship();
+        own.cluster.start_shipper(true);
+        own.save();
+        own.write(20);
+    };
+    own.cluster.recover(3);
+    go_on(&mut own);
+    own.cluster.wipe();
+    go_on(&mut own);
+    let shortfall =
+        |revision| own.rebuild(Moment::Position(revision, None), Tolerance::Any).expect("rebuilt").shortfall;
+    assert_eq!([3, 15].map(shortfall), [Some(ShortfallKind::Ambiguous), None]);
+}
+
+#[test]
 fn a_wipe_is_a_loss_however_far_the_new_cluster_is_until_the_data_is_restored() {
     let mut own = Followed::start();
     own.write(2);
