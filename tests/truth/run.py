@@ -134,6 +134,8 @@ class Trial:
             if not (grade in ("partial", "unknown") and is_worse and grading.has_timed_out(answer)):
                 return
             print(f"    {standpoint} runs again after a timeout: {why}", flush=True)
+            if played["truth"] == "lost":
+                self.system.wait_until_leaderless(healthy)
             _, played["checks"][standpoint] = self.check(fault, standpoint, victim, healthy)
 
     def judge(self, played, standpoint, victim, place):

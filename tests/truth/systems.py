@@ -69,6 +69,9 @@ class System:
     def wait_until_settled(self, running, ignored=()):
         """Until the members have noticed who runs. What they report of each other lags by a moment."""
 
+    def wait_until_leaderless(self, machine):
+        """Until a survivor has stopped naming its dead leader, where a write fails before that."""
+
     def connect(self, machine):
         connection = machine.connect(self.port)
         if not self.has_tls:
@@ -212,6 +215,9 @@ class Consul(System):
             return healthy - set(map(self.name, ignored)) == set(map(self.name, running))
 
         wait("autopilot", lambda: self.succeeds(has_noticed))
+
+    def wait_until_leaderless(self, machine):
+        wait("the survivor's own timeout", lambda: b":" not in (self.succeeds(self.call, machine, "GET", "status/leader") or b""))
 
 
 DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule required"

@@ -39,10 +39,18 @@ pub fn mark_vouched_members(facts: &mut Facts) {
         }
         _ => false,
     };
+    // There, another server may have served its read.
+    let is_behind_balancer = |member: &Member| {
+        member.voter
+            && member.reachable
+            && common.endpoints.iter().any(|at| at.is_shared() && Some(&at.url) == member.endpoint.as_ref())
+    };
     let failing: Vec<bool> = common
         .members
         .iter()
-        .map(|member| fails_read_alone(common, member) && is_unhealthy(member))
+        .map(|member| {
+            (fails_read_alone(common, member) || is_behind_balancer(member)) && is_unhealthy(member)
+        })
         .collect();
     // Then some voter serves that cannot be reached, and silence says nothing about any of them.
     let is_partly_blind = !have_quorum(common, common.reachable_members());

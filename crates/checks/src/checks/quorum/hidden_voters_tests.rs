@@ -125,3 +125,18 @@ fn a_read_through_a_balancer_does_not_speak_for_a_server_without_a_leader() {
     assert_eq!(with_servers_behind(&[]), QuorumState::Healthy, "an election ended between two requests");
     assert_eq!(with_servers_behind(&["1", "2"]), QuorumState::AtRisk);
 }
+
+#[test]
+fn a_read_through_a_balancer_does_not_speak_for_an_unhealthy_server() {
+    let with_health = |is_healthy| {
+        let hide = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::HostUnreachable);
+        let mut sample = hide(hide(consul_cluster(3), "n1"), "n3");
+        sample.member_mut("n2").leader = Observed::Known(Some("1".into()));
+        sample.0.common.endpoints[1].shared_by = vec!["1".into(), "2".into()];
+        let id = sample.member_mut("n2").id.clone();
+        let Observed::Known(health) = &mut sample.consul_facts_mut().health else { unreachable!("a sample") };
+        health.servers.entry(id).or_default().healthy = is_healthy;
+        judge(sample)
+    };
+    assert_eq!([true, false].map(with_health), [HEALTHY, AT_RISK]);
+}

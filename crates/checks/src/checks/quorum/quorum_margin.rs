@@ -46,6 +46,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             None if m.leader == Observed::Known(None) => {
                 Some(format!("{} (cut off from the leader)", m.label()))
             }
+            None if m.fails_clients && !quorum::fails_read_alone(facts, m) => {
+                Some(format!("{} (autopilot reports it as unhealthy)", m.label()))
+            }
             None if m.fails_clients => Some(format!("{} (fails reads that the others serve)", m.label())),
             None if quorum.leader.is_some() && m.leader.known().is_some_and(|own| *own != quorum.leader) => {
                 Some(format!("{} (has another leader)", m.label()))
