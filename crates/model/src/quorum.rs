@@ -225,12 +225,10 @@ impl<'a> VoterCounts<'a> {
 /// served the read count. Through a load balancer, another member may have served it.
 fn follows_leader(facts: &CommonFacts, member: &Member, leader: Option<&str>) -> bool {
     let served = |m: &Member| matches!(m.quorum_read.known(), Some(QuorumRead::Served { .. }));
-    let is_shared =
-        |url: &String| facts.endpoints.iter().any(|at| at.url == *url && !at.shared_by.is_empty());
     match (&member.leader, leader) {
         (Observed::Known(seen), Some(agreed)) => seen.as_deref() == Some(agreed),
         (Observed::Known(None), None) if facts.voters().any(served) => {
-            served(member) && !member.endpoint.as_ref().is_some_and(is_shared)
+            served(member) && !member.endpoint.as_ref().is_some_and(|url| facts.is_shared_endpoint(url))
         }
         _ => true,
     }

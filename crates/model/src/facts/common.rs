@@ -383,4 +383,9 @@ impl CommonFacts {
     pub fn find_member(&self, id: &str) -> Option<&Member> {
         self.members.iter().find(|m| m.id == id)
     }
+
+    /// Whether several members have answered at this URL, as behind a load balancer.
+    pub fn is_shared_endpoint(&self, url: &str) -> bool {
+        self.endpoints.iter().any(|endpoint| endpoint.url == url && endpoint.is_shared())
+    }
 }

@@ -43,7 +43,7 @@ pub fn mark_vouched_members(facts: &mut Facts) {
     let is_behind_balancer = |member: &Member| {
         member.voter
             && member.reachable
-            && common.endpoints.iter().any(|at| at.is_shared() && Some(&at.url) == member.endpoint.as_ref())
+            && member.endpoint.as_ref().is_some_and(|url| common.is_shared_endpoint(url))
     };
     let failing: Vec<bool> = common
         .members

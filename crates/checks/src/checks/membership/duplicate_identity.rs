@@ -45,8 +45,7 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     if by_identity.is_empty() {
         return Outcome::unknown("no member answered", Severity::Critical);
     }
-    let is_shared =
-        |native: &EtcdMember| common.endpoints.iter().any(|e| e.url == native.endpoint && e.is_shared());
+    let is_shared = |native: &EtcdMember| common.is_shared_endpoint(&native.endpoint);
     let mut tally = Tally::new();
     for ((_, id), processes) in &by_identity {
         let Some((first, others)) = processes.split_first() else { continue };
