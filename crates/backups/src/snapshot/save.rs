@@ -129,7 +129,7 @@ impl SaveRun<'_> {
     ) -> Result<(), Failure> {
         let ranked = rank_candidates(self.facts).map_err(|error| self.choose_failure(error))?;
         if self.options.all_members {
-            if self.target.backend.profile().members.starts_sealed {
+            if self.target.backend.profile().backups.needs_leader {
                 return Err(
                     Failure::usage("only the active server saves a snapshot").hint("leave out --all-members")
                 );

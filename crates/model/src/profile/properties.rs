@@ -41,6 +41,8 @@ pub struct ClientProfile {
     /// Keys are paths from `/`, and a connect string can end with a chroot.
     pub has_key_tree: bool,
     pub has_namespaces: bool,
+    /// In every setup, it lists its members only after a login.
+    pub hides_members: bool,
     /// It knows who waits for a lock.
     pub has_lock_queue: bool,
     /// The lock of a dead holder is refused for one more TTL.
@@ -117,6 +119,8 @@ pub struct MemberProfile {
     pub starts_silent: bool,
     /// After a start it takes no part until it is unsealed, by its key holders or by another service.
     pub starts_sealed: bool,
+    /// While it has a quorum, a run of upkeep that cannot write its lock is refused. Otherwise the run warns.
+    pub requires_upkeep_lock: bool,
     pub always_verifies_peer_names: bool,
     /// Every server has one, and only members connect to it.
     pub has_exclusive_peer_port: bool,
@@ -150,6 +154,8 @@ pub struct BackupProfile {
     pub feed: ChangeFeed,
     /// As the source of a snapshot.
     pub prefers_leader: bool,
+    /// A follower cannot save its own state.
+    pub needs_leader: bool,
     /// Its position is a revision, which other entries of the log leave alone.
     pub counts_only_key_changes: bool,
     /// No other cluster has the same ones.

@@ -51,7 +51,7 @@ pub(super) fn adjust_verdict(facts: &CommonFacts, (state, margin, why): Verdict)
 
 /// An active server shows the members only to a token. An earlier or declared list lacks a server that has joined since.
 pub fn is_list_withheld(facts: &CommonFacts) -> bool {
-    facts.backend.profile().members.starts_sealed
+    facts.backend.profile().client.hides_members
         && facts.unconfirmed_membership_reason().is_some()
         && facts.members.iter().any(|member| matches!(member.role, Role::Leader | Role::Follower))
 }

@@ -1,5 +1,6 @@
 //! One run of upkeep at a time, from whichever machine: its process keeps a mark in the cluster. The lock never stands in the way of a
-//! rescue. A run goes on without it if the mark cannot be written, and takes it from a holder that no longer renews it.
+//! rescue. A run takes it from a holder that no longer renews it, and goes on without it if the mark cannot be written, unless its system
+//! has a quorum and `requires_upkeep_lock`.
 
 use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::executor::{Gate, GateError};
@@ -95,7 +96,7 @@ impl<'a> UpkeepLock<'a> {
             Ok(Some(other)) => Err(GateError::LockHeld(other.describe())),
             Err(why) => {
                 // Without a quorum, the run may be what brings it back.
-                if self.driver.target.backend.profile().members.starts_sealed
+                if self.driver.target.backend.profile().members.requires_upkeep_lock
                     && crate::quorum::assess_quorum(&facts.common).state.is_serving()
                 {
                     return Err(GateError::NoLock(why));
