@@ -3,7 +3,7 @@
 use super::BuiltInError;
 use super::catalogue::{Catalogue, Effect, Meaning, capture_values};
 use crate::facts::{LogReading, LoggedCause};
-use crate::logs::{Line, REDACTED, redact, shorten};
+use crate::logs::{ElectionCaller, Line, REDACTED, redact, shorten};
 use std::collections::{BTreeMap, VecDeque};
 
 const ERROR_LINES: usize = 3;
@@ -117,13 +117,22 @@ pub(super) struct Scanner<'a> {
     process: Option<(String, String)>,
     /// Whether the last message was about a probe of quorate.
     is_in_probe: bool,
+    caller: ElectionCaller,
     /// How many lines show that it is a log of this system.
     pub(super) marks: usize,
 }
 
 impl<'a> Scanner<'a> {
     pub(super) fn new(catalogue: &'a Catalogue) -> Scanner<'a> {
-        Scanner { catalogue, run: Run::default(), earlier: None, process: None, is_in_probe: false, marks: 0 }
+        Scanner {
+            catalogue,
+            run: Run::default(),
+            earlier: None,
+            process: None,
+            is_in_probe: false,
+            caller: ElectionCaller::default(),
+            marks: 0,
+        }
     }
 
     pub(super) fn read_line(&mut self, line: &Line) -> Result<(), BuiltInError> {
@@ -150,8 +159,8 @@ impl<'a> Scanner<'a> {
         }
         self.run.lines += 1;
         self.marks += usize::from(meanings.contains(&Meaning::Mark));
-        self.is_in_probe =
-            meanings.contains(&Meaning::Probe) || self.is_in_probe && meanings.contains(&Meaning::AfterProbe);
+        self.is_in_probe = self.caller.attribute_line(&line.text, meanings.contains(&Meaning::Probe))
+            || self.is_in_probe && meanings.contains(&Meaning::AfterProbe);
         if self.is_in_probe || self.run.is_late_report(self.catalogue, &meanings, &line.text) {
             return;
         }

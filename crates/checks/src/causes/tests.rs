@@ -315,3 +315,20 @@ fn plain_gossip_is_no_other_key() {
                 Decrypt packet failed: No installed keys could decrypt the message from=10.0.0.2:8301";
     assert_eq!(read_log(log, BackendKind::Consul).causes[0].id, "gossip-encryption-mismatch");
 }
+
+#[test]
+fn a_failure_at_the_election_port_belongs_to_its_caller_whatever_other_threads_write() {
+    let count_errors = |ports: &[(u16, u16)]| {
+        let calls = ports.iter().map(|(caller, other)| {
+            format!(
+                "12:00 - INFO  [ListenerHandler] - Received connection request from /10.0.0.2:{caller}\n\
+                 12:00 - INFO  [NIOWorkerThread-3] - Processing srvr command from /10.0.0.2:{other}\n\
+                 12:00 - WARN  [ListenerHandler] - Exception reading or writing challenge\n\
+                 java.net.SocketException: Socket is closed\n"
+            )
+        });
+        read_log(calls.collect::<String>().as_bytes(), BackendKind::Zookeeper).errors.len()
+    };
+    assert_eq!(count_errors(&[(40_177, 40_100)]), 0);
+    assert_eq!(count_errors(&[(40_177, 40_177), (40_100, 40_177)]), 1);
+}

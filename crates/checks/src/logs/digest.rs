@@ -2,6 +2,7 @@
 
 use super::BuiltInError;
 use super::clocks::ZONE_STEP_SECONDS;
+use super::election_caller::ElectionCaller;
 use super::events::{Event, Events};
 use super::identity::Identity;
 use super::line::Line;
@@ -70,6 +71,7 @@ pub struct LogDigest {
     /// It may get an exception from the next lines.
     pending: Option<Message>,
     is_in_probe: bool,
+    caller: ElectionCaller,
 }
 
 impl LogDigest {
@@ -105,7 +107,7 @@ impl LogDigest {
             return;
         }
         self.flush(rules);
-        self.is_in_probe = rules.is_about_probe(&line.text);
+        self.is_in_probe = self.caller.attribute_line(&line.text, rules.is_about_probe(&line.text));
         if self.is_in_probe {
             return;
         }

@@ -4,6 +4,7 @@ mod abridge;
 mod blame;
 mod clocks;
 mod digest;
+mod election_caller;
 mod elections;
 mod events;
 mod fields;
@@ -32,6 +33,7 @@ pub use recent::{KeptLines, RecentPast, build_recent_history};
 pub use splitter::{LineSplitter, ParsedLines};
 
 pub(crate) use digest::MAX_SOURCES;
+pub(crate) use election_caller::ElectionCaller;
 pub(crate) use line::{Line, compile};
 pub(crate) use redact::{REDACTED, redact, shorten};
 pub(crate) use rules::is_routine;

@@ -176,6 +176,19 @@ fn a_stack_trace_belongs_to_its_message_and_a_probe_is_left_out() {
 }
 
 #[test]
+fn a_probe_of_an_election_port_with_tls_is_left_out() {
+    let call = |port| {
+        write_log(&[
+            (0.0, &format!("INFO Received connection request from /10.0.0.2:{port}")),
+            (0.0, "INFO Processing srvr command from /10.0.0.2:45120"),
+            (0.0, "WARN Exception reading or writing challenge"),
+        ]) + "java.net.SocketException: Socket is closed\n"
+    };
+    let history = read_history(&[("a", call(40_177) + &call(40_100))]);
+    assert_eq!(history.messages.iter().map(|group| group.count).collect::<Vec<_>>(), [1]);
+}
+
+#[test]
 fn a_probe_through_a_port_forward_is_left_out_or_routine() {
     let log = [
         "agent.server.rpc: unrecognized RPC byte: byte=22 conn=from=127.0.0.1:58200",
