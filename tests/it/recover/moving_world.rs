@@ -130,14 +130,25 @@ fn one_old_consul_server_does_not_outvote_the_recovered_cluster(backend: &'stati
         let agent: serde_json::Value = serde_json::from_str(&agent).expect("JSON");
         agent["Stats"]["raft"]["term"].as_str().and_then(|term| term.parse::<u64>().ok()).expect("a term")
     };
-    // More elections than n1 has by itself until it is recovered.
-    let term = read_term(&world, 0) + 25;
+    let has_pre_vote = backend == "consul_wal";
+    // More elections than n1 has by itself until it is recovered, and the new cluster has afterwards.
+    let term = read_term(&world, 0) + if has_pre_vote { 6 } else { 25 };
+    let old = Store::open(world.cluster.endpoints()[2]);
     world.cluster.lab("kill", &["n1", "n2"]);
-    for goal in [term - 12, term] {
-        wait("n3 has had many elections", || read_term(&world, 2) >= goal);
+    if has_pre_vote {
+        // Since Raft 1.7, a server raises its term only if a majority would elect it.
+        while read_term(&world, 2) < term {
+            world.cluster.lab("kill", &["n3"]);
+            world.cluster.lab("start", &["n2", "n3"]);
+            wait("n2 and n3 have a leader", || old.put("only-on-the-lost"));
+            world.cluster.lab("kill", &["n2"]);
+        }
+    } else {
+        for goal in [term - 12, term] {
+            wait("n3 has had many elections", || read_term(&world, 2) >= goal);
+        }
     }
     world.cluster.lab("start", &["n2"]);
-    let old = Store::open(world.cluster.endpoints()[2]);
     wait("n2 and n3 write without n1", || old.put("only-on-the-lost"));
     world.lose(&[1, 2]);
     world.cluster.lab("start", &["n1"]);
