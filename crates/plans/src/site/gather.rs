@@ -18,7 +18,6 @@ mod rights;
 pub use consul::{read_consul_landmarks, read_consul_survivor};
 pub use contained::declare_containers;
 pub use copies::read_copies;
-pub(crate) use installed::find_server_of_data;
 pub use logs::find_logs;
 pub use raft::read_raft_members;
 pub use rights::{check_sudo, list_missing_rights};

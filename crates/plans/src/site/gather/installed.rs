@@ -29,7 +29,7 @@ const CONFIG_LIMIT: u64 = 1 << 20;
 pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, host: &dyn Host) {
     let deadline = Deadline::after(HOST_TIMEOUT);
     let servers = find_servers(site, host, deadline).await;
-    let found = find_server_of_data(&site.data_dir, &servers, host, deadline).await;
+    let found = find_server_of_data(site, &servers, host, deadline).await;
     match &found {
         Some(found) => {
             site.service_mismatch = find_other_unit(site, found);
@@ -177,15 +177,15 @@ async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<I
 }
 
 /// The server that has the declared data directory, possibly by a link.
-pub(crate) async fn find_server_of_data(
-    data_dir: &Path,
+pub(super) async fn find_server_of_data(
+    site: &Site,
     servers: &[InstalledServer],
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<InstalledServer> {
     for server in servers {
         let Some(dir) = &server.member.data_dir else { continue };
-        if server::is_same_dir(host, dir, data_dir, deadline).await.unwrap_or(false) {
+        if server::is_same_dir(host, dir, &site.data_dir, deadline).await.unwrap_or(false) {
             return Some(server.clone());
         }
     }

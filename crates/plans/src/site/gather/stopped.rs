@@ -45,9 +45,7 @@ async fn service_shows_log(site: &Site, host: &dyn Host, deadline: Deadline) -> 
             .is_some();
     }
     match discovery::find_stopped_servers(site.backend, host, &site.spec, deadline).await {
-        Ok(found) => {
-            installed::find_server_of_data(&site.data_dir, &found.servers, host, deadline).await.is_some()
-        }
+        Ok(found) => installed::find_server_of_data(site, &found.servers, host, deadline).await.is_some(),
         Err(_) => false,
     }
 }

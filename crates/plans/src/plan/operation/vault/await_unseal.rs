@@ -3,7 +3,6 @@ use crate::discovery::find_servers_of;
 use crate::facts::{VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
-use crate::site::gather::find_server_of_data;
 use crate::{diagnostic, interrupt};
 use futures_util::future::join_all;
 use std::time::Duration;
@@ -93,8 +92,14 @@ impl AwaitUnseal {
             .await
             .map_err(error_text)?;
         let dir = host.real_path(dir, deadline).await.map_err(error_text)?;
-        let own =
-            find_server_of_data(&dir, &found.servers, host, deadline).await.and_then(|server| server.vault);
+        let mut own = None;
+        for server in found.servers {
+            if let Some(used) = &server.member.data_dir
+                && host.real_path(used, deadline).await.is_ok_and(|used| used == dir)
+            {
+                own = server.vault;
+            }
+        }
         if own.is_none() {
             driver.notify(&format!(
                 "warning: the settings of {} were not found: make sure that its `node_id` is its own",
