@@ -43,7 +43,9 @@ class Watch(Pods):
     def fetch(self, path):
         address = self.kubectl(f"-n {self.own} get service quorate -o jsonpath={{.spec.clusterIP}}")
         request = f"r.Request('http://{address}:9479{path}', headers={{'Authorization': 'Bearer canary', 'X-Prometheus-Scrape-Timeout-Seconds': '40'}})"
-        return on("node1", "/opt/share/python/bin/python3 -", stdin=f"import urllib.request as r; print(r.urlopen({request}).read().decode())").stdout
+        # For a second after a rollout, kube-proxy sends connections to the old pod. Linux would retry one for longer than `wait` lasts.
+        script = f"import urllib.request as r; print(r.urlopen({request}, timeout=40).read().decode())"
+        return on("node1", "/opt/share/python/bin/python3 -", stdin=script).stdout
 
     def start_store(self):
         """MinIO on the node, with the bucket `backups`. Returns the variables of a client."""
