@@ -37,7 +37,7 @@ test-install:
 test-dist: dist
 	@scripts/test-dist
 
-# recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 15 minutes.
+# recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 45 minutes.
 test-kubernetes:
 	@scripts/setup all
 	bash -c '. scripts/build-settings.sh && cargo build'
