@@ -214,6 +214,8 @@ def database_cut_short():
 @provokes("data-differs-from-peers")
 def changed_value_in_the_database():
     check = {"feature_gates": "InitialCorruptCheck=true"} if minor_version() > 5 else {"experimental_initial_corrupt_check": "true"}
+    # Before 3.6, a member without a Raft snapshot knows no peer at its start, and the check passes.
+    check["snapshot_count"] = 5
     yield from damage_and_replace(lambda member: member.db.write_bytes(member.db.read_bytes().replace(b"intact", b"broken")), **check)
 
 
