@@ -1,8 +1,9 @@
 """TLS between members, and on the client port."""
 
 from harness import ROOT, provokes, shell
+from relay import relay_without_resets
 
-from .server import NETTY, NO_LEADER, Server, serve_all
+from .server import NETTY, NO_LEADER, Server, serve_all, server_line
 
 NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 KEY_STORE = "ssl.quorum.keyStore.location"
@@ -110,10 +111,13 @@ def peer_certificate_for_another_address():
 def refuse_own_certificate(**flaw):
     server, peer = tls_pair()
     issue(server, **flaw)
+    # On loopback, the peer's reset mostly arrives while the server still writes its handshake. It then logs only "Broken pipe".
+    relay_without_resets((peer.address, 3889), (peer.address, 3888))
+    server.set({"server.1": f"{peer.address}:2888:3889"})
     server.jvm.append("-Dzookeeper.fastleader.maxNotificationInterval=2000")
     yield start_after(peer, server).wait_for_lines("Received fatal alert", NO_LEADER)
     issue(server)
-    server.restart()
+    server.set({"server.1": server_line(1)}).restart()
 
 
 @provokes("certificate-refused")
