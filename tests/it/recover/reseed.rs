@@ -10,12 +10,14 @@ use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::HttpClient;
 use quorate::transport::tls::TlsMaterial;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 use zookeeper_client::{Acl, Acls, AuthId, Client, CreateMode, Error, Permission};
 
 /// How long one request may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+const SESSION_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// A session must not end because a recovery on a busy machine takes a minute: by default 40 s are the most.
 /// The AdminServer takes a third of a start; recoveries without these options have one.
@@ -33,9 +35,15 @@ pub(crate) enum Store {
 
 impl Store {
     pub(crate) fn open(endpoint: &str) -> Store {
+        Store::open_with_session(endpoint, SESSION_TIMEOUT)
+    }
+
+    fn open_with_session(endpoint: &str, timeout: Duration) -> Store {
         let runtime = runtime();
         if let Some(server) = endpoint.strip_prefix("zk://") {
-            let connector = Client::connector().with_session_timeout(Duration::from_secs(240));
+            let connector = Client::connector().with_session_timeout(timeout);
+            // The library's default is this share of the session, however long that is.
+            let connector = connector.with_connection_timeout(SESSION_TIMEOUT * 2 / 5);
             let client = runtime.block_on(connector.connect(server)).expect("connects");
             return Store::Zookeeper(runtime, client);
         }
@@ -396,10 +404,18 @@ cases!(a_consul_server_that_was_restarted_without_a_leader { bolt_db("1.14.11"),
 
 /// Killed at every call of a kind, it comes to the same end.
 fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &str) {
-    let (cluster, client) = filled(backend, version);
+    // Hundreds of killed runs take over ten minutes on a busy machine, and the session has to outlast them.
+    let session = Duration::from_secs(4 * 3600);
+    let longest = format!("--server-arg=maxSessionTimeout={}", session.as_millis());
+    let options: &[&str] = if backend == "zookeeper" { &[&longest, LONG_SESSIONS[1]] } else { &[] };
+    let cluster = Cluster::of(backend, version, 3, options);
+    cluster.wait_for_quorum_state("healthy");
+    let client = Store::open_with_session(cluster.endpoints()[0], session);
+    client.fill("w");
     if has_locks {
         take_token(&cluster, cluster.endpoints()[0]);
     }
+    let outage = Instant::now();
     lose_two(&cluster);
     let config = cluster.config().to_owned();
     let runs = KilledRuns { cluster, config };
@@ -407,6 +423,11 @@ fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &
     assert!(kills > 0, "{call} is never called");
     tell(&format!("{backend}: killed {kills} times at {call}"));
     runs.cluster.wait_for_quorum_state("healthy");
+    // ZooKeeper's client doubles its pause after each failed connection, so its last pause can be as long as the outage.
+    let next_connection = Deadline::after(outage.elapsed());
+    while backend == "zookeeper" && !client.put("after") && !next_connection.remaining().is_zero() {
+        std::thread::sleep(Duration::from_secs(1));
+    }
     wait("the client that stayed writes again", || client.put("after"));
     has_keys(&runs.cluster, &["after"]);
 }
