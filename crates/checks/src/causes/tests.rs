@@ -50,6 +50,15 @@ fn only_the_last_run_counts() {
 }
 
 #[test]
+fn a_damaged_wal_is_named_whichever_space_protobuf_writes() {
+    for space in [' ', '\u{a0}'] {
+        let error = format!("proto:{space}cannot parse invalid wire-format data");
+        let line = format!(r#"{{"level":"fatal","msg":"discovery failed","error":"{error}"}}"#);
+        assert_eq!(name_causes(&[BEGINS, &line]), ["log-damaged"], "{space:?}");
+    }
+}
+
+#[test]
 fn an_old_refusal_of_a_peer_is_over() {
     assert_eq!(name_causes(&[BEGINS, SERVES, MISMATCH, FILLER]), ["cluster-id-mismatch"]);
     assert!(name_causes(&[&[BEGINS, SERVES, MISMATCH][..], &[FILLER; 600]].concat()).is_empty());
