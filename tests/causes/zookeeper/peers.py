@@ -1,13 +1,9 @@
 """A member and its leader."""
 
-import contextlib
-import socket
-import threading
-import time
-
 from harness import provokes
+from relay import copy_slowly, start_relay
 
-from .server import NO_LEADER, Server, listen, serve_all, server_line, stopped_member
+from .server import NO_LEADER, Server, serve_all, server_line, stopped_member
 
 
 @provokes("epoch-ahead")
@@ -45,33 +41,10 @@ def leader_with_larger_buffer():
     member.assert_has_data(1)
 
 
-def copy_slowly(source, target):
-    """At most 300 kB a second."""
-    with contextlib.suppress(OSError):
-        while data := source.recv(50_000):
-            target.sendall(data)
-            time.sleep(len(data) / 300_000)
-    with contextlib.suppress(OSError):
-        target.shutdown(socket.SHUT_RDWR)
-
-
-def run_slow_link(listener, address):
-    while True:
-        near, _ = listener.accept()
-        try:
-            far = socket.create_connection(address)
-        except OSError:
-            near.close()
-            continue
-        for ends in [(near, far), (far, near)]:
-            threading.Thread(target=copy_slowly, args=ends, daemon=True).start()
-
-
 @provokes("init-limit")
 def data_too_large_for_the_link():
     leader = Server().serve().write(5, size=500_000).stop()
-    link = (listen(leader.address, 2889), (leader.address, 2888))
-    threading.Thread(target=run_slow_link, args=link, daemon=True).start()
+    start_relay((leader.address, 2889), (leader.address, 2888), copy_slowly)
     follower = Server(2, voters=2).set({"server.1": f"{leader.address}:2889:3888", "initLimit": 3}).start()
     yield leader.set({"server.2": server_line(2), "initLimit": 3}).start().wait_for_lines("only synced with sids")
     serve_all(*(server.stop().set({"initLimit": 30}) for server in [leader, follower]))

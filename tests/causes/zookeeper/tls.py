@@ -1,7 +1,7 @@
 """TLS between members, and on the client port."""
 
 from harness import ROOT, provokes, shell
-from relay import relay_without_resets
+from relay import copy_without_resets, start_relay
 
 from .server import NETTY, NO_LEADER, Server, serve_all, server_line
 
@@ -112,7 +112,7 @@ def refuse_own_certificate(**flaw):
     server, peer = tls_pair()
     issue(server, **flaw)
     # On loopback, the peer's reset mostly arrives while the server still writes its handshake. It then logs only "Broken pipe".
-    relay_without_resets((peer.address, 3889), (peer.address, 3888))
+    start_relay((peer.address, 3889), (peer.address, 3888), copy_without_resets)
     server.set({"server.1": f"{peer.address}:2888:3889"})
     server.jvm.append("-Dzookeeper.fastleader.maxNotificationInterval=2000")
     yield start_after(peer, server).wait_for_lines("Received fatal alert", NO_LEADER)
