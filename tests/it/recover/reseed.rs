@@ -136,9 +136,15 @@ impl Store {
 
 /// A cluster of three with some keys, and a client of its first member.
 pub(super) fn filled(backend: &str, version: &str) -> (Cluster, Store) {
-    let cluster = Cluster::of(backend, version, 3, if backend == "zookeeper" { &LONG_SESSIONS } else { &[] });
+    filled_with_session(backend, version, SESSION_TIMEOUT)
+}
+
+fn filled_with_session(backend: &str, version: &str, session: Duration) -> (Cluster, Store) {
+    let longest = format!("--server-arg=maxSessionTimeout={}", session.as_millis());
+    let options: &[&str] = if backend == "zookeeper" { &[&longest, LONG_SESSIONS[1]] } else { &[] };
+    let cluster = Cluster::of(backend, version, 3, options);
     cluster.wait_for_quorum_state("healthy");
-    let store = Store::open(cluster.endpoints()[0]);
+    let store = Store::open_with_session(cluster.endpoints()[0], session);
     store.fill("w");
     (cluster, store)
 }
@@ -405,13 +411,7 @@ cases!(a_consul_server_that_was_restarted_without_a_leader { bolt_db("1.14.11"),
 /// Killed at every call of a kind, it comes to the same end.
 fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &str) {
     // Hundreds of killed runs take over ten minutes on a busy machine, and the session has to outlast them.
-    let session = Duration::from_secs(4 * 3600);
-    let longest = format!("--server-arg=maxSessionTimeout={}", session.as_millis());
-    let options: &[&str] = if backend == "zookeeper" { &[&longest, LONG_SESSIONS[1]] } else { &[] };
-    let cluster = Cluster::of(backend, version, 3, options);
-    cluster.wait_for_quorum_state("healthy");
-    let client = Store::open_with_session(cluster.endpoints()[0], session);
-    client.fill("w");
+    let (cluster, client) = filled_with_session(backend, version, Duration::from_secs(4 * 3600));
     if has_locks {
         take_token(&cluster, cluster.endpoints()[0]);
     }
