@@ -23,7 +23,7 @@ test-release:
 	@command -v python3 >/dev/null || scripts/setup all
 	@scripts/test-release $(ARGS)
 
-# recoveries that are killed at every system call that writes. Needs root and half an hour.
+# recoveries that are killed at every system call that writes. Needs root and over an hour.
 test-sweep:
 	@scripts/setup all
 	@scripts/test sweep
@@ -43,7 +43,7 @@ test-kubernetes:
 	bash -c '. scripts/build-settings.sh && cargo build'
 	@scripts/test-kubernetes
 
-# clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and over an hour.
+# clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and about three hours.
 test-pods:
 	@scripts/setup all
 	bash -c '. scripts/build-settings.sh && cargo build'
