@@ -21,6 +21,8 @@ class Project(Clusters):
     def start(self, name, target, *services):
         self.compose = f"{self.compose_program} --progress quiet -f manifests/compose-{name}.yaml"
         self.addCleanup(self.on_machine, f"{self.compose} down --volumes --timeout 1")
+        # podman refuses to stop a paused container.
+        self.addCleanup(self.order, f"ps --all --quiet --filter status=paused | xargs -r {self.engine} unpause")
         self.on_machine(f"{self.compose} up --detach {' '.join(services)}")
         self.target = f"{self.engine}://{target}"
         return self.wait_until_healthy()
