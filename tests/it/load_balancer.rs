@@ -2,6 +2,7 @@
 
 use crate::cluster::{Cluster, Home, free_address, url, wait};
 use crate::consul::{NEWEST, consul};
+use crate::zookeeper::word;
 use serde_json::Value;
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::Command;
@@ -128,6 +129,21 @@ fn zookeeper_behind_a_balancer() {
     cluster.wait_for_quorum_state("healthy");
     let balancer = start_balancer(&cluster.endpoints());
     assert_healthy_behind(&format!("zk://{balancer}"), &balancer);
+}
+
+#[test]
+fn zookeeper_is_judged_if_the_balancer_begins_at_a_server_without_a_leader_as_root() {
+    crate::needs::root();
+    let cluster = Cluster::zookeeper("3.9.5", 3, &["--isolated", "--server-arg=tickTime=500"]);
+    cluster.wait_for_quorum_state("healthy");
+    cluster.lab("partition", &["n1|n2,n3"]);
+    let endpoints = cluster.endpoints();
+    wait("n1 has no leader", || word(endpoints[0], "srvr").contains("not currently serving"));
+    cluster.wait_for_quorum_state("at-risk");
+
+    let report = check(&format!("zk://{}", start_balancer(&endpoints)));
+    assert_eq!(report["quorum"]["state"], "at-risk", "{report:#}");
+    assert_eq!(failing(&report, "shared-endpoint").len(), 1, "{report:#}");
 }
 
 #[test]

@@ -49,8 +49,8 @@ pub struct ObserveOptions {
     pub timeout: Duration,
     /// Also run queries that are expensive for the servers: hashes, every stored object, legacy TLS.
     pub deep: bool,
-    /// Also read what only checks use: the gossip keys of Consul, which takes up to 300 ms, and the hashes of etcd members that may
-    /// have started on empty volumes.
+    /// Also read what only checks use: the gossip keys of Consul, which takes up to 300 ms, the hashes of etcd members that may
+    /// have started on empty volumes, and whether another ZooKeeper server answers at the address of one that does not serve.
     pub for_checks: bool,
     /// Time between two readings of the metrics; `None` for one reading.
     pub window: Option<Duration>,

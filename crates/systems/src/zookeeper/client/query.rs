@@ -27,7 +27,14 @@ pub(super) async fn query_server(
     options: &ObserveOptions,
     deadline: Deadline,
 ) -> ServerResponse {
-    let state = query_srvr(zookeeper, &address, deadline).await;
+    let mut state = query_srvr(zookeeper, &address, deadline).await;
+    if options.for_checks
+        && matches!(state, Ok(ServingState::NotServing { .. }))
+        && let Some(serving) =
+            shared_address::find_serving_server(zookeeper, &address, origin, deadline).await
+    {
+        state = Ok(serving);
+    }
     let response = ServerResponse::new(address, origin, state, deadline.elapsed_ms());
     if response.state.is_err() {
         return response;

@@ -4,9 +4,11 @@
 use super::Zookeeper;
 use super::connect::open_and_close_session;
 use super::identity::{ResolvedHosts, has_session_byte, listed_at_address, session_byte};
+use super::query::query_srvr;
 use super::response::{ServerResponse, ServingState};
 use crate::facts::{EndpointOrigin, FROM_SHARED_ENDPOINT, Observed};
 use crate::transport::Deadline;
+use crate::transport::address::Address;
 use std::collections::BTreeSet;
 
 /// A balancer that chooses among three servers at random leads all of these to the first one in 1 of 27 runs.
@@ -17,6 +19,33 @@ const MOST_SESSIONS: usize = 12;
 
 /// A silent server behind the balancer must not take the time of the other queries.
 const TIME_SHARE: f64 = 0.4;
+
+/// If one of three servers does not serve, a balancer leads the first `srvr` and all of these to it in 1 of 2,187 runs.
+const FURTHER_SRVR_QUERIES: usize = 6;
+
+/// A server that does not serve lists no members. If its address is the only one given, only another server behind it can.
+pub(super) async fn find_serving_server(
+    zookeeper: &Zookeeper,
+    address: &Address,
+    origin: EndpointOrigin,
+    deadline: Deadline,
+) -> Option<ServingState> {
+    if !may_be_shared(zookeeper, origin) || zookeeper.connection.addresses.len() > 1 {
+        return None;
+    }
+    let deadline = deadline.limited_to(deadline.remaining().mul_f64(TIME_SHARE));
+    for _ in 0..FURTHER_SRVR_QUERIES {
+        let state = query_srvr(zookeeper, address, deadline).await.ok()?;
+        if matches!(state, ServingState::Serving(_)) {
+            return Some(state);
+        }
+    }
+    None
+}
+
+fn may_be_shared(zookeeper: &Zookeeper, origin: EndpointOrigin) -> bool {
+    origin == EndpointOrigin::Given && zookeeper.connection.target.containers.is_none()
+}
 
 /// If several servers answer at the address, keeps only what the session has read.
 pub(super) async fn keep_proven_answers(
@@ -50,8 +79,7 @@ async fn find_servers_behind(
         return Vec::new();
     };
     let listed = listed_at_address(response, list, &ResolvedHosts::default());
-    if response.origin != EndpointOrigin::Given
-        || zookeeper.connection.target.containers.is_some()
+    if !may_be_shared(zookeeper, response.origin)
         || list.servers.len() < 2
         || listed.is_some_and(|id| has_session_byte(&id, first))
     {
