@@ -14,11 +14,17 @@ fn authority(endpoint: &str) -> &str {
 /// Leads each connection to the next of these endpoints, until the test ends. Returns its own `HOST:PORT`.
 fn start_balancer(endpoints: &[&str]) -> String {
     let servers: Vec<String> = endpoints.iter().map(|endpoint| authority(endpoint).to_owned()).collect();
+    let mut turns = servers.into_iter().cycle();
+    start_balancer_with(move |_| turns.next().expect("a server"))
+}
+
+/// `choose` returns the `HOST:PORT` for a connection.
+fn start_balancer_with(mut choose: impl FnMut(&TcpStream) -> String + Send + 'static) -> String {
     let listener = TcpListener::bind(free_address()).expect("a free port");
     let address = listener.local_addr().expect("an address").to_string();
     std::thread::spawn(move || {
-        for (client, server) in listener.incoming().flatten().zip(servers.iter().cycle()) {
-            let Ok(server) = TcpStream::connect(server) else { continue };
+        for client in listener.incoming().flatten() {
+            let Ok(server) = TcpStream::connect(choose(&client)) else { continue };
             for (from, to) in [(&client, &server), (&server, &client)] {
                 let (mut from, mut to) =
                     (from.try_clone().expect("a socket"), to.try_clone().expect("a socket"));
@@ -144,6 +150,28 @@ fn zookeeper_is_judged_if_the_balancer_begins_at_a_server_without_a_leader_as_ro
     let report = check(&format!("zk://{}", start_balancer(&endpoints)));
     assert_eq!(report["quorum"]["state"], "at-risk", "{report:#}");
     assert_eq!(failing(&report, "shared-endpoint").len(), 1, "{report:#}");
+}
+
+/// A server in `shared_by` counts as serving, but one that was just cut off still answers `conf`.
+#[test]
+fn only_a_session_speaks_for_a_zookeeper_server_behind_a_balancer() {
+    let arguments = ["--server-arg=admin.enableServer=false", "--server-arg=4lw.commands.whitelist=*"];
+    let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
+    cluster.wait_for_quorum_state("healthy");
+    let [first, second] = [0, 1].map(|index| authority(cluster.endpoints()[index]).to_owned());
+    let balancer = start_balancer_with(move |client| {
+        let mut word = [0; 4];
+        let is_conf = client.peek(&mut word).is_ok() && &word == b"conf";
+        if is_conf { second.clone() } else { first.clone() }
+    });
+
+    let home = Home::new();
+    let file = home.path("facts.json");
+    home.run(&["check", &format!("zk://{balancer}"), &format!("--save-facts={}", file.display())]);
+    let facts: Value = serde_json::from_slice(&std::fs::read(file).expect("saved")).expect("JSON");
+    let endpoints = facts[0]["common"]["endpoints"].as_array().expect("endpoints");
+    let shared = endpoints.iter().find(|endpoint| endpoint["url"].to_string().contains(&balancer));
+    assert_eq!(shared.expect("the balancer")["shared_by"], serde_json::json!(["1"]));
 }
 
 #[test]

@@ -54,7 +54,7 @@ pub(super) async fn keep_proven_answers(
     deadline: Deadline,
 ) -> ServerResponse {
     let shared_by = find_servers_behind(zookeeper, &response, deadline).await;
-    if shared_by.len() < 2 {
+    if shared_by.is_empty() {
         return response;
     }
     let ServerResponse { address, origin, ms, session, .. } = response;
@@ -68,7 +68,8 @@ pub(super) async fn keep_proven_answers(
     }
 }
 
-/// Ids of the servers that were seen there. A session is a transaction, so none is opened at an address that the member list has.
+/// Ids of the servers that have opened a session there, or none if only one server was seen. A session is a transaction, so none is
+/// opened at an address that the member list has.
 async fn find_servers_behind(
     zookeeper: &Zookeeper,
     response: &ServerResponse,
@@ -88,15 +89,20 @@ async fn find_servers_behind(
     let deadline = deadline.limited_to(deadline.remaining().mul_f64(TIME_SHARE));
     let mut bytes = BTreeSet::from([first]);
     let in_conf = response.conf.known().and_then(|conf| conf.get("serverId")?.parse::<u64>().ok());
-    bytes.extend(in_conf.map(|id| id.to_be_bytes()[7]));
+    // That does not show that the other one serves: a server that is cut off answers words until its syncLimit has passed.
+    let has_other_conf = in_conf.is_some_and(|id| id.to_be_bytes()[7] != first);
+    let is_shared = |bytes: &BTreeSet<u8>| has_other_conf || bytes.len() > 1;
     for opened in 0..MOST_SESSIONS {
-        if bytes.len() >= list.servers.len() || bytes.len() == 1 && opened == FURTHER_SESSIONS {
+        if bytes.len() >= list.servers.len() || !is_shared(&bytes) && opened == FURTHER_SESSIONS {
             break;
         }
         let Some(session) = open_and_close_session(zookeeper, &response.address, deadline).await else {
             break;
         };
         bytes.insert(session_byte(session));
+    }
+    if !is_shared(&bytes) {
+        return Vec::new();
     }
     let find_id = |byte: u8| list.servers.keys().find(|id| has_session_byte(id, byte)).cloned();
     bytes.into_iter().map(|byte| find_id(byte).unwrap_or_else(|| byte.to_string())).collect()
