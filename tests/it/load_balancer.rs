@@ -164,14 +164,34 @@ fn only_a_session_speaks_for_a_zookeeper_server_behind_a_balancer() {
         let is_conf = client.peek(&mut word).is_ok() && &word == b"conf";
         if is_conf { second.clone() } else { first.clone() }
     });
+    assert_eq!(find_zookeeper_servers_behind(&balancer), serde_json::json!(["1"]));
+}
 
+/// Else the words of any server there would count as those of the server with the first session.
+#[test]
+fn a_zookeeper_session_that_hangs_does_not_hide_the_balancer() {
+    let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=admin.enableServer=false"]);
+    cluster.wait_for_quorum_state("healthy");
+    let [first, second] = [0, 1].map(|index| authority(cluster.endpoints()[index]).to_owned());
+    let silent = TcpListener::bind(free_address()).expect("a free port");
+    let mut sessions = [first.clone(), silent.local_addr().expect("an address").to_string()].into_iter();
+    let balancer = start_balancer_with(move |client| {
+        // A session begins with a length, and a word with a letter.
+        let mut start = [1];
+        let is_session = client.peek(&mut start).is_ok() && start == [0];
+        if is_session { sessions.next().unwrap_or_else(|| second.clone()) } else { first.clone() }
+    });
+    assert_eq!(find_zookeeper_servers_behind(&balancer), serde_json::json!(["1", "2"]));
+}
+
+fn find_zookeeper_servers_behind(balancer: &str) -> Value {
     let home = Home::new();
     let file = home.path("facts.json");
     home.run(&["check", &format!("zk://{balancer}"), &format!("--save-facts={}", file.display())]);
     let facts: Value = serde_json::from_slice(&std::fs::read(file).expect("saved")).expect("JSON");
     let endpoints = facts[0]["common"]["endpoints"].as_array().expect("endpoints");
-    let shared = endpoints.iter().find(|endpoint| endpoint["url"].to_string().contains(&balancer));
-    assert_eq!(shared.expect("the balancer")["shared_by"], serde_json::json!(["1"]));
+    let shared = endpoints.iter().find(|endpoint| endpoint["url"].to_string().contains(balancer));
+    shared.expect("the balancer")["shared_by"].clone()
 }
 
 #[test]

@@ -17,6 +17,9 @@ const FURTHER_SESSIONS: usize = 3;
 /// Behind a balancer, a session is the only sign that a server serves. These miss one of three in 1 of 100 runs.
 const MOST_SESSIONS: usize = 12;
 
+/// A server that is frozen or cut off must not hide the others. More are not tried: each may expire on a slow server.
+const MOST_FAILED_SESSIONS: u32 = 2;
+
 /// A silent server behind the balancer must not take the time of the other queries.
 const TIME_SHARE: f64 = 0.4;
 
@@ -92,14 +95,18 @@ async fn find_servers_behind(
     // That does not show that the other one serves: a server that is cut off answers words until its syncLimit has passed.
     let has_other_conf = in_conf.is_some_and(|id| id.to_be_bytes()[7] != first);
     let is_shared = |bytes: &BTreeSet<u8>| has_other_conf || bytes.len() > 1;
-    for opened in 0..MOST_SESSIONS {
-        if bytes.len() >= list.servers.len() || !is_shared(&bytes) && opened == FURTHER_SESSIONS {
+    let mut failures_left = MOST_FAILED_SESSIONS;
+    for tried in 0..MOST_SESSIONS {
+        let is_settled = bytes.len() >= list.servers.len() || !is_shared(&bytes) && tried == FURTHER_SESSIONS;
+        if is_settled || failures_left == 0 {
             break;
         }
-        let Some(session) = open_and_close_session(zookeeper, &response.address, deadline).await else {
-            break;
-        };
-        bytes.insert(session_byte(session));
+        let deadline = deadline.limited_to(deadline.remaining() / failures_left);
+        if let Some(session) = open_and_close_session(zookeeper, &response.address, deadline).await {
+            bytes.insert(session_byte(session));
+        } else {
+            failures_left -= 1;
+        }
     }
     if !is_shared(&bytes) {
         return Vec::new();
