@@ -91,12 +91,12 @@ class Clusters(unittest.TestCase):
 
         return self.wait_for("three voters serve", is_whole)
 
-    def start_writer(self, machine, system, host):
+    def start_writer(self, machine, system, host, writes=10):
         """Returns a function that ends it, and gives the keys that were acknowledged."""
         path = f"/var/tmp/{uuid.uuid4()}"
         on(machine, f"touch {path}; systemd-run --quiet /opt/share/pods/client write {system} {host} {path}")
         self.addCleanup(on, machine, f"touch {path}.stop")
-        wait("some writes", lambda: len(on(machine, f"cat {path}").stdout.split()) >= 10, 60)
+        wait("some writes", lambda: len(on(machine, f"cat {path}").stdout.split()) >= writes, 60)
         return lambda: set(on(machine, f"touch {path}.stop; cat {path}").stdout.split())
 
     def assert_keys(self, machine, system, hosts, keys):

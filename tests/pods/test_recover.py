@@ -55,6 +55,15 @@ class Recovery(Pods):
         self.assertIn("--assume-dead=zk-0,zk-1", self.recover("run", "--yes", codes=[4]).stderr)
         return "--assume-dead=zk-0,zk-1"
 
+    def outvote_etcd_survivor(self):
+        """Returns the keys that only the survivor has. The pair gets the longer log: otherwise it crashes and elects at random times."""
+        keys = self.write()()
+        self.signal(2, "SIGSTOP")
+        self.lose(0, 1)
+        self.start_writer("node1", "etcd", self.hosts[0], writes=len(keys) + 30)()
+        self.signal(2, "SIGCONT")
+        return keys
+
     def recover(self, verb, options="", **how):
         return self.run_here(f"quorate recover {verb} {self.target} {options}", **how)
 
@@ -174,12 +183,7 @@ class Traps(Recovery):
 
     def test_an_empty_pair_of_etcd_has_outvoted_the_survivor(self):
         self.start("etcd")
-        keys = self.write()()
-        self.signal(2, "SIGSTOP")
-        self.lose(0, 1)
-        self.start_writer("node1", "etcd", self.hosts[0])()
-        self.signal(2, "SIGCONT")
-        # A pod of the pair can restart when the survivor returns.
+        keys = self.outvote_etcd_survivor()
         wait("the pair has a quorum", lambda: "--assume-dead=etcd-0,etcd-1" in self.recover("plan", codes=[4]).stderr)
         self.assertIn("--assume-dead=etcd-0,etcd-1", self.recover("run", "--yes", codes=[4]).stderr)
         self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")

@@ -65,13 +65,24 @@ class SafeChanges(Recovery):
 
     def test_no_rollback_starts_the_survivor_beside_an_empty_pair(self):
         self.start("etcd")
-        keys = self.write()()
-        self.signal(2, "SIGSTOP")
-        self.lose(0, 1)
-        self.start_writer("node1", "etcd", self.hosts[0])()
-        self.signal(2, "SIGCONT")
+        keys = self.outvote_etcd_survivor()
         self.run_here(f"./interrupt verify-online {self.target} --assume-dead=etcd-0,etcd-1")
         self.assertIn("could lose its data", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
+        self.recover("resume", "--yes")
+        self.assert_recovered(keys)
+
+    def test_an_empty_pair_that_serves_again_after_the_plan_is_stopped(self):
+        self.start("etcd", ("failureThreshold: 5", "failureThreshold: 50"))
+        # With another cluster id, the survivor stays out of their elections.
+        self.recover_from_survivor()
+        keys = self.outvote_etcd_survivor()
+        for ordinal in [0, 1]:
+            self.signal(ordinal, "SIGSTOP")
+        plan = self.run_here(f"./interrupt hold {self.target} --assume-dead=etcd-0,etcd-1").stdout
+        self.assertIn("It can be rolled back until etcd-2 is stopped", plan)
+        for ordinal in [0, 1]:
+            self.signal(ordinal, "SIGCONT")
+        self.start_writer("node1", "etcd", self.hosts[0])()
         self.recover("resume", "--yes")
         self.assert_recovered(keys)
 

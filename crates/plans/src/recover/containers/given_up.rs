@@ -25,7 +25,16 @@ pub(super) struct GivenUp {
     pub(super) data: Option<Option<Position>>,
     /// Whether it is in a quorum.
     pub(super) serves: bool,
+    /// See [`Workload::find_new_volumes`].
+    pub(super) has_new_volume: bool,
     pub(super) seen: SeenCopy,
+}
+
+/// Whether they are in a quorum, or have been in one on their new volumes. Such a quorum comes and goes: etcd members crash
+/// when they meet a survivor whose log is longer than theirs, and serve again after their restart.
+pub(super) fn have_served(given_up: &[GivenUp], members: usize) -> bool {
+    let written = given_up.iter().filter(|one| one.has_new_volume && one.data.is_some());
+    given_up.iter().any(|one| one.serves) || written.count() * 2 > members
 }
 
 fn is_dead(container: &ServerContainer, dead: &[String]) -> bool {
@@ -150,6 +159,7 @@ pub(super) fn choose_members(
     dead: &[String],
 ) -> Vec<GivenUp> {
     let serving = list_serving(facts, workload);
+    let new = workload.find_new_volumes().map_or_else(Vec::new, |found| found.new);
     let choose = |(name, site): (&String, &Site)| {
         let container = workload.containers.iter().find(|one| one.name == site.host)?;
         let seen = copies.get(name)?;
@@ -164,6 +174,7 @@ pub(super) fn choose_members(
             hosts: container.hosts.clone(),
             data: (!is_empty).then_some(end),
             serves: serving.contains(&container),
+            has_new_volume: new.contains(&container),
             seen: seen.clone(),
         })
     };

@@ -1,7 +1,7 @@
 //! The steps around the plan for machines. Pure.
 
 use super::HeldCluster;
-use super::given_up::GivenUp;
+use super::given_up::{GivenUp, have_served};
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
@@ -35,13 +35,7 @@ impl HeldCluster {
         if situation.etcd.is_survivor_at_risk {
             keep_gate_after_rollback(&mut steps.0[0]);
         }
-        let profile = situation.facts.common.backend.profile();
-        // The first entry of a new raft leader shows in the survivor's log. A quorum without it is one of empty members, which are
-        // stopped whatever they answer. Those of Consul take seconds to say that they have no leader.
-        let asks_quorum = self.given_up.iter().all(|one| !one.serves)
-            && !profile.recovery.holds_requests_without_leader
-            && (profile.consensus == Consensus::Zab || self.given_up.iter().any(|one| one.data.is_some()));
-        let pre = if asks_quorum { [unchanged, stuck.clone()].concat() } else { unchanged };
+        let pre = if self.asks_quorum(situation) { [unchanged, stuck.clone()].concat() } else { unchanged };
         add_stops(&mut steps, situation, &self.given_up, pre);
         // That stays so, unlike the loss of the quorum in a cluster that goes on as the same one.
         if let Some(last) = steps.0.last_mut().filter(|_| !self.given_up.is_empty()) {
@@ -66,6 +60,21 @@ impl HeldCluster {
         plan.steps = steps.0;
         self.add_words(&mut plan, situation);
         Ok(Plan { schema: CONTAINER_RECOVERY_SCHEMA.to_owned(), ..plan }.with_hash())
+    }
+
+    /// Whether the quorum must still be lost when the members that are given up are stopped.
+    fn asks_quorum(&self, situation: &Situation) -> bool {
+        let profile = situation.facts.common.backend.profile();
+        match profile.consensus {
+            _ if profile.recovery.holds_requests_without_leader => false,
+            Consensus::Zab => self.given_up.iter().all(|one| !one.serves),
+            // The first entry of a new leader shows in the survivor's log. A quorum without it is one of empty members, which are
+            // stopped whatever they answer.
+            Consensus::Raft => {
+                self.given_up.iter().any(|one| one.data.is_some())
+                    && !have_served(&self.given_up, situation.sites.len())
+            }
+        }
     }
 
     /// A login to etcd needs a quorum. A survivor that has one only with the empty members sends no snapshot once those are stopped.
@@ -95,7 +104,7 @@ impl HeldCluster {
     /// sees their cluster may delete its data. Returns the limit, as a sentence.
     fn forbid_rollback_after_stop(&self, steps: &mut [Step], situation: &Situation) -> Option<String> {
         let has_survivor = self.given_up.len() < situation.sites.len();
-        if !self.given_up.iter().any(|one| one.serves)
+        if !have_served(&self.given_up, situation.sites.len())
             || !has_survivor
             || situation.etcd.is_survivor_at_risk
             || stops_ensemble(situation, &self.given_up)
@@ -223,7 +232,7 @@ impl HeldCluster {
         if stops_ensemble(situation, &self.given_up) {
             plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {NEW_EPOCH}."));
         }
-        if self.given_up.iter().any(|one| one.serves)
+        if have_served(&self.given_up, situation.sites.len())
             && plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)))
         {
             plan.notes.retain(|note| {
@@ -256,7 +265,7 @@ const NEW_EPOCH: &str =
 /// A survivor stays out of an ensemble only while that has a lower epoch.
 fn stops_ensemble(situation: &Situation, given_up: &[GivenUp]) -> bool {
     situation.facts.common.backend.profile().members.can_adopt_empty_history
-        && given_up.iter().any(|one| one.serves)
+        && have_served(given_up, situation.sites.len())
 }
 
 fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {

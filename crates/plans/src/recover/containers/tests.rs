@@ -1,6 +1,6 @@
 use super::*;
 use crate::facts::{Observed, QuorumRead, ServerContainer, StatefulSet, Workload};
-use crate::plan::{AnyOperation, Plan, Position, SeenCopy, Undo};
+use crate::plan::{AnyCondition, AnyOperation, EtcdCondition, Plan, Position, SeenCopy, Undo};
 use crate::recover::testing::sample_situation;
 
 /// The pods n1 to n3, whose claims were created so many seconds after their StatefulSet.
@@ -180,6 +180,27 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
         assert_eq!((plan.keeps_gate(), plan.schema == "quorate.plan/v9"), (keeps_gate, keeps_gate));
         assert_eq!(plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_))), !keeps_gate);
         assert_eq!(plan.notes.iter().any(|note| note.contains("rollback")), keeps_gate, "{:?}", plan.notes);
+    }
+}
+
+#[test]
+fn a_new_pair_that_is_down_for_the_moment_is_expected_to_serve_again() {
+    for (seconds, is_new) in [([0, 900, 900], true), ([0, 0, 900], false), ([0, 0, 0], false)] {
+        let dead = ["n2".to_owned(), "n3".to_owned()];
+        let (mut situation, _) = choose([Some((2, 27)), Some((4, 28)), Some((4, 28))], &dead);
+        let Situation { facts, sites, copies, .. } = &mut situation;
+        let given_up = given_up::choose_members(facts, &make_workload(seconds), sites, copies, &dead);
+        assert!(given_up.iter().all(|one| !one.serves));
+        given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
+        let (place, before, paused, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+        let plan = held.plan_recovery(&situation).expect("a plan");
+
+        let guards = &plan.steps.iter().find(|step| step.id.ends_with("stop-empty")).expect("a stop").pre;
+        let asks_quorum = guards.iter().any(|one| matches!(one, AnyCondition::Etcd(EtcdCondition::Stuck(_))));
+        let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));
+        assert_eq!((asks_quorum, limits_rollback), (!is_new, is_new), "{seconds:?}");
+        assert!(guards.iter().any(|one| matches!(one, AnyCondition::Unmoved(_))), "{guards:?}");
     }
 }
 
