@@ -25,7 +25,7 @@ pub(super) struct GivenUp {
     pub(super) data: Option<Option<Position>>,
     /// Whether it is in a quorum.
     pub(super) serves: bool,
-    /// See [`Workload::find_new_volumes`].
+    /// Most volumes have replaced lost ones, and its own is among them.
     pub(super) has_new_volume: bool,
     pub(super) seen: SeenCopy,
 }
@@ -159,7 +159,7 @@ pub(super) fn choose_members(
     dead: &[String],
 ) -> Vec<GivenUp> {
     let serving = list_serving(facts, workload);
-    let new = workload.find_new_volumes().map_or_else(Vec::new, |found| found.new);
+    let replaced = workload.find_new_volumes().filter(|found| found.replace_others);
     let choose = |(name, site): (&String, &Site)| {
         let container = workload.containers.iter().find(|one| one.name == site.host)?;
         let seen = copies.get(name)?;
@@ -174,7 +174,7 @@ pub(super) fn choose_members(
             hosts: container.hosts.clone(),
             data: (!is_empty).then_some(end),
             serves: serving.contains(&container),
-            has_new_volume: new.contains(&container),
+            has_new_volume: replaced.as_ref().is_some_and(|found| found.new.contains(&container)),
             seen: seen.clone(),
         })
     };

@@ -65,16 +65,17 @@ impl HeldCluster {
     /// Whether the quorum must still be lost when the members that are given up are stopped.
     fn asks_quorum(&self, situation: &Situation) -> bool {
         let profile = situation.facts.common.backend.profile();
-        match profile.consensus {
-            _ if profile.recovery.holds_requests_without_leader => false,
-            Consensus::Zab => self.given_up.iter().all(|one| !one.serves),
-            // The first entry of a new leader shows in the survivor's log. A quorum without it is one of empty members, which are
-            // stopped whatever they answer.
-            Consensus::Raft => {
-                self.given_up.iter().any(|one| one.data.is_some())
-                    && !have_served(&self.given_up, situation.sites.len())
-            }
+        let (given_up, members) = (&self.given_up, situation.sites.len());
+        if given_up.iter().any(|one| one.serves) || profile.recovery.holds_requests_without_leader {
+            return false;
         }
+        // The first entry of a new raft leader shows in the survivor's log. A quorum without it is one of empty members, which are
+        // stopped whatever they answer.
+        let are_empty = given_up.iter().all(|one| one.data.is_none());
+        let have_outvoted_survivor = have_served(given_up, members)
+            && given_up.len() < members
+            && given_up.iter().all(|one| one.seen.position.is_some());
+        profile.consensus == Consensus::Zab || !(are_empty || have_outvoted_survivor)
     }
 
     /// A login to etcd needs a quorum. A survivor that has one only with the empty members sends no snapshot once those are stopped.

@@ -185,11 +185,22 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
 
 #[test]
 fn a_new_pair_that_is_down_for_the_moment_is_expected_to_serve_again() {
-    for (seconds, is_new) in [([0, 900, 900], true), ([0, 0, 900], false), ([0, 0, 0], false)] {
+    let read = Some((4, 28));
+    for (case, seconds, scaled_at, end, expected) in [
+        ("two volumes were lost", [0, 900, 900], 0, read, (false, true)),
+        ("a log cannot be read", [0, 900, 900], 0, None, (true, true)),
+        ("it was scaled up", [0, 900, 900], 900, read, (true, false)),
+        ("one volume was lost", [0, 0, 900], 0, read, (true, false)),
+    ] {
+        let mut workload = make_workload(seconds);
+        workload
+            .stateful_set
+            .iter_mut()
+            .for_each(|set| set.scaled_at = jiff::Timestamp::from_second(scaled_at).ok());
         let dead = ["n2".to_owned(), "n3".to_owned()];
-        let (mut situation, _) = choose([Some((2, 27)), Some((4, 28)), Some((4, 28))], &dead);
+        let (mut situation, _) = choose([Some((2, 27)), read, end], &dead);
         let Situation { facts, sites, copies, .. } = &mut situation;
-        let given_up = given_up::choose_members(facts, &make_workload(seconds), sites, copies, &dead);
+        let given_up = given_up::choose_members(facts, &workload, sites, copies, &dead);
         assert!(given_up.iter().all(|one| !one.serves));
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
         let (place, before, paused, missing_dirs) = Default::default();
@@ -199,7 +210,7 @@ fn a_new_pair_that_is_down_for_the_moment_is_expected_to_serve_again() {
         let guards = &plan.steps.iter().find(|step| step.id.ends_with("stop-empty")).expect("a stop").pre;
         let asks_quorum = guards.iter().any(|one| matches!(one, AnyCondition::Etcd(EtcdCondition::Stuck(_))));
         let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));
-        assert_eq!((asks_quorum, limits_rollback), (!is_new, is_new), "{seconds:?}");
+        assert_eq!((asks_quorum, limits_rollback), expected, "{case}");
         assert!(guards.iter().any(|one| matches!(one, AnyCondition::Unmoved(_))), "{guards:?}");
     }
 }
