@@ -174,7 +174,8 @@ fn a_zookeeper_session_that_hangs_does_not_hide_the_balancer() {
     cluster.wait_for_quorum_state("healthy");
     let [first, second] = [0, 1].map(|index| authority(cluster.endpoints()[index]).to_owned());
     let silent = TcpListener::bind(free_address()).expect("a free port");
-    let mut sessions = [first.clone(), silent.local_addr().expect("an address").to_string()].into_iter();
+    let hanging = silent.local_addr().expect("an address").to_string();
+    let mut sessions = [first.clone(), hanging, first.clone(), first.clone()].into_iter();
     let balancer = start_balancer_with(move |client| {
         // A session begins with a length, and a word with a letter.
         let mut start = [1];

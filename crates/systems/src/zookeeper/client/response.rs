@@ -42,7 +42,7 @@ pub(super) struct ServerResponse {
     pub(super) again: Observed<ZookeeperSrvr>,
     pub(super) listeners: Vec<Listener>,
     pub(super) digest_matches_again: bool,
-    /// Ids of the servers that opened a session there, if there are several.
+    /// Ids of the servers that opened a session there, if the address leads to several.
     pub(super) shared_by: Vec<String>,
 }
 

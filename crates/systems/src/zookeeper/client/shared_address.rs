@@ -96,14 +96,17 @@ async fn find_servers_behind(
     let has_other_conf = in_conf.is_some_and(|id| id.to_be_bytes()[7] != first);
     let is_shared = |bytes: &BTreeSet<u8>| has_other_conf || bytes.len() > 1;
     let mut failures_left = MOST_FAILED_SESSIONS;
-    for tried in 0..MOST_SESSIONS {
-        let is_settled = bytes.len() >= list.servers.len() || !is_shared(&bytes) && tried == FURTHER_SESSIONS;
+    let mut opened = 0;
+    for _ in 0..MOST_SESSIONS {
+        let is_settled =
+            bytes.len() >= list.servers.len() || !is_shared(&bytes) && opened == FURTHER_SESSIONS;
         if is_settled || failures_left == 0 {
             break;
         }
         let deadline = deadline.limited_to(deadline.remaining() / failures_left);
         if let Some(session) = open_and_close_session(zookeeper, &response.address, deadline).await {
             bytes.insert(session_byte(session));
+            opened += 1;
         } else {
             failures_left -= 1;
         }
