@@ -4,8 +4,8 @@
 use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, Role, RunEnding,
-    ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
+    CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, PodObstacle, Role,
+    RunEnding, ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
 use crate::quorum::{self, QuorumState};
@@ -194,13 +194,18 @@ fn is_peer_running(facts: &CommonFacts, consul: Option<&ConsulFacts>, address: &
         || facts.backend.profile().members.starts_silent && facts.endpoints.iter().any(is_waiting)
 }
 
-/// The name of a container resolves only while it runs.
+/// The name of a container resolves only while it runs. A paused one answers no peer, so their logs cannot show that it resolves again.
 fn is_container_down(facts: &CommonFacts, host: &str) -> bool {
+    let is_down = |machine: &MemberMachine| {
+        let obstacle = machine.container.as_ref().and_then(|container| container.obstacle.as_ref());
+        matches!(obstacle, Some((PodObstacle::Paused, _)))
+            || machine.activity.known().is_some_and(|activity| *activity != ServerActivity::Running)
+    };
     let containers = facts.workload.iter().flat_map(|workload| &workload.containers);
     containers
         .filter(|container| is_among_hosts(&container.hosts, host))
-        .filter_map(|container| facts.machines.get(&container.member_name)?.known()?.activity.known())
-        .any(|activity| *activity != ServerActivity::Running)
+        .filter_map(|container| facts.machines.get(&container.member_name)?.known())
+        .any(is_down)
 }
 
 fn diagnose_log(

@@ -2,7 +2,8 @@ use super::*;
 use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
 use crate::facts::{
-    BackendKind, DiskState, Reachability, RunEnding, ServiceRuns, StartObstacle, Trouble, TroubleKind,
+    BackendKind, ContainerLook, DiskState, PodObstacle, Reachability, RunEnding, ServerContainer,
+    ServiceRuns, StartObstacle, Trouble, TroubleKind, Workload,
 };
 use crate::finding::fill_template;
 use crate::policy::Policy;
@@ -69,6 +70,26 @@ fn a_peer_that_cannot_be_connected_to_is_a_cause_only_if_it_runs() {
             .iter()
             .all(|finding| finding.check.slug != "start-failure" || finding.status != Status::Fail)
     );
+}
+
+#[test]
+fn dns_is_not_blamed_for_a_container_that_is_stopped_or_paused() {
+    let log = r#"{"level":"warn","msg":"prober detected unhealthy status","error":"dial tcp: lookup n2: i/o timeout"}"#;
+    let running =
+        |log| MemberMachine { activity: Observed::Known(ServerActivity::Running), ..stopped_machine(log) };
+    let paused = ContainerLook { obstacle: Some((PodObstacle::Paused, String::new())), ..Default::default() };
+    for (peer, expected) in [
+        (running(""), Some("peer-name-unresolved")),
+        (stopped_machine(""), None),
+        (MemberMachine { container: Some(paused), ..running("") }, None),
+    ] {
+        let mut facts = stop(etcd_cluster(3).without_leader(), vec![("n2", peer)]).0.common;
+        let container =
+            ServerContainer { member_name: "n2".into(), hosts: vec!["n2".into()], ..Default::default() };
+        facts.workload = Some(Workload { containers: vec![container], ..Default::default() });
+        let cause = diagnose(&facts, None, "n1", &running(log)).map(|found| found.id);
+        assert_eq!(cause.as_deref(), expected);
+    }
 }
 
 #[test]
