@@ -2,11 +2,11 @@
 
 use super::report::RestoredBackup;
 use crate::failure::Failure;
+use crate::format::sha256::Sha256;
 use crate::offline::read_manifest;
 use crate::repository::RebuiltMoment;
 use crate::trust;
 use crate::value::{format_hex, format_rfc3339};
-use sha2::{Digest, Sha256};
 use std::io::BufRead;
 use std::path::Path;
 

@@ -3,12 +3,12 @@
 //! other files. To change, remove or insert a record, someone must change all later lines too, including the last one,
 //! which every report prints. Pure: what is on disk is an argument.
 
+use crate::format::sha256::Sha256;
 use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 /// Each line has its own version. Version 1 is not written: released readers reject unknown fields.
 const LINK_FORMAT: StoredFormat = StoredFormat::with_number("its line of chain.jsonl", 1);

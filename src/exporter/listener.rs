@@ -6,6 +6,7 @@ use super::{Environment, Exporter, Limits};
 use crate::failure::Failure;
 use crate::file_stamps::WatchedFiles;
 use crate::format::base64::decode_base64;
+use crate::format::sha256::Sha256;
 use crate::input::{self, InputPurpose};
 use crate::interrupt;
 use crate::target::TlsFiles;
@@ -19,7 +20,6 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustls::sign::SingleCertAndKey;
-use sha2::{Digest, Sha256};
 use std::cell::{Cell, RefCell};
 use std::convert::Infallible;
 use std::path::PathBuf;
@@ -81,7 +81,7 @@ impl ListenerFiles {
             let bytes = input::read_input(path, InputPurpose::Token).map_err(|error| invalid(&error))?;
             match crate::text::decode_text(&bytes).as_deref().map(str::trim) {
                 Some(token) if !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic()) => {
-                    Ok(Sha256::digest(token).into())
+                    Ok(Sha256::digest(token))
                 }
                 _ => Err(invalid(&"it must contain one word of ASCII characters")
                     .hint("write one with `openssl rand -hex 32`")),

@@ -5,11 +5,11 @@ use crate::checks::{ClusterVerdict, Concern, combine_results, find_check, find_c
 use crate::config::values::FailOn;
 use crate::config::{Config, Shard};
 use crate::failure::Failure;
+use crate::format::sha256::Sha256;
 use crate::stored::StoredFormat;
 use crate::value::format_hex;
 use clap::ValueEnum;
 use jiff::{SignedDuration, Timestamp};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
 const REPORT_FORMAT: StoredFormat = StoredFormat::with_schema("the report", CHECK_SCHEMA);

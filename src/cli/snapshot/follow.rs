@@ -7,6 +7,7 @@ use crate::cli::{Context, TargetArgs, block_on};
 use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::file_stamps::WatchedFiles;
+use crate::format::sha256::Sha256;
 use crate::interrupt;
 use crate::lock::LockRequest;
 use crate::repository::follow::Follower;
@@ -120,8 +121,8 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     // An error in a file is given with its line in the config file.
     settings.open_backend(target)?;
     // Each repository has its own writer.
-    let place = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, follower.repository.place().as_bytes());
-    let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place.as_ref()[..4])))?;
+    let place = Sha256::digest(follower.repository.place());
+    let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place[..4])))?;
     let request = LockRequest { name, holder: make_holder()?, ttl: ELECTION_TTL };
     block_on(follower.run(&request))?.map(|()| 0)
 }

@@ -10,6 +10,7 @@ use super::Page;
 use super::text::escape;
 use crate::checks::{ClusterVerdict, Concern};
 use crate::format::base64::encode_base64;
+use crate::format::sha256::Sha256;
 use crate::quorum::QuorumState;
 use crate::report::fsync_history::FsyncHistory;
 use crate::report::{CheckReport, ClusterReport, format_rfc3339};
@@ -18,7 +19,6 @@ use crate::value::format_count;
 use jiff::Timestamp;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 
 const STYLE: &str = include_str!("page.css");

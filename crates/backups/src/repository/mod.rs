@@ -40,6 +40,7 @@ pub use survey::CoverageReport;
 
 use crate::consent::Consent;
 use crate::failure::Failure;
+use crate::format::sha256::Sha256;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -279,25 +280,25 @@ fn map_in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync)
 /// Counts and hashes what passes.
 struct HashingWriter<W> {
     inner: W,
-    hasher: sha2::Sha256,
+    hasher: Sha256,
     bytes: u64,
 }
 
 impl<W> HashingWriter<W> {
     fn new(inner: W) -> HashingWriter<W> {
-        HashingWriter { inner, hasher: sha2::Digest::new(), bytes: 0 }
+        HashingWriter { inner, hasher: Sha256::new(), bytes: 0 }
     }
 
     /// Length, and SHA-256 in hex.
     fn finish(self) -> (u64, String) {
-        (self.bytes, crate::value::format_hex(&sha2::Digest::finalize(self.hasher)))
+        (self.bytes, crate::value::format_hex(&self.hasher.finalize()))
     }
 }
 
 impl<W: Write> Write for HashingWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let written = self.inner.write(bytes)?;
-        sha2::Digest::update(&mut self.hasher, &bytes[..written]);
+        self.hasher.update(&bytes[..written]);
         self.bytes += written as u64;
         Ok(written)
     }

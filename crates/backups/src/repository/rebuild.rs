@@ -12,7 +12,6 @@ use crate::format::etcd::{AppendedRows, SnapshotDigest, compute_hash_kv};
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::offline::{SnapshotContent, hash_listing, verify_open_snapshot};
 use crate::snapshot::{compact_in_place, describe_files};
-use sha2::Digest;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Seek, SeekFrom, Write};
 use std::ops::ControlFlow;

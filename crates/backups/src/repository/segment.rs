@@ -5,11 +5,11 @@ use super::seal::ZSTD_LEVEL;
 use super::{Identities, Recipients};
 use crate::failure::Failure;
 use crate::format::changes::ChangeReader;
+use crate::format::sha256::Sha256;
 use crate::snapshot::CHANGES_DIR;
 use crate::stored::StoredFormat;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::io::{self, Read};
 
 const SEGMENT_FORMAT: StoredFormat = StoredFormat::with_number("the segment of changes", 2);

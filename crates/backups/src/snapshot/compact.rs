@@ -5,7 +5,7 @@ use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
 use crate::format::etcd::write_compacted_database;
-use sha2::{Digest, Sha256};
+use crate::format::sha256::Sha256;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};

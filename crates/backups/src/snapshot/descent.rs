@@ -4,10 +4,10 @@
 use super::fall::{find_last_write, has_lower_position, is_rollback, list_earlier};
 use super::store::StoredSnapshot;
 use crate::facts::Landmarks;
+use crate::format::sha256::Sha256;
 use crate::offline::{ClusterOrigin, Lineage, RECOVERY_JUMP, SharedPast, SnapshotManifest, StoredLandmarks};
 use crate::profile::SnapshotFormat;
 use crate::value::format_hex;
-use sha2::{Digest, Sha256};
 
 /// A new etcd has its first write, revision 2, at raft index 4 or later. No entry adds more than one revision.
 const FIRST_SPARE_ENTRIES: i64 = 2;

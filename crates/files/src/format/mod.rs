@@ -2,6 +2,7 @@
 
 pub mod applications;
 pub mod base64;
+pub mod sha256;
 pub mod changes;
 pub mod consul;
 mod hcl;

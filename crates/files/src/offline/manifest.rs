@@ -3,6 +3,7 @@
 use super::lineage::Lineage;
 use super::origin::ClusterTraits;
 use crate::facts::{BackendKind, EtcdDatabase};
+use crate::format::sha256::Sha256;
 use crate::profile::Consensus;
 use crate::stored::{NewerFormat, StoredFormat};
 use crate::trust;
@@ -10,7 +11,6 @@ use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 use std::io;
 use std::path::{Path, PathBuf};
 

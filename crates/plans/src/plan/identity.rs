@@ -3,9 +3,9 @@
 use super::Plan;
 use crate::facts::{BackendKind, CommonFacts};
 use crate::failure::Failure;
+use crate::format::sha256::Sha256;
 use crate::value::format_hex;
 use jiff::Timestamp;
-use sha2::{Digest, Sha256};
 
 /// Hex digits of an id that is made of the member list.
 const ID_DIGITS: usize = 12;

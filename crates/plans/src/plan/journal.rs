@@ -4,13 +4,13 @@
 
 use super::Plan;
 use super::journal_version::parse_line;
+use crate::format::sha256::Sha256;
 use crate::stored::{NewerFormat, ParseError};
 use crate::trust;
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::io::{self};
 use std::path::{Path, PathBuf};
 

@@ -2,10 +2,10 @@
 
 use super::PLAN_FORMAT;
 use super::journal::JournalLine;
+use crate::format::sha256::Sha256;
 use crate::stored::{NewerFormat, ParseError, StoredFormat, VersionHeader};
 use crate::value::format_hex;
 use serde::Deserialize;
-use sha2::{Digest, Sha256};
 
 /// Each line has its own version, because a newer quorate can continue a run. Version 1 is not written: released readers
 /// reject unknown fields. The records and files that steps write in the directory of a run have the version of its plan.

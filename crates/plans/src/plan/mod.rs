@@ -65,13 +65,13 @@ pub use schemas::*;
 pub use step_list::StepList;
 
 use crate::facts::BackendKind;
+use crate::format::sha256::Sha256;
 use crate::host::HostSpec;
 use crate::service::{ServiceManager, ServiceState};
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

@@ -1,6 +1,7 @@
 //! DER to [`Certificate`]. Pure and total: whatever a server presents, this returns.
 
 use crate::facts::{Authority, Certificate};
+use crate::format::sha256::Sha256;
 use crate::value::format_hex;
 use jiff::Timestamp;
 use std::net::IpAddr;
@@ -38,7 +39,7 @@ pub fn parse_certificate(der: &[u8]) -> Result<Certificate, String> {
         ca: x509.is_ca(),
         server_auth: allows(|usage| usage.server_auth),
         client_auth: allows(|usage| usage.client_auth),
-        fingerprint: sha256_hex(der),
+        fingerprint: format_hex(&Sha256::digest(der)),
     })
 }
 
@@ -133,14 +134,6 @@ fn signature_name(oid: &Oid<'_>) -> String {
     ];
     let number = oid.to_id_string();
     NAMES.iter().find(|(id, _)| *id == number).map_or(number.clone(), |(_, name)| (*name).to_owned())
-}
-
-/// The TLS provider's own SHA-256: no second implementation for one digest.
-fn sha256_hex(bytes: &[u8]) -> String {
-    let suite = rustls::crypto::aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256;
-    suite
-        .tls13()
-        .map_or_else(String::new, |suite| format_hex(suite.common.hash_provider.hash(bytes).as_ref()))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use crate::consent::{Consent, ConsentRequest};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::format::changes::{Change, ChangeKind};
+use crate::format::sha256::Sha256;
 use crate::offline::{
     ClusterOrigin, ClusterTraits, Lineage, SnapshotManifest, StoredFile, format_file_timestamp,
 };
@@ -23,7 +24,6 @@ use crate::snapshot::store::testing::sample_manifest;
 use crate::snapshot::{Retention, RetentionRule, SnapshotStore};
 use crate::value::{format_hex, format_rfc3339};
 use jiff::{SignedDuration, Timestamp};
-use sha2::{Digest, Sha256};
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! Whether two states of a server differ. The raft index does not tell: it also counts elections and network coordinates.
 
 use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
-use sha2::{Digest, Sha256};
+use crate::format::sha256::Sha256;
 use std::io::BufRead;
 
 /// One for each table, with the index of its last change.
@@ -28,5 +28,5 @@ pub(super) fn read_fingerprint(input: &mut dyn BufRead) -> Result<[u8; 32], Msgp
             hasher.update(index.unwrap_or_default().to_be_bytes());
         }
     }
-    Ok(hasher.finalize().into())
+    Ok(hasher.finalize())
 }

@@ -14,7 +14,6 @@ use crate::format::source::{Source, SourceReader};
 use crate::value::format_hex;
 use flate2::bufread::MultiGzDecoder;
 use serde_json::json;
-use sha2::Digest;
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
 

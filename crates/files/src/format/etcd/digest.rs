@@ -1,8 +1,8 @@
 //! The SHA-256 that `snapshot save` puts behind a database, recomputed while streaming.
 
+use crate::format::sha256::Sha256;
 use crate::format::source::{Damage, Location, Source, read_available};
 use crate::value::format_hex;
-use sha2::{Digest as _, Sha256};
 
 /// Bytes of the digest.
 const DIGEST_BYTES: u64 = 32;

@@ -1,7 +1,7 @@
 //! Readers that count and hash the bytes that pass through them.
 
 use super::snapshot::Crc64;
-use sha2::{Digest, Sha256};
+use crate::format::sha256::Sha256;
 use std::cell::Cell;
 use std::io::{self, BufRead, Read};
 

@@ -11,7 +11,6 @@ use crate::format::raft::streams::HashingReader;
 use crate::format::source::{Damage, Damages, Location, Source};
 use crate::value::format_hex;
 use prost::Message;
-use sha2::Digest;
 use std::io::{self, BufReader, Seek, Write};
 
 pub const DATABASE_FILE: &str = "vault.db";

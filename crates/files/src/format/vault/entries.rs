@@ -2,7 +2,7 @@
 
 use crate::facts::{Landmark, Landmarks, SampleLimits, StoredSeal, VaultData};
 use crate::format::prefixes::{KeyChange, PrefixTally};
-use sha2::{Digest, Sha256};
+use crate::format::sha256::Sha256;
 
 /// The key that quorate writes in the cubbyhole of its token. Stored paths do not name their engine, so the suffix tells it from a secret.
 pub const PROBE_KEY: &str = "quorate.probe-7c1e9f42b6d0";
@@ -67,7 +67,7 @@ impl EntryTally {
         match path {
             KEYRING => self.has_keyring = true,
             SEAL_CONFIG => self.data.seal = parse_seal(value),
-            ROOT_KEY => self.data.root_key_hash = Some(Sha256::digest(value).into()),
+            ROOT_KEY => self.data.root_key_hash = Some(Sha256::digest(value)),
             WRAPPING_KEY => self.origin = Some(crc32c::crc32c(value)),
             _ => {}
         }
@@ -90,7 +90,7 @@ impl EntryTally {
                 .filter(|(_, is_there)| !is_there)
                 .map(|(path, _)| (*path).to_owned())
                 .collect(),
-            fingerprint: self.fingerprint.finalize().into(),
+            fingerprint: self.fingerprint.finalize(),
             // An entry does not tell when it was written, so no other one is a landmark.
             landmarks: Landmarks {
                 position: index,

@@ -3,10 +3,10 @@
 use super::KEY_FILE;
 use crate::backend::key_store::{AclChange, KeyWrite};
 use crate::format::keys::{KeyContent, find_parent, is_same_acl};
+use crate::format::sha256::Sha256;
 use crate::value::format_hex;
 use crate::{private, trust};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, BufWriter, Write};
 use std::path::Path;

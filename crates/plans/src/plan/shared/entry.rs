@@ -2,6 +2,7 @@
 
 use crate::backend::upkeep_mark::MarkHolder;
 use crate::facts::OpenRun;
+use crate::format::sha256::Sha256;
 use crate::plan::journal::{self, JournalLine, JournalRecord, STARTED_AGAIN};
 use crate::plan::{PLAN_FORMAT, Plan, Purpose};
 use crate::stored::{ParseError, StoredFormat};
@@ -9,7 +10,6 @@ use crate::trust;
 use crate::value::format_hex;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -5,6 +5,7 @@ use super::steps::ReseedSteps;
 use crate::facts::{ConsulSnapshot, FileFacts, Member};
 use crate::site::joining::is_node_id;
 
+use crate::format::sha256::Sha256;
 use crate::plan::refusal::Refusal;
 use crate::plan::{LOCAL_HOST, Phase, UnpackBackup};
 use crate::recover::jump::WRITES_PER_SECOND;
@@ -14,7 +15,6 @@ use crate::site::Site;
 use crate::site::steps::{free_space, path_exists};
 use crate::value::format_hex;
 use jiff::Timestamp;
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

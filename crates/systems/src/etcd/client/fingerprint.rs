@@ -3,11 +3,11 @@
 use super::connect::{await_response, is_login_error};
 use super::{Etcd, EtcdError, auth, parse, parse_address};
 use crate::facts::{Observed, Trouble, TroubleKind};
+use crate::format::sha256::Sha256;
 use crate::transport::Deadline;
 use crate::transport::http::HttpClient;
 use crate::value::format_hex;
 use etcd_client::Client;
-use sha2::{Digest, Sha256};
 
 /// It grows with each change of a user, a password or a role, but not with `auth enable`.
 const AUTH_REVISION: &str = "etcd_debugging_auth_revision ";

@@ -186,11 +186,11 @@ mod tests {
 
     #[tokio::test]
     async fn a_snapshot_that_changed_is_not_restored() {
-        use sha2::Digest as _;
+        use crate::format::sha256::Sha256;
         let dir = tempfile::tempdir().expect("a directory");
         let path = dir.path().join("before.db");
         let mut bytes = vec![7; 1024];
-        bytes.extend(sha2::Sha256::digest(&bytes));
+        bytes.extend(Sha256::digest(&bytes));
         std::fs::write(&path, &bytes).expect("written");
         check_digest(&path).await.expect("it is what was saved");
         bytes[100] ^= 1;

@@ -1,9 +1,9 @@
+use crate::format::sha256::Sha256;
 use crate::host::local::LocalHost;
 use crate::plan::prelude::*;
 use crate::plan::verified_snapshots::{check_revision, verify_snapshot};
 use crate::snapshot::WRITE_BYTES;
 use crate::trust;
-use sha2::{Digest, Sha256};
 use std::fs::OpenOptions;
 use std::io::{self, Read, Seek, Write};
 use std::os::unix::fs::OpenOptionsExt;
