@@ -55,13 +55,14 @@ class Recovery(Pods):
         self.assertIn("--assume-dead=zk-0,zk-1", self.recover("run", "--yes", codes=[4]).stderr)
         return "--assume-dead=zk-0,zk-1"
 
-    def outvote_etcd_survivor(self):
+    def outvote_etcd_survivor(self, survivor=2):
         """Returns the keys that only the survivor has. The pair gets the longer log: otherwise it crashes and elects at random times."""
         keys = self.write()()
-        self.signal(2, "SIGSTOP")
-        self.lose(0, 1)
-        self.start_writer("node1", "etcd", self.hosts[0], writes=len(keys) + 30)()
-        self.signal(2, "SIGCONT")
+        pair = [ordinal for ordinal in range(3) if ordinal != survivor]
+        self.signal(survivor, "SIGSTOP")
+        self.lose(*pair)
+        self.start_writer("node1", "etcd", self.hosts[pair[0]], writes=len(keys) + 30)()
+        self.signal(survivor, "SIGCONT")
         return keys
 
     def recover(self, verb, options="", **how):

@@ -129,6 +129,27 @@ class Recovery(Losses):
         self.assertEqual(self.inspect(POLICY), self.policies)
 
 
+class EmptyPair(Losses):
+    def test_no_rollback_wakes_an_empty_pair_that_hangs(self):
+        keys = self.begin("etcd")
+        *pair, survivor = self.containers
+        # After a recovery, the survivor has another cluster id than empty members get, and stays out of their elections.
+        self.lose(2, "create")
+        self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
+        self.recover(keys)
+        self.order(f"kill --signal STOP {survivor}")
+        self.lose(2, "up --detach")
+        self.start_writer(self.machine, "etcd", self.list_addresses()[0])()
+        self.order(f"kill --signal STOP {' '.join(pair)}")
+        self.order(f"kill --signal CONT {survivor}")
+        self.wait_for("the survivor misses its leader", lambda cluster: any(one["role"] == "leaderless" for one in cluster["members"]))
+        self.run_here(f"./interrupt verify-online {self.target} --assume-dead={','.join(pair)}")
+        self.assertIn("could lose its data", self.refusal("recover rollback"))
+        self.run_here(f"quorate recover resume {self.target} --yes")
+        self.wait_until_healthy()
+        self.assert_kept(keys)
+
+
 class RecoveryOnPodman(OnPodman, Recovery):
     # On podman, two empty members that are started can join the survivor, and then no recovery is needed.
     bring_back = "create"

@@ -71,6 +71,21 @@ class SafeChanges(Recovery):
         self.recover("resume", "--yes")
         self.assert_recovered(keys)
 
+    def test_no_rollback_wakes_an_empty_pair_that_looks_like_a_scale_up(self):
+        # `kubectl scale` leaves no time in the StatefulSet.
+        self.apply("etcd", ("replicas: 3", "replicas: 0"), ("failureThreshold: 5", "failureThreshold: 50"), ready=False)
+        self.kubectl("scale statefulset etcd --replicas=3")
+        self.adopt("etcd")
+        # With another cluster id, the survivor stays out of their elections.
+        self.recover_from_survivor()
+        keys = self.outvote_etcd_survivor(0)
+        for ordinal in [1, 2]:
+            self.signal(ordinal, "SIGSTOP")
+        self.run_here(f"./interrupt verify-online {self.target} --assume-dead=etcd-1,etcd-2")
+        self.assertIn("could lose its data", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
+        self.recover("resume", "--yes")
+        self.assert_recovered(keys)
+
     def test_an_empty_pair_that_serves_again_after_the_plan_is_stopped(self):
         self.start("etcd", ("failureThreshold: 5", "failureThreshold: 50"))
         # With another cluster id, the survivor stays out of their elections.

@@ -27,6 +27,8 @@ pub(super) struct GivenUp {
     pub(super) serves: bool,
     /// Most volumes have replaced lost ones, and its own is among them.
     pub(super) has_new_volume: bool,
+    /// A rollback starts it, and its files are not known to be damaged.
+    pub(super) may_run_again: bool,
     pub(super) seen: SeenCopy,
 }
 
@@ -35,6 +37,13 @@ pub(super) struct GivenUp {
 pub(super) fn have_served(given_up: &[GivenUp], members: usize) -> bool {
     let written = given_up.iter().filter(|one| one.has_new_volume && one.data.is_some());
     given_up.iter().any(|one| one.serves) || written.count() * 2 > members
+}
+
+/// Whether they could serve without the survivor after a rollback. A majority that is down need not show that it began empty: new
+/// claims can be those of a scale-up, and other volumes have no known age.
+pub(super) fn may_serve_again(given_up: &[GivenUp], members: usize) -> bool {
+    let returning = given_up.iter().filter(|one| one.may_run_again && one.data.is_some());
+    have_served(given_up, members) || given_up.len() < members && returning.count() * 2 > members
 }
 
 fn is_dead(container: &ServerContainer, dead: &[String]) -> bool {
@@ -164,8 +173,10 @@ pub(super) fn choose_members(
         let container = workload.containers.iter().find(|one| one.name == site.host)?;
         let seen = copies.get(name)?;
         let end = seen.position;
+        let copy = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known());
+        let stays_stopped = workload.stateful_set.is_none() && site.running.known() == Some(&false);
         // A database of etcd can have keys without a log of them: one that was restored, or whose log is lost.
-        let database = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known()?.database.as_ref());
+        let database = copy.and_then(|copy| copy.database.as_ref());
         let is_empty = database.is_none_or(|database| database.revision <= 1)
             && end.is_some_and(|end| !has_writes(site.backend, end));
         (is_empty || is_dead(container, dead)).then(|| GivenUp {
@@ -175,6 +186,7 @@ pub(super) fn choose_members(
             data: (!is_empty).then_some(end),
             serves: serving.contains(&container),
             has_new_volume: replaced.as_ref().is_some_and(|found| found.new.contains(&container)),
+            may_run_again: !stays_stopped && copy.is_none_or(|copy| copy.damage.is_empty()),
             seen: seen.clone(),
         })
     };

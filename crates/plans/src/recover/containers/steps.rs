@@ -1,7 +1,7 @@
 //! The steps around the plan for machines. Pure.
 
 use super::HeldCluster;
-use super::given_up::{GivenUp, have_served};
+use super::given_up::{GivenUp, have_served, may_serve_again};
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
@@ -105,7 +105,7 @@ impl HeldCluster {
     /// sees their cluster may delete its data. Returns the limit, as a sentence.
     fn forbid_rollback_after_stop(&self, steps: &mut [Step], situation: &Situation) -> Option<String> {
         let has_survivor = self.given_up.len() < situation.sites.len();
-        if !have_served(&self.given_up, situation.sites.len())
+        if !may_serve_again(&self.given_up, situation.sites.len())
             || !has_survivor
             || situation.etcd.is_survivor_at_risk
             || stops_ensemble(situation, &self.given_up)
@@ -121,7 +121,7 @@ impl HeldCluster {
             Starter { has_entry_script: true, ..Starter::new(name, &site.start, ExpectedData::Any) };
         let scene = StartScene { is_other_cluster_serving: true, ..StartScene::worst(site.backend) };
         let harm = judge_start(&starter, &scene)?.why;
-        let why = format!("the empty members would serve again, and {}", harm.replacen("it", &stop.host, 1));
+        let why = format!("the other members could serve again, and {}", harm.replacen("it", &stop.host, 1));
         let limit = format!("It can be rolled back until {} is stopped. After that, {why}.", stop.host);
         (stop.undo, stop.undo_pre) = (Undo::Impossible(why), Vec::new());
         Some(limit)
@@ -233,7 +233,7 @@ impl HeldCluster {
         if stops_ensemble(situation, &self.given_up) {
             plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {NEW_EPOCH}."));
         }
-        if have_served(&self.given_up, situation.sites.len())
+        if may_serve_again(&self.given_up, situation.sites.len())
             && plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)))
         {
             plan.notes.retain(|note| {
@@ -261,12 +261,12 @@ fn keep_gate_after_rollback(hold: &mut Step) {
 }
 
 const NEW_EPOCH: &str =
-    "the empty servers would begin a new epoch, and the survivor would join them and drop its data";
+    "the other servers would begin a new epoch, and the survivor would join them and drop its data";
 
 /// A survivor stays out of an ensemble only while that has a lower epoch.
 fn stops_ensemble(situation: &Situation, given_up: &[GivenUp]) -> bool {
     situation.facts.common.backend.profile().members.can_adopt_empty_history
-        && have_served(given_up, situation.sites.len())
+        && may_serve_again(given_up, situation.sites.len())
 }
 
 fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {
