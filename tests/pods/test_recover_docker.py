@@ -143,9 +143,13 @@ class EmptyPair(Losses):
         self.order(f"kill --signal STOP {' '.join(pair)}")
         self.order(f"kill --signal CONT {survivor}")
         self.wait_for("the survivor misses its leader", lambda cluster: any(one["role"] == "leaderless" for one in cluster["members"]))
-        self.run_here(f"./interrupt verify-online {self.target} --assume-dead={','.join(pair)}")
-        self.assertIn("could lose its data", self.refusal("recover rollback"))
+        # While they hang, nothing proves that the quorum is lost.
+        stopped = self.run_here(f"quorate recover run {self.target} --assume-dead={','.join(pair)} --yes", codes=[75])
+        self.assertIn("stop-empty: cannot check", stopped.stderr)
+        self.order(f"kill {' '.join(pair)}")
         self.run_here(f"quorate recover resume {self.target} --yes")
+        run = stopped.stderr.split("--run=")[1].split()[0]
+        self.assertIn("could lose its data", self.refusal(f"recover rollback --run={run}"))
         self.wait_until_healthy()
         self.assert_kept(keys)
 

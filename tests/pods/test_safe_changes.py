@@ -81,9 +81,13 @@ class SafeChanges(Recovery):
         keys = self.outvote_etcd_survivor(0)
         for ordinal in [1, 2]:
             self.signal(ordinal, "SIGSTOP")
-        self.run_here(f"./interrupt verify-online {self.target} --assume-dead=etcd-1,etcd-2")
-        self.assertIn("could lose its data", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
+        # While they hang, nothing proves that the quorum is lost.
+        stopped = self.recover("run", "--assume-dead=etcd-1,etcd-2 --yes", codes=[75])
+        self.assertIn("stop-empty: cannot check", stopped.stderr)
+        run = stopped.stderr.split("--run=")[1].split()[0]
+        self.kubectl("delete pods etcd-1 etcd-2 --grace-period=1")
         self.recover("resume", "--yes")
+        self.assertIn("could lose its data", " ".join(self.recover("rollback", f"--run={run} --yes", codes=[4]).stderr.split()))
         self.assert_recovered(keys)
 
     def test_an_empty_pair_that_serves_again_after_the_plan_is_stopped(self):

@@ -231,8 +231,9 @@ fn no_rollback_starts_an_intact_majority_that_was_given_up() {
         let Situation { facts, sites, copies, .. } = &mut situation;
         for site in sites.values_mut().skip(1) {
             site.running = Observed::Known(runs);
-            let Observed::Known(Some(disk)) = &mut site.disk else { panic!("no disk") };
-            disk.copy = Observed::Known(Box::default());
+            if let Observed::Known(Some(disk)) = &mut site.disk {
+                disk.copy = Observed::Known(Box::default());
+            }
         }
         let given_up = given_up::choose_members(facts, &workload, sites, copies, &dead);
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
