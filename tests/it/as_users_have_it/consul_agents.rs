@@ -8,7 +8,7 @@ use std::io::{Read, Write};
 use std::sync::{Arc, Mutex};
 
 /// It serves HTTP only at the socket `NAME.sock`.
-fn start_agent(home: &Home, name: &str, options: &str) -> (Server, String) {
+pub(super) fn start_agent(home: &Home, name: &str, options: &str) -> (Server, String) {
     let socket = format!("unix://{}", home.path(&format!("{name}.sock")).display());
     let settings = serde_json::json!({
         "addresses": { "http": socket }, "ports": { "dns": -1, "grpc": -1, "grpc_tls": -1, "serf_wan": -1 },

@@ -2,6 +2,7 @@
 
 mod certificates;
 mod consul_agents;
+mod consul_new_leader;
 mod endpoints;
 mod keeper;
 mod properties;

@@ -16,6 +16,9 @@ const WRITE_TIME: Duration = Duration::from_secs(1);
 /// Interval between questions for the leader.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+/// Longest wait for a leader to establish its leadership. One that has failed to do so tries again after 5 s.
+const LEADERSHIP_TIMEOUT: Duration = Duration::from_secs(60);
+
 impl Consul {
     /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for
     /// a leader only every 0.4 s: clients could come first.
@@ -112,6 +115,7 @@ impl Consul {
         deadline: Deadline,
     ) -> Result<(), Trouble> {
         let server = ServerConnection::open(self, endpoint)?;
+        wait_for_leadership(&server, deadline.limited_to(LEADERSHIP_TIMEOUT)).await?;
         require_success(server.api().put_file("snapshot", snapshot, deadline).await?).map(drop)
     }
 
@@ -125,5 +129,18 @@ impl Consul {
     ) -> Result<(), Trouble> {
         let server = ServerConnection::open(self, endpoint)?;
         require_success(server.api().put(&format!("agent/join/{address}"), b"", deadline).await?).map(drop)
+    }
+}
+
+/// A new leader accepts writes while it still sets up its ACLs and its certificate authority. A restore can abort that work,
+/// and then fails. Consistent reads begin only after it (`establishLeadership` in Consul's leader.go). Any token may list sessions.
+async fn wait_for_leadership(server: &ServerConnection, deadline: Deadline) -> Result<(), Trouble> {
+    loop {
+        match server.api().get_ok("session/list?consistent", deadline).await {
+            Err(trouble) if trouble.kind == TroubleKind::ServerError && !deadline.remaining().is_zero() => {
+                diagnostic::pause(deadline.poll_interval(LEADER_POLL_INTERVAL)).await;
+            }
+            answer => return answer.map(drop),
+        }
     }
 }
