@@ -3,6 +3,7 @@
 use super::Consul;
 use super::connect::{ServerConnection, require_success};
 use super::parse::parse_gossip_servers;
+use super::query::QUORUM_READ;
 use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX};
 use crate::consent::Consent;
 use crate::diagnostic;
@@ -133,10 +134,10 @@ impl Consul {
 }
 
 /// A new leader accepts writes while it still sets up its ACLs and its certificate authority. A restore can abort that work,
-/// and then fails. Consistent reads begin only after it (`establishLeadership` in Consul's leader.go). Any token may list sessions.
+/// and then fails. Consistent reads begin only after it (`establishLeadership` in Consul's leader.go).
 async fn wait_for_leadership(server: &ServerConnection, deadline: Deadline) -> Result<(), Trouble> {
     loop {
-        match server.api().get_ok("session/list?consistent", deadline).await {
+        match server.api().get_ok(QUORUM_READ, deadline).await {
             Err(trouble) if trouble.kind == TroubleKind::ServerError && !deadline.remaining().is_zero() => {
                 diagnostic::pause(deadline.poll_interval(LEADER_POLL_INTERVAL)).await;
             }
