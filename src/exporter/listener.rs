@@ -11,7 +11,7 @@ use crate::input::{self, InputPurpose};
 use crate::interrupt;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
-use crate::transport::tls::{TlsMaterial, install_provider};
+use crate::transport::tls::{TlsMaterial, crypto_provider, install_provider};
 use hyper::HeaderMap;
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
@@ -71,7 +71,11 @@ impl ListenerFiles {
         let tls = material.identity().map(|identity| {
             let resolver = Arc::new(SingleCertAndKey::from(identity));
             TlsAcceptor::from(Arc::new(
-                rustls::ServerConfig::builder().with_no_client_auth().with_cert_resolver(resolver),
+                rustls::ServerConfig::builder_with_provider(crypto_provider())
+                    .with_safe_default_protocol_versions()
+                    .expect("the provider has cipher suites for each version")
+                    .with_no_client_auth()
+                    .with_cert_resolver(resolver),
             ))
         });
         let token_hash = self.token.as_ref().map(|path| {
