@@ -387,3 +387,18 @@ pub struct Owner {
 fn parent_dir(path: &Path) -> &Path {
     path.parent().unwrap_or(path)
 }
+
+/// Of directories that do not exist, the names count.
+pub async fn is_same_dir(host: &dyn Host, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
+    let real = |path: PathBuf| async move {
+        match host.real_path(&path, deadline).await {
+            Ok(real) => Ok(Some(real)),
+            Err(HostError::NotFound(_)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    };
+    Ok(match tokio::try_join!(real(a.to_owned()), real(b.to_owned()))? {
+        (None, None) => a.components().eq(b.components()),
+        (a, b) => a == b,
+    })
+}

@@ -25,7 +25,7 @@ pub use crate::vault::discovery::VaultSetup;
 use crate::facts::{BackendKind, StartSettings};
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
-use crate::host::{Host, HostError, HostSpec};
+use crate::host::{Host, HostError, HostSpec, is_same_dir};
 use crate::system::find_system;
 use crate::target::{DeclaredMember, TlsFiles};
 use crate::transport::Deadline;
@@ -150,6 +150,22 @@ pub async fn find_stopped_servers(
     let mut running = running::find_running_servers(host, &[system], deadline).await?;
     running.servers.clear();
     Ok(add_declared_servers(running, &[system], host, at, true, deadline).await)
+}
+
+/// The server that has this data directory, possibly by a link.
+pub async fn find_server_of_data(
+    data_dir: &Path,
+    servers: &[InstalledServer],
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<InstalledServer> {
+    for server in servers {
+        let Some(dir) = &server.member.data_dir else { continue };
+        if is_same_dir(host, dir, data_dir, deadline).await.unwrap_or(false) {
+            return Some(server.clone());
+        }
+    }
+    None
 }
 
 async fn add_declared_servers(

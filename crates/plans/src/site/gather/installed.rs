@@ -7,7 +7,7 @@ use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
-use crate::host::{FileKind, Host, HostError};
+use crate::host::{FileKind, Host, HostError, is_same_dir};
 use crate::profile::LogFormat;
 use crate::service::Launch;
 use crate::site::SaslAccounts;
@@ -29,7 +29,7 @@ const CONFIG_LIMIT: u64 = 1 << 20;
 pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, host: &dyn Host) {
     let deadline = Deadline::after(HOST_TIMEOUT);
     let servers = find_servers(site, host, deadline).await;
-    let found = find_server_of_data(site, &servers, host, deadline).await;
+    let found = discovery::find_server_of_data(&site.data_dir, &servers, host, deadline).await;
     match &found {
         Some(found) => {
             site.service_mismatch = find_other_unit(site, found);
@@ -176,22 +176,6 @@ async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<I
         .servers
 }
 
-/// The server that has the declared data directory, possibly by a link.
-pub(super) async fn find_server_of_data(
-    site: &Site,
-    servers: &[InstalledServer],
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<InstalledServer> {
-    for server in servers {
-        let Some(dir) = &server.member.data_dir else { continue };
-        if server::is_same_dir(host, dir, &site.data_dir, deadline).await.unwrap_or(false) {
-            return Some(server.clone());
-        }
-    }
-    None
-}
-
 /// Where the server has its logs, if the config file declares another directory. Without them, its data would look old.
 async fn find_other_log_dir(
     site: &Site,
@@ -201,7 +185,7 @@ async fn find_other_log_dir(
     deadline: Deadline,
 ) -> Option<PathBuf> {
     let own = found.member.wal_dir.as_ref().unwrap_or(&site.data_dir);
-    let is_same = server::is_same_dir(host, member.wal_dir.as_ref()?, own, deadline).await.ok()?;
+    let is_same = is_same_dir(host, member.wal_dir.as_ref()?, own, deadline).await.ok()?;
     (!is_same).then(|| own.clone())
 }
 

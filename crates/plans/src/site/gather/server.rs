@@ -8,7 +8,7 @@ use crate::facts::{Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
 use crate::host::trusted::ServerProcesses;
-use crate::host::{Host, HostError, HostSpec, Process};
+use crate::host::{Host, HostError, HostSpec, Process, is_same_dir};
 use crate::plan::Ownership;
 use crate::service::{Launch, Service, ServiceManager};
 use crate::site::{ServiceMismatch, Site};
@@ -90,25 +90,6 @@ pub(super) async fn compare_wal_dir(
     }
 }
 
-/// Of directories that do not exist, the names count.
-pub(super) async fn is_same_dir(
-    host: &dyn Host,
-    a: &Path,
-    b: &Path,
-    deadline: Deadline,
-) -> Result<bool, HostError> {
-    let real = |path: PathBuf| async move {
-        match host.real_path(&path, deadline).await {
-            Ok(real) => Ok(Some(real)),
-            Err(HostError::NotFound(_)) => Ok(None),
-            Err(error) => Err(error),
-        }
-    };
-    Ok(match tokio::try_join!(real(a.to_owned()), real(b.to_owned()))? {
-        (None, None) => a.components().eq(b.components()),
-        (a, b) => a == b,
-    })
-}
 /// Whether a process has the database open, `proven` or not.
 pub(super) async fn is_in_use(
     site: &Site,

@@ -1,7 +1,7 @@
 //! What will still be known of a running member once its server has stopped. A process shows its program and its directories; without
 //! it, only the unit, the manifest and the config file do.
 
-use super::{HOST_TIMEOUT, find_programs, installed, launch, raft};
+use super::{HOST_TIMEOUT, find_programs, launch, raft};
 use crate::discovery;
 use crate::facts::Observed;
 use crate::host::{Host, Hosts};
@@ -45,7 +45,9 @@ async fn service_shows_log(site: &Site, host: &dyn Host, deadline: Deadline) -> 
             .is_some();
     }
     match discovery::find_stopped_servers(site.backend, host, &site.spec, deadline).await {
-        Ok(found) => installed::find_server_of_data(site, &found.servers, host, deadline).await.is_some(),
+        Ok(found) => {
+            discovery::find_server_of_data(&site.data_dir, &found.servers, host, deadline).await.is_some()
+        }
         Err(_) => false,
     }
 }
