@@ -1,5 +1,5 @@
 use crate::backend::vault::JoinRequest;
-use crate::discovery::find_servers_of;
+use crate::discovery::{find_server_of_data, find_servers_of};
 use crate::facts::{VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
@@ -92,14 +92,8 @@ impl AwaitUnseal {
             .await
             .map_err(error_text)?;
         let dir = host.real_path(dir, deadline).await.map_err(error_text)?;
-        let mut own = None;
-        for server in found.servers {
-            if let Some(used) = &server.member.data_dir
-                && host.real_path(used, deadline).await.is_ok_and(|used| used == dir)
-            {
-                own = server.vault;
-            }
-        }
+        let own =
+            find_server_of_data(&dir, &found.servers, host, deadline).await.and_then(|server| server.vault);
         if own.is_none() {
             driver.notify(&format!(
                 "warning: the settings of {} were not found: make sure that its `node_id` is its own",
