@@ -27,7 +27,7 @@ pub(super) struct GivenUp {
     pub(super) serves: bool,
     /// Most volumes have replaced lost ones, and its own is among them.
     pub(super) has_new_volume: bool,
-    /// A rollback starts it, and its files are not known to be damaged.
+    /// A rollback starts it. Damaged files do not prove that it will fail: a server reads only some of them at its start.
     pub(super) may_run_again: bool,
     pub(super) seen: SeenCopy,
 }
@@ -40,10 +40,11 @@ pub(super) fn have_served(given_up: &[GivenUp], members: usize) -> bool {
 }
 
 /// Whether they could serve without the survivor after a rollback. A majority that is down need not show that it began empty: new
-/// claims can be those of a scale-up, and other volumes have no known age.
+/// claims can be those of a scale-up, and other volumes have no known age. An empty member votes for one that has data.
 pub(super) fn may_serve_again(given_up: &[GivenUp], members: usize) -> bool {
-    let returning = given_up.iter().filter(|one| one.may_run_again && one.data.is_some());
-    have_served(given_up, members) || given_up.len() < members && returning.count() * 2 > members
+    let returning: Vec<&GivenUp> = given_up.iter().filter(|one| one.may_run_again).collect();
+    let has_quorum = returning.len() * 2 > members && returning.iter().any(|one| one.data.is_some());
+    have_served(given_up, members) || given_up.len() < members && has_quorum
 }
 
 fn is_dead(container: &ServerContainer, dead: &[String]) -> bool {
@@ -186,7 +187,7 @@ pub(super) fn choose_members(
             data: (!is_empty).then_some(end),
             serves: serving.contains(&container),
             has_new_volume: replaced.as_ref().is_some_and(|found| found.new.contains(&container)),
-            may_run_again: !stays_stopped && copy.is_none_or(|copy| copy.damage.is_empty()),
+            may_run_again: !stays_stopped,
             seen: seen.clone(),
         })
     };

@@ -189,8 +189,8 @@ fn a_new_pair_that_is_down_for_the_moment_is_expected_to_serve_again() {
     for (case, seconds, scaled_at, end, expected) in [
         ("two volumes were lost", [0, 900, 900], 0, read, (false, true)),
         ("a log cannot be read", [0, 900, 900], 0, None, (true, true)),
-        ("it was scaled up, and both are damaged", [0, 900, 900], 900, read, (true, false)),
-        ("one volume was lost, and both are damaged", [0, 0, 900], 0, read, (true, false)),
+        ("it was scaled up, and both are damaged", [0, 900, 900], 900, read, (true, true)),
+        ("one volume was lost, and both are damaged", [0, 0, 900], 0, read, (true, true)),
     ] {
         let mut workload = make_workload(seconds);
         workload
@@ -246,6 +246,28 @@ fn no_rollback_starts_an_intact_majority_that_was_given_up() {
         let guards = &plan.steps.iter().find(|step| step.id.ends_with("stop-empty")).expect("a stop").pre;
         let asks_quorum = guards.iter().any(|one| matches!(one, AnyCondition::Etcd(EtcdCondition::Stuck(_))));
         assert!(asks_quorum, "{case}: they may be the cluster itself");
+    }
+}
+
+#[test]
+fn an_empty_member_completes_the_majority_of_one_that_was_given_up() {
+    for (case, end, is_limited) in [("n2 has served", (4, 28), true), ("both are empty", (1, 3), false)] {
+        let dead = ["n2".to_owned()];
+        let (mut situation, _) = choose([Some((2, 27)), Some(end), Some((0, 0))], &dead);
+        let Situation { facts, sites, copies, .. } = &mut situation;
+        for site in sites.values_mut().skip(1) {
+            if let Observed::Known(Some(disk)) = &mut site.disk {
+                disk.copy = Observed::Known(Box::default());
+            }
+        }
+        let given_up = given_up::choose_members(facts, &make_workload([0; 3]), sites, copies, &dead);
+        given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
+        let (place, before, paused, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+        let plan = held.plan_recovery(&situation).expect("a plan");
+
+        let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));
+        assert_eq!(limits_rollback, is_limited, "{case}");
     }
 }
 
