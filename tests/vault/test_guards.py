@@ -1,4 +1,4 @@
-"""What restarts and changes of members must refuse on real Vault clusters."""
+"""What restarts, changes of members and recoveries must refuse on real Vault clusters."""
 
 from harness import VaultTest, until
 
@@ -70,4 +70,20 @@ class Guards(VaultTest):
         self.write_secret_file("weak", self.administer("auth/token/create", {"policies": ["default"]})["auth"]["client_token"])
         self.quorate("recover", "resume", "--yes", "--token-file=weak", codes=[75], says=["cannot be taken"])
         self.quorate("recover", "resume", "--yes")
+        self.assert_whole()
+
+    def test_a_recovery_with_the_copied_settings_of_the_survivor(self):
+        self.start_cluster(transit=True, retry_join=True)
+        n1, n2, n3 = self.servers
+        self.lose_quorum([n1, n2])
+        own = (n2.dir / "vault.json").read_text()
+        (n2.dir / "vault.json").write_text(own.replace('"node_id": "n2"', '"node_id": "n3"'))
+        n2.start()
+        survivor = (n3.dir / "pid").read_text()
+        self.quorate("recover", "run", "--yes", codes=[4], says=["n2 and n3 have the same node id"])
+        self.assertEqual((n3.runs(), (n3.dir / "pid").read_text()), (True, survivor))
+        n2.kill()
+        (n2.dir / "vault.json").write_text(own)
+        n2.start()
+        self.quorate("recover", "run", "--yes")
         self.assert_whole()

@@ -14,6 +14,7 @@ use crate::recover::lost_members::{describe_assumed_dead, describe_unusable_host
 use crate::site::Site;
 use crate::site::startable::check_startable;
 use seed::Seed;
+use std::collections::BTreeMap;
 
 type Place<'a> = (&'a Member, &'a Site);
 
@@ -22,6 +23,7 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     let places = list_places(&chosen)?;
     let seed = seed::choose_seed(&chosen, &places)?;
     check_startable(places.iter().copied(), common)?;
+    check_node_ids(&places)?;
     check_token(&chosen)?;
     let position = format!("index {}", seed.end.index);
     let loss = chosen.expected_loss(seed.member, &position, seed.backup.is_some());
@@ -82,6 +84,28 @@ fn list_places<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<Place<'a>>, Refusal>
         places.extend(site.map(|site| (member, site)));
     }
     Ok(places)
+}
+
+/// A server that joins with the id of a voter takes its seat. With `retry_join` and auto-unseal, it does so as soon as it starts.
+fn check_node_ids(places: &[Place<'_>]) -> Result<(), Refusal> {
+    let mut owners = BTreeMap::new();
+    for &(member, site) in places {
+        let id = find_node_id((member, site));
+        if let Some(other) = owners.insert(id, member).filter(|other| other.name != member.name) {
+            return Err(Refusal::new(
+                RefusalRule::CannotStart,
+                format!("{} and {} have the same node id, {id}", other.label(), member.label()),
+                "Correct `node_id` in the settings of the server that has no data, and restart that server if it runs. Without that \
+                 setting, move the file `node-id` out of its data directory instead.",
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// That of its settings or its files, else the one that it had in the cluster.
+fn find_node_id<'a>((member, site): Place<'a>) -> &'a str {
+    site.identity.known().and_then(Option::as_deref).unwrap_or(&member.id)
 }
 
 fn check_token(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {

@@ -1,5 +1,5 @@
 //! The server that starts as the only voter, and its data.
-use super::Place;
+use super::{Place, find_node_id};
 use crate::address::Address;
 use crate::facts::{FileFacts, Member, VaultData};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -39,7 +39,7 @@ pub(super) fn choose_seed<'a>(chosen: &ReseedChoice<'a>, places: &[Place<'a>]) -
     if let Some(why) = site.identity.reason() {
         return Err(refuse_undecided(&format!("the node id of {} cannot be read: {why}", member.label())));
     }
-    let node_id = site.identity.known().cloned().flatten().unwrap_or_else(|| member.id.clone());
+    let node_id = find_node_id((member, site)).to_owned();
     let known = find_address((member, site));
     let address = known.clone().or_else(|| assume_address(chosen, member, backup.map(|(_, data)| data)));
     let address = address.ok_or_else(|| {
