@@ -1,6 +1,6 @@
 use crate::backend::vault::JoinRequest;
 use crate::discovery::{find_server_of_data, find_servers_of};
-use crate::facts::{VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
+use crate::facts::{Member, VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
 use crate::{diagnostic, interrupt};
@@ -31,7 +31,7 @@ pub struct AwaitUnseal {
 
 #[derive(Default)]
 struct SeenJoiner {
-    has_answered: bool,
+    is_id_checked: bool,
     /// The index of the active server when this one first followed it. A busy cluster is always a little ahead.
     goal: Option<u64>,
 }
@@ -79,13 +79,13 @@ impl Operation for AwaitUnseal {
 }
 
 impl AwaitUnseal {
-    /// A server that joins with the id of a member takes its seat. Where commands start a server, only its process shows the id.
-    async fn check_node_id(&self, driver: &LiveDriver) -> Result<(), String> {
+    /// Where commands start a server, only its process shows the id.
+    async fn read_node_id(&self, driver: &LiveDriver) -> Result<Option<String>, String> {
         let declared = driver.target.members.get(&self.name).filter(|_| driver.target.containers.is_none());
         let Some((spec, dir)) =
             declared.and_then(|member| member.host.as_ref().zip(member.data_dir.as_ref()))
         else {
-            return Ok(());
+            return Ok(None);
         };
         let (host, deadline) = (driver.find_host(&spec.name())?, Deadline::after(driver.limits.host));
         let found = find_servers_of(&[driver.target.backend], host, spec, false, deadline)
@@ -100,16 +100,22 @@ impl AwaitUnseal {
                 self.name
             ));
         }
-        let Some(id) = own.and_then(|setup| setup.node_id).filter(|id| *id != self.name) else {
-            return Ok(());
-        };
-        let facts = driver.observe_members().await;
-        match facts.common.find_member(&id).filter(|owner| owner.name != self.name) {
-            Some(owner) => Err(format!(
-                "{} has the `node_id` of {}, and would take its place. Do not unseal it: give it an id of its own, and restart it",
-                self.name,
+        Ok(own.and_then(|setup| setup.node_id))
+    }
+
+    /// A server that joins with the id of a member takes its seat. `unconfirmed`: why the member list may be outdated.
+    fn judge_node_id(&self, owner: Option<&Member>, unconfirmed: Option<&str>) -> Result<(), Wait> {
+        let name = &self.name;
+        if let Some(owner) = owner.filter(|owner| owner.name != *name) {
+            return Err(Wait::InVain(format!(
+                "{name} has the `node_id` of {}, and would take its place. Do not unseal it: give it an id of its own, and restart it",
                 owner.label()
-            )),
+            )));
+        }
+        match unconfirmed {
+            Some(why) => Err(Wait::ForServer(format!(
+                "it is unknown whether a member has the `node_id` of {name}: {why}. Do not unseal it yet"
+            ))),
             None => Ok(()),
         }
     }
@@ -155,10 +161,16 @@ impl AwaitUnseal {
             tokio::join!(fetch(&self.endpoint), join_all(self.through.iter().map(|url| fetch(url))));
         let own =
             own.map_err(|trouble| Wait::ForServer(format!("{name} does not answer ({})", trouble.name())))?;
-        if !self.through.is_empty() && !std::mem::replace(&mut seen.has_answered, true) {
-            self.check_node_id(driver).await.map_err(Wait::InVain)?;
-        }
         let others: Vec<VaultServer> = others.into_iter().flatten().collect();
+        // Only an active server lists the members, and lets a server join.
+        if !seen.is_id_checked && find_active(&others).is_some() {
+            let id = self.read_node_id(driver).await.map_err(Wait::InVain)?;
+            if let Some(id) = id.filter(|id| id != name) {
+                let cluster = driver.observe_members().await.common;
+                self.judge_node_id(cluster.find_member(&id), cluster.unconfirmed_membership_reason())?;
+            }
+            seen.is_id_checked = true;
+        }
         if let Some(active) = find_active(&others).filter(|_| own.state == VaultState::Uninitialized) {
             let advertised = active.leader.as_ref().map(|leader| leader.api_address.as_str());
             let request = JoinRequest { endpoint: &active.endpoint, advertised };
@@ -304,6 +316,15 @@ mod tests {
         let initialized =
             VaultServer { cluster_id: Some("two".into()), ..server(VaultState::Active, "n2:1", 9) };
         assert!(matches!(judge(initialized), Err(Wait::InVain(_))));
+    }
+
+    #[test]
+    fn only_a_current_member_list_shows_that_a_node_id_is_free() {
+        let [other, own] = ["n1", "n2"].map(|name| Member { name: name.into(), ..Default::default() });
+        assert_eq!(step().judge_node_id(None, None), Ok(()));
+        assert_eq!(step().judge_node_id(Some(&own), None), Ok(()));
+        assert!(matches!(step().judge_node_id(Some(&other), None), Err(Wait::InVain(_))));
+        assert!(matches!(step().judge_node_id(None, Some("an election")), Err(Wait::ForServer(_))));
     }
 
     #[test]
