@@ -1,10 +1,12 @@
-"""Vault in a StatefulSet. The test holds the unseal key, and asks the servers from the node."""
+"""Vault in a StatefulSet and in a compose project. The test holds the unseal key, and asks the servers from their machine."""
 import concurrent.futures
 import contextlib
 import json
+import shlex
 import uuid
 
 from harness import SLOW, failures, on, wait
+from test_docker import Project
 from test_recover import RESTRICTED, Recovery
 
 ALL = range(3)
@@ -12,15 +14,12 @@ STORAGE = 'path = "/vault/data"'
 JOINS = "".join(f'\n      retry_join {{ leader_api_addr = "http://vault-{ordinal}.vault-internal:8200" }}' for ordinal in ALL)
 
 
-class Servers(Recovery):
+class KeyHolder:
     token = ""
     has_retry_join = False
 
-    def setUp(self):
-        super().setUp()
-        self.kubectl(f"label namespace {self.namespace} pod-security.kubernetes.io/enforce=restricted")
-        self.apply("vault", RESTRICTED, (STORAGE, STORAGE + JOINS if self.has_retry_join else STORAGE), ready=False)
-        self.spec = self.read_set()["spec"]
+    def initialize(self, first):
+        """`first` is the URL at which the others join the first server."""
         self.wait_until_sealed(*ALL)
         made = self.ask(0, "sys/init", secret_shares=1, secret_threshold=1)
         [self.key], self.token = made["keys"], made["root_token"]
@@ -28,21 +27,21 @@ class Servers(Recovery):
         wait("an active server", lambda: self.ask(0, "sys/leader")["is_self"])
         for ordinal in [1, 2]:
             if not self.has_retry_join:
-                self.ask(ordinal, "sys/storage/raft/join", leader_api_addr="http://vault-0.vault-internal:8200")
+                self.ask(ordinal, "sys/storage/raft/join", leader_api_addr=first)
             wait("it takes the key", lambda ordinal=ordinal: self.unseal(ordinal))
         self.ask(0, "sys/mounts/secret", type="kv")
         self.ask(0, "sys/mounts/quorate", type="kv-v2")
         self.secrets = {self.write_secret() for _ in range(3)}
-        wait("three voters", lambda: len(self.list_voters()) == 3)
-        self.token_file = f"/var/tmp/{self.namespace}.token"
+        wait("three voters", lambda: sum(server["voter"] for server in self.list_servers()) == 3)
+        self.token_file = f"/var/tmp/{uuid.uuid4()}.token"
         self.run_here(f"umask 077; cat >{self.token_file}", stdin=self.token)
         self.addCleanup(self.run_here, f"rm {self.token_file}")
         self.target += f" --token-file {self.token_file}"
 
     def ask(self, ordinal, path, **body):
-        url = f"http://vault-{ordinal}.vault-internal.{self.namespace}.svc.cluster.local:8200/v1/{path}"
+        url = f"http://{self.find_host(ordinal)}:8200/v1/{path}"
         curl = f"curl -sSL --noproxy '*' --fail-with-body --connect-timeout 2 -m 60 -H 'X-Vault-Token: {self.token}'"
-        return json.loads(on("node1", f"{curl} {'-d @-' if body else ''} '{url}'", stdin=json.dumps(body)).stdout or "{}")
+        return json.loads(on(self.machine, f"{curl} {'-d @-' if body else ''} '{url}'", stdin=json.dumps(body)).stdout or "{}")
 
     def is_sealed(self, ordinal):
         return self.ask(ordinal, "sys/seal-status")["sealed"]
@@ -50,18 +49,15 @@ class Servers(Recovery):
     def wait_until_sealed(self, *ordinals):
         wait("they answer, sealed", lambda: all(map(self.is_sealed, ordinals)))
 
-    def seal(self, *ordinals):
-        """A standby refuses the request, but each server starts sealed."""
-        self.kubectl("delete pods " + " ".join(f"vault-{ordinal}" for ordinal in ordinals))
-        self.wait_until_sealed(*ordinals)
-
     def unseal(self, ordinal):
         return self.ask(ordinal, "sys/unseal", key=self.key)
 
-    def step_down(self):
-        """The body only makes it a POST."""
-        self.ask(0, "sys/step-down", now=True)
-        wait("another server is active", lambda: any(self.ask(ordinal, "sys/leader")["is_self"] for ordinal in [1, 2]))
+    def unseal_as_advised(self):
+        """With the commands in the fixes of `check`. Returns how many there were."""
+        commands = [finding["remedy"].split("`")[1] for finding in failures(self.check(), "seal")]
+        for command in commands:
+            self.run_here(f"./answer 'Unseal Key' {shlex.quote(command)}", stdin=self.key)
+        return len(commands)
 
     def write_secret(self):
         name = uuid.uuid4().hex
@@ -71,15 +67,11 @@ class Servers(Recovery):
     def list_servers(self):
         return self.ask(0, "sys/storage/raft/configuration")["data"]["config"]["servers"]
 
-    def list_voters(self):
-        """The node id of each pod."""
-        return {server["address"].split(".")[0]: server["node_id"] for server in self.list_servers() if server["voter"]}
-
     def change(self, command, options=""):
         """Runs quorate, and meanwhile unseals each server that takes a key. It joins none."""
-        before = self.list_uids()
+        before = self.list_instances()
         self.run_here(f"quorate {command} {self.target} {options} --dry-run")
-        self.assertLessEqual(before, self.list_uids())
+        self.assertLessEqual(before, self.list_instances())
         with concurrent.futures.ThreadPoolExecutor() as pool:
             run = pool.submit(self.run_here, f"timeout -k 20 600 quorate {command} {self.target} {options} --yes")
             while concurrent.futures.wait([run], timeout=2).not_done:
@@ -89,10 +81,11 @@ class Servers(Recovery):
                             self.unseal(ordinal)
             run.result()
 
-    def assert_whole(self):
+    def assert_voters(self, addresses):
+        """All are unsealed, and have every secret."""
         self.assertEqual([self.is_sealed(ordinal) for ordinal in ALL], [False] * 3)
         servers = sorted((server["address"], server["voter"]) for server in self.list_servers())
-        self.assertEqual(servers, [(f"vault-{ordinal}.vault-internal:8201", True) for ordinal in ALL])
+        self.assertEqual(servers, [(address, True) for address in addresses])
         self.secrets.add(self.write_secret())
         self.assertEqual(set(self.ask(0, "secret?list=true")["data"]["keys"]), self.secrets)
         for name in self.secrets:
@@ -100,6 +93,40 @@ class Servers(Recovery):
         # A standby forwards reads, so only its index tells that it has the data.
         index = max(self.ask(ordinal, "sys/leader")["raft_committed_index"] for ordinal in ALL)
         wait("all have the write", lambda: all(self.ask(ordinal, "sys/leader")["raft_applied_index"] >= index for ordinal in ALL), 30)
+
+
+class Servers(KeyHolder, Recovery):
+    machine = "node1"
+
+    def setUp(self):
+        super().setUp()
+        self.kubectl(f"label namespace {self.namespace} pod-security.kubernetes.io/enforce=restricted")
+        self.apply("vault", RESTRICTED, (STORAGE, STORAGE + JOINS if self.has_retry_join else STORAGE), ready=False)
+        self.spec = self.read_set()["spec"]
+        self.initialize("http://vault-0.vault-internal:8200")
+
+    def find_host(self, ordinal):
+        return f"vault-{ordinal}.vault-internal.{self.namespace}.svc.cluster.local"
+
+    def list_instances(self):
+        return self.list_uids()
+
+    def seal(self, *ordinals):
+        """A standby refuses the request, but each server starts sealed."""
+        self.kubectl("delete pods " + " ".join(f"vault-{ordinal}" for ordinal in ordinals))
+        self.wait_until_sealed(*ordinals)
+
+    def step_down(self):
+        """The body only makes it a POST."""
+        self.ask(0, "sys/step-down", now=True)
+        wait("another server is active", lambda: any(self.ask(ordinal, "sys/leader")["is_self"] for ordinal in [1, 2]))
+
+    def list_voters(self):
+        """The node id of each pod."""
+        return {server["address"].split(".")[0]: server["node_id"] for server in self.list_servers() if server["voter"]}
+
+    def assert_whole(self):
+        self.assert_voters([f"vault-{ordinal}.vault-internal:8201" for ordinal in ALL])
         self.assert_untouched()
         self.wait_until_healthy()
 
@@ -122,13 +149,16 @@ class Vault(Servers):
         with self.subTest("healthy"):
             self.assert_verdict("healthy", [])
         self.seal(2)
-        self.write_secret()
+        self.secrets.add(self.write_secret())
         with self.subTest("one is sealed"):
             self.assert_verdict("at-risk", [2])
         self.seal(0, 1)
         with self.subTest("all are sealed"):
             self.assert_verdict("lost", ALL)
         self.assertIn("unseal", self.recover("run", "--dry-run", codes=[4]).stderr)
+        self.assertEqual(self.unseal_as_advised(), 3)
+        self.wait_until_healthy()
+        self.assert_whole()
 
     def test_backup(self):
         self.step_down()
@@ -197,3 +227,59 @@ class WithRetryJoin(Servers):
 
     def test_recovery_from_the_survivor(self):
         self.recover_from_survivor()
+
+
+class Containers(KeyHolder, Project):
+    def setUp(self):
+        self.choose_settings()
+        self.addCleanup(self.on_machine, f"{self.compose} down --volumes --timeout 1")
+        self.on_machine(f"rm -rf ~/.local/state/quorate; {self.compose} up --detach")
+        self.target = f"{self.engine}://secrets"
+        self.initialize("http://vault1:8200")
+
+    def choose_settings(self):
+        joins = [{"leader_api_addr": f"http://vault{ordinal + 1}:8200"} for ordinal in ALL]
+        setting = f', "retry_join": {json.dumps(joins)}' if self.has_retry_join else ""
+        self.compose = f"JOINS={shlex.quote(setting)} {self.compose_program} --progress quiet -f manifests/compose-vault.yaml"
+
+    def find_host(self, ordinal):
+        return self.order(f"inspect --format '{{{{range .NetworkSettings.Networks}}}}{{{{.IPAddress}}}}{{{{end}}}}' secrets-vault{ordinal + 1}-1").strip()
+
+    def list_instances(self):
+        return set(self.order("inspect --format '{{.State.StartedAt}}' secrets-vault{1,2,3}-1").split())
+
+    def lose(self, *ordinals):
+        services = [f"vault{ordinal + 1}" for ordinal in ordinals]
+        volumes = " ".join(f"secrets_{service}" for service in services)
+        self.on_machine(f"set -e; {self.compose} rm --stop --force {' '.join(services)}; {self.engine} volume rm {volumes}; {self.compose} up --detach")
+        self.wait_until_sealed(*ordinals)
+
+    def assert_whole(self):
+        self.assert_voters([f"vault{ordinal + 1}:8201" for ordinal in ALL])
+        self.wait_until_healthy()
+
+
+class InDocker(Containers):
+    has_retry_join = True
+
+    def test_check_and_restart(self):
+        self.assert_whole()
+        self.on_machine(f"{self.compose} restart")
+        self.wait_until_sealed(*ALL)
+        self.assertEqual(self.check()["quorum"]["state"], "lost")
+        self.assertEqual(self.unseal_as_advised(), 3)
+        self.wait_until_healthy()
+        starts = self.list_instances()
+        self.change("restart")
+        self.assertEqual(self.list_instances() & starts, set())
+        self.assert_whole()
+
+    def test_both_recoveries(self):
+        self.lose(0, 1)
+        self.change("recover run")
+        self.assert_whole()
+        saved = self.keep_snapshot()
+        self.write_secret()
+        self.lose(*ALL)
+        self.change("recover run", f"--snapshot {saved}")
+        self.assert_whole()
