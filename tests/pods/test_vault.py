@@ -283,3 +283,21 @@ class InDocker(Containers):
         self.lose(*ALL)
         self.change("recover run", f"--snapshot {saved}")
         self.assert_whole()
+
+
+class JoinedByHand(Containers):
+    def count_warnings(self):
+        return " ".join(self.run_here(f"quorate status {self.target} {SLOW}").stderr.split()).count("`retry_join`")
+
+    def test_the_warning_leads_to_one_cluster(self):
+        self.assertEqual(self.count_warnings(), 3)
+        self.run_here(f"quorate restart docker://secrets-vault2-1 --token-file {self.token_file} --yes", codes=[4])
+        self.has_retry_join = True
+        self.choose_settings()
+        for ordinal in ALL:
+            self.on_machine(f"{self.compose} up --detach vault{ordinal + 1}")
+            self.wait_until_sealed(ordinal)
+            self.unseal(ordinal)
+        self.wait_until_healthy()
+        self.assert_whole()
+        self.assertEqual(self.count_warnings(), 0)

@@ -142,7 +142,10 @@ impl<'a> ContainerSearch<'a> {
         auth: Option<Auth>,
         options: Vec<String>,
     ) -> Target {
-        let FoundCluster { mut target, mut login, unread } = cluster;
+        let FoundCluster { mut target, mut login, unread, doubt } = cluster;
+        if let Some(doubt) = doubt {
+            self.context.notify(&format!("warning: {}: {doubt}", target.name));
+        }
         if !unread.is_empty() && auth.is_none() && tls.ca.is_none() {
             self.context.notify(&format!("warning: {}: {}", target.name, unread.join("; ")));
         }

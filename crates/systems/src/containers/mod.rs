@@ -70,6 +70,8 @@ pub struct FoundCluster {
     pub login: ServerLogin,
     /// What could not be read, as phrases.
     pub unread: Vec<String>,
+    /// Why it may be only a part of a cluster, and what to do then.
+    pub doubt: Option<&'static str>,
 }
 
 /// The clusters, and why what looks like a further one is not used.

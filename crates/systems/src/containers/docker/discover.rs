@@ -9,6 +9,7 @@ use crate::deadline::Deadline;
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::facts::{BackendKind, is_among_hosts};
 use crate::failure::Failure;
+use crate::profile::JoinMethod;
 use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt};
 use std::collections::BTreeSet;
@@ -23,6 +24,9 @@ const FILE_ROUNDS: usize = 3;
 const AT_A_TIME: usize = 4;
 
 const SYSTEM_SOCKETS: [&str; 2] = ["unix:///var/run/docker.sock", "unix:///run/docker.sock"];
+
+const MAY_BE_JOINED_BY_HAND: &str = "its settings name no other server, so it counts as a cluster of its own. If it has joined other \
+                                     containers of its project, list their addresses in its `retry_join`";
 
 #[derive(Debug)]
 pub struct DockerSearch<'a> {
@@ -82,12 +86,14 @@ pub async fn find_clusters(search: &DockerSearch<'_>, deadline: Deadline) -> Res
     let groups = group_servers(servers);
     let projects: Vec<Option<String>> =
         groups.iter().map(|group| group[0].container.find_project().map(str::to_owned)).collect();
-    for (group, project) in groups.into_iter().zip(&projects) {
+    let doubts: Vec<bool> = groups.iter().map(|group| may_be_joined_by_hand(group, &groups)).collect();
+    for ((group, project), is_in_doubt) in groups.into_iter().zip(&projects).zip(doubts) {
         if group.iter().any(|one| is_meant(&one.container)) {
             let only =
                 project.as_deref().filter(|_| projects.iter().filter(|other| *other == project).count() == 1);
             let name = format!("{}://{}", search.program, only.unwrap_or(group[0].container.name()));
-            found.clusters.push(make_cluster(name, group, &engine, &listing));
+            let doubt = is_in_doubt.then_some(MAY_BE_JOINED_BY_HAND);
+            found.clusters.push(FoundCluster { doubt, ..make_cluster(name, group, &engine, &listing) });
         }
     }
     Ok(found)
@@ -193,6 +199,17 @@ fn group_servers(servers: Vec<FoundServer>) -> Vec<Vec<FoundServer>> {
     groups
 }
 
+/// Such a server is not grouped by a guess: it can be another cluster, as the Vault that unseals its neighbours is.
+fn may_be_joined_by_hand(group: &[FoundServer], groups: &[Vec<FoundServer>]) -> bool {
+    let [only] = group else { return false };
+    let Some(project) = only.container.find_project() else { return false };
+    let is_alike =
+        |one: &&FoundServer| one.backend == only.backend && one.container.find_project() == Some(project);
+    matches!(only.backend.profile().members.joining, JoinMethod::ByGossip | JoinMethod::ByRequest)
+        && only.server.peers.is_empty()
+        && groups.iter().flatten().filter(is_alike).count() > 1
+}
+
 /// The addresses of containers are in a virtual machine or a namespace of their own, unless the engine is that of the system.
 fn choose_access(program: &str, listing: &Listing) -> PortAccess {
     match listing.engine_url.strip_prefix("tcp://").and_then(|rest| Address::parse(rest, false, 2375).ok()) {
@@ -230,5 +247,10 @@ fn make_cluster(
         units: tokio::sync::OnceCell::new(),
     };
     let servers = servers.iter().map(|(container, server)| (container.as_str(), server));
-    FoundCluster { target: make_target(name, backend, servers, Arc::new(cluster)), login, unread: Vec::new() }
+    FoundCluster {
+        target: make_target(name, backend, servers, Arc::new(cluster)),
+        login,
+        unread: Vec::new(),
+        doubt: None,
+    }
 }

@@ -235,7 +235,12 @@ impl PodSearch<'_> {
         platform.pods = Mutex::new(pods.clone());
         platform.scripts = platform.read_scripts(deadline.limited_to(deadline.remaining() / 2)).await;
         let servers = pods.iter().map(|pod| (pod.name.as_str(), &pod.server));
-        Ok(FoundCluster { target: make_target(url, backend, servers, Arc::new(platform)), login, unread })
+        Ok(FoundCluster {
+            target: make_target(url, backend, servers, Arc::new(platform)),
+            login,
+            unread,
+            doubt: None,
+        })
     }
 
     /// HashiCorp's chart keeps it beside the StatefulSet `NAME-server`.
