@@ -104,7 +104,12 @@ impl AwaitUnseal {
     }
 
     /// A server that joins with the id of a member takes its seat. `unconfirmed`: why the member list may be outdated.
-    fn judge_node_id(&self, owner: Option<&Member>, unconfirmed: Option<&str>) -> Result<(), Wait> {
+    fn judge_node_id(
+        &self,
+        owner: Option<&Member>,
+        unconfirmed: Option<&str>,
+        others: &[VaultServer],
+    ) -> Result<(), Wait> {
         let name = &self.name;
         if let Some(owner) = owner.filter(|owner| owner.name != *name) {
             return Err(Wait::InVain(format!(
@@ -112,11 +117,13 @@ impl AwaitUnseal {
                 owner.label()
             )));
         }
-        match unconfirmed {
-            Some(why) => Err(Wait::ForServer(format!(
+        let Some(why) = unconfirmed else { return Ok(()) };
+        match others.iter().find(|other| other.state == VaultState::Sealed) {
+            // Only an active server lists the members.
+            Some(sealed) if find_active(others).is_none() => Err(wait_for_seal("a voter", sealed, None)),
+            _ => Err(Wait::ForServer(format!(
                 "it is unknown whether a member has the `node_id` of {name}: {why}. Do not unseal it yet"
             ))),
-            None => Ok(()),
         }
     }
 
@@ -162,12 +169,15 @@ impl AwaitUnseal {
         let own =
             own.map_err(|trouble| Wait::ForServer(format!("{name} does not answer ({})", trouble.name())))?;
         let others: Vec<VaultServer> = others.into_iter().flatten().collect();
-        // Only an active server lists the members, and lets a server join.
-        if !seen.is_id_checked && find_active(&others).is_some() {
+        if !seen.is_id_checked && !self.through.is_empty() {
             let id = self.read_node_id(driver).await.map_err(Wait::InVain)?;
             if let Some(id) = id.filter(|id| id != name) {
                 let cluster = driver.observe_members().await.common;
-                self.judge_node_id(cluster.find_member(&id), cluster.unconfirmed_membership_reason())?;
+                self.judge_node_id(
+                    cluster.find_member(&id),
+                    cluster.unconfirmed_membership_reason(),
+                    &others,
+                )?;
             }
             seen.is_id_checked = true;
         }
@@ -321,10 +331,15 @@ mod tests {
     #[test]
     fn only_a_current_member_list_shows_that_a_node_id_is_free() {
         let [other, own] = ["n1", "n2"].map(|name| Member { name: name.into(), ..Default::default() });
-        assert_eq!(step().judge_node_id(None, None), Ok(()));
-        assert_eq!(step().judge_node_id(Some(&own), None), Ok(()));
-        assert!(matches!(step().judge_node_id(Some(&other), None), Err(Wait::InVain(_))));
-        assert!(matches!(step().judge_node_id(None, Some("an election")), Err(Wait::ForServer(_))));
+        let judge =
+            |owner, unconfirmed, state| step().judge_node_id(owner, unconfirmed, &[server(state, "n1:1", 9)]);
+        let election = Some("an election");
+        assert_eq!(judge(None, None, VaultState::Active), Ok(()));
+        assert_eq!(judge(Some(&own), None, VaultState::Active), Ok(()));
+        assert!(matches!(judge(Some(&other), None, VaultState::Active), Err(Wait::InVain(_))));
+        assert!(matches!(judge(Some(&other), election, VaultState::Standby), Err(Wait::InVain(_))));
+        assert!(matches!(judge(None, election, VaultState::Standby), Err(Wait::ForServer(_))));
+        assert!(matches!(judge(None, Some("sealed"), VaultState::Sealed), Err(Wait::ForKeys(_))));
     }
 
     #[test]
