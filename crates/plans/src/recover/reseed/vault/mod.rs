@@ -23,7 +23,7 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     let places = list_places(&chosen)?;
     let seed = seed::choose_seed(&chosen, &places)?;
     check_startable(places.iter().copied(), common)?;
-    check_node_ids(&places)?;
+    check_node_ids(&places, seed.member)?;
     check_token(&chosen)?;
     let position = format!("index {}", seed.end.index);
     let loss = chosen.expected_loss(seed.member, &position, seed.backup.is_some());
@@ -87,9 +87,14 @@ fn list_places<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<Place<'a>>, Refusal>
 }
 
 /// A server that joins with the id of a voter takes its seat. With `retry_join` and auto-unseal, it does so as soon as it starts.
-fn check_node_ids(places: &[Place<'_>]) -> Result<(), Refusal> {
+fn check_node_ids(places: &[Place<'_>], seed: &Member) -> Result<(), Refusal> {
     let mut owners = BTreeMap::new();
     for &(member, site) in places {
+        // An id that is not the member's name was random, and a joiner that has lost it makes a new one.
+        let is_in_settings = member.id == member.name;
+        if !matches!(site.identity.known(), Some(Some(_))) && !is_in_settings && member != seed {
+            continue;
+        }
         let id = find_node_id((member, site));
         if let Some(other) = owners.insert(id, member).filter(|other| other.name != member.name) {
             return Err(Refusal::new(
@@ -186,4 +191,33 @@ format!("{name} is not in the member list, and is left as it is. `quorate member
         format!("Not recovered: {left_out}. Add each with `quorate member add`, without its old data.")
     }));
     notes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::Observed;
+    use crate::recover::testing::sample_situation;
+
+    #[test]
+    fn no_two_servers_start_with_one_node_id() {
+        for (case, listed, found, is_refused) in [
+            ("each has its own", ["n1", "n2"], [Some("n1"), Some("n2")], false),
+            ("the settings were copied", ["n1", "n2"], [Some("n1"), Some("n1")], true),
+            ("the seed has the id of a joiner that is stopped", ["n1", "n2"], [Some("n2"), None], true),
+            ("a joiner has the id that the seed gets", ["a", "b"], [None, Some("a")], true),
+            ("the seed has the disk of a joiner with a random id", ["a", "b"], [Some("b"), None], false),
+        ] {
+            let site = sample_situation().sites.remove("n1").expect("a site");
+            let members = [0, 1].map(|at| Member {
+                id: listed[at].into(),
+                name: format!("n{}", at + 1),
+                ..Default::default()
+            });
+            let sites =
+                found.map(|id| Site { identity: Observed::Known(id.map(str::to_owned)), ..site.clone() });
+            let places: Vec<Place<'_>> = members.iter().zip(&sites).collect();
+            assert_eq!(check_node_ids(&places, &members[0]).is_err(), is_refused, "{case}");
+        }
+    }
 }
