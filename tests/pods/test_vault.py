@@ -291,6 +291,8 @@ class JoinedByHand(Containers):
 
     def test_the_warning_leads_to_one_cluster(self):
         self.assertEqual(self.count_warnings(), 3)
+        self.run_here("cat >/var/tmp/secrets.toml", stdin='[clusters.prod]\nbackend = "vault"\nendpoints = ["docker://secrets"]\n')
+        self.assertIn("`retry_join`", self.run_here("quorate status prod --config /var/tmp/secrets.toml", codes=[64]).stderr)
         self.run_here(f"quorate restart docker://secrets-vault2-1 --token-file {self.token_file} --yes", codes=[4])
         self.has_retry_join = True
         self.choose_settings()

@@ -99,12 +99,13 @@ impl<'a> ContainerSearch<'a> {
         found.retain(|cluster| cluster.target.backend == declared.backend);
         let [cluster] = <[FoundCluster; 1]>::try_from(found).map_err(|found| {
             let (url, system) = (&declared.endpoints[0], declared.backend.name());
-            Failure::usage(format!(
+            let failure = Failure::usage(format!(
                 "{}: {url} has {} clusters of {system}, not one",
                 declared.name,
                 found.len()
-            ))
-            .hint("correct `backend` or `endpoints` in the config file")
+            ));
+            let doubts = found.iter().filter_map(|one| Some(format!("{}: {}", one.target.name, one.doubt?)));
+            doubts.fold(failure.hint("correct `backend` or `endpoints` in the config file"), Failure::hint)
         })?;
         let mut target = self.add_login(
             cluster,
