@@ -10,48 +10,121 @@ import os
 import socket
 import subprocess
 import sys
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
-from recording import containers, files, interface, labs, repositories, runs
+from recording import (
+    containers,
+    diagnoses,
+    files,
+    interface,
+    keys,
+    labs,
+    machines,
+    repositories,
+    runs,
+    vault,
+)
 from recording.site import SERVERS, RecordingError
 
 # Set in the process that has a host name of its own.
 RENAMED = "QUORATE_RECORD_RENAMED"
+# Facts name the other processes that write to a disk, so these must see none.
+WITH_FACTS = ["files.tar.gz", "files-vault.tar.gz", "diagnoses.tar.gz"]
 
 
-def record_release(program: Path, directory: Path) -> None:
-    directory.mkdir(parents=True)
-    interface.record_names(program, directory)
-    labs.record_lab(program, directory)
+def list_recorders() -> dict[str, Callable[[Path, Path], None]]:
+    """By the name of the file that each writes last."""
+    recorders: dict[str, Callable[[Path, Path], None]] = {
+        "variables.txt": interface.record_names,
+        "lab.tar.gz": labs.record_lab,
+        "recovery-restart.tar.gz": runs.record_restart,
+        "recovery-packed.tar.gz": runs.record_packed_recovery,
+        "containers.tar.gz": containers.record_container_runs,
+        "sudo.tar.gz": machines.record_sudo_run,
+        "pods.tar.gz": machines.record_pod_run,
+        "files.tar.gz": files.record_files,
+        "diagnoses.tar.gz": diagnoses.record_diagnoses,
+        "files-vault.tar.gz": vault.record_files,
+        "lab-vault.tar.gz": vault.record_lab,
+        "recovery-vault.tar.gz": vault.record_recovery,
+    }
     for backend in SERVERS:
-        labs.record_recovery(program, directory, backend)
-        repositories.record_repositories(program, directory, backend)
-    runs.record_restart(program, directory)
-    runs.record_packed_recovery(program, directory)
-    containers.record_container_runs(program, directory)
-    files.record_files(program, directory)
+        for name, record in [
+            ("recovery", labs.record_recovery),
+            ("recovery-keys", keys.record_key_restore),
+            ("repository", repositories.record_repositories),
+        ]:
+            recorders[f"{name}-{backend}.tar.gz"] = partial(record, backend=backend)
+    return recorders
+
+
+def record_in_namespaces(program: Path, directory: Path, name: str) -> bool:
+    """Drill evidence contains the host name, under a hash."""
+    command = ["unshare", "--uts"]
+    if name in WITH_FACTS:
+        # The shell is process 1 there, and reaps the servers.
+        command += [
+            "--pid",
+            "--fork",
+            "--mount-proc",
+            "sh",
+            "-c",
+            '"$@"; exit $?',
+            "sh",
+        ]
+    command += [sys.executable, "-B", __file__, str(program), str(directory)]
+    env = os.environ | {RENAMED: "1"}
+    return subprocess.call([*command, "--only", name], env=env) == 0
+
+
+def record_file(program: Path, directory: Path, name: str) -> None:
+    directory.mkdir(parents=True, exist_ok=True)
+    try:
+        list_recorders()[name](program, directory)
+    except BaseException:
+        # Some archives are tried after they are written.
+        (directory / name).unlink(missing_ok=True)
+        raise
+
+
+def is_committed(directory: Path) -> bool:
+    command = ["git", "-C", str(directory), "ls-tree", "HEAD"]
+    return bool(subprocess.run(command, capture_output=True, check=False).stdout)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path, help="the released quorate")
     parser.add_argument("directory", type=Path, help="tests/releases/VERSION")
+    parser.add_argument(
+        "--only",
+        action="append",
+        choices=list_recorders(),
+        metavar="FILE",
+        help="record only this file (default: all that are missing)",
+    )
     args = parser.parse_args()
-    if args.directory.exists():
-        parser.error(f"{args.directory} exists: a release is recorded only once")
+    wanted = args.only or list_recorders()
+    names = [name for name in wanted if not (args.directory / name).exists()]
+    if not names:
+        parser.error(f"{args.directory} has these files: each is recorded only once")
+    if is_committed(args.directory):
+        parser.error(f"{args.directory} is committed: a release is recorded only once")
     if os.geteuid() != 0:
         parser.error("run it as root: it hides the host name in a namespace")
-    # Drill evidence contains the host name, under a hash.
+    program, directory = args.program.resolve(), args.directory.resolve()
     if RENAMED not in os.environ:
-        command = ["unshare", "--uts", sys.executable, "-B", *sys.argv]
-        os.execvpe(command[0], command, {**os.environ, RENAMED: "1"})
+        is_whole = all(record_in_namespaces(program, directory, name) for name in names)
+        return 0 if is_whole else 1
     socket.sethostname("localhost")
     os.umask(0o022)
     try:
-        record_release(args.program.resolve(), args.directory.resolve())
+        record_file(program, directory, names[0])
     except (RecordingError, subprocess.CalledProcessError) as error:
         print(f"error: {error}", file=sys.stderr)
-        print(f"hint: remove {args.directory}, and run it again", file=sys.stderr)
+        print("hint: run it again to record the missing files", file=sys.stderr)
         return 1
     return 0
 

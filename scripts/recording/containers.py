@@ -27,8 +27,8 @@ wait
 """
 
 
-def run_on_host(script: str) -> bytes:
-    command = [str(MACHINE), "run", "docker1", "bash", "-ec", script]
+def run_on_host(script: str, host: str = "docker1") -> bytes:
+    command = [str(MACHINE), "run", host, "bash", "-ec", script]
     ended = subprocess.run(command, capture_output=True, check=False)
     if ended.returncode != 0:
         raise RecordingError(f"`{script}` failed:\n{ended.stderr.decode()}")

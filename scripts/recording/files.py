@@ -1,11 +1,13 @@
 """Config files, facts, backups and drill evidence, and the reports about them."""
 
+import json
 import shutil
+import tomllib
 from pathlib import Path
 
 from .interface import record_own_variables
-from .labs import CONFIG, put_key, start_lab, wait_for_quorum
-from .site import SERVERS, Site, open_site
+from .labs import CONFIG, list_keys, put_key, start_lab, wait_for_quorum
+from .site import SERVERS, RecordingError, Site, open_site
 from .variants import find_variants
 
 # Settings that checks object to.
@@ -34,7 +36,7 @@ EXTREME_LIMITS = {
     "per-second": ("0", "1e15"),
 }
 
-# Every key of a config file. It is only shown, so its hosts are never contacted.
+# Every key of version 1 of the config file. It is only shown, so its hosts are never contacted.
 FULL_CONFIG = """\
 [clusters.prod-etcd]
 backend = "etcd"
@@ -93,6 +95,62 @@ until = 9999-12-31
 reason = "CHG-2"
 """
 
+# The keys that later versions have added. It is only shown, too.
+LATER_CONFIG = """\
+format = 9
+
+[clusters.prod-etcd]
+backend = "etcd"
+endpoints = ["https://n1.invalid:2379"]
+only = ["availability"]
+skip = ["wal-fsync"]
+fail_on = "warning"
+timeout = "7s"
+policy = { fsync_p99_warn = "25ms" }
+snapshots = "s3://bucket.invalid/prod-etcd"
+encrypt_to = ["recipients.txt"]
+baseline = "baseline.toml"
+
+[clusters.prod-etcd.members.n1]
+endpoint = "https://n1.invalid:2379"
+log = "/var/log/etcd.log"
+host = { ssh = "ops@n1.invalid", tunnel = true, sudo = true }
+
+[clusters.prod-zk]
+backend = "zookeeper"
+endpoints = ["zk+tls://n1.invalid:2281"]
+auth = { jaas_file = "jaas.conf" }
+
+[clusters.prod-zk.tls]
+ca = "truststore.jks"
+cert = "keystore.p12"
+keystore_password_file = "keystore-password"
+truststore_password_file = "truststore-password"
+
+[clusters.prod-consul]
+backend = "consul"
+endpoints = ["https://n1.invalid:8501"]
+namespace = "shop"
+partition = "west"
+
+[clusters.pods]
+backend = "etcd"
+endpoints = ["k8s://shop/etcd"]
+kubeconfig = "kubeconfig"
+context = "production"
+
+[clusters.containers]
+backend = "etcd"
+endpoints = ["docker://store"]
+docker_host = "ssh://ops@n1.invalid"
+docker_sudo = true
+
+[clusters.prod-vault]
+backend = "vault"
+endpoints = ["https://n1.invalid:8200"]
+auth = { token_file = "token" }
+"""
+
 
 def record_files(program: Path, directory: Path) -> None:
     with open_site(program, "files", list(SERVERS)) as site:
@@ -105,7 +163,7 @@ def record_files(program: Path, directory: Path) -> None:
             observe_failing_cluster(site, backend)
             observe_unsafe_cluster(site, backend)
         record_catalogues(site)
-        record_stored_files(site)
+        record_stored_files(site, list(SERVERS))
         record_reports(site)
         record_exit_codes(site)
         record_own_variables(site)
@@ -116,8 +174,25 @@ def record_files(program: Path, directory: Path) -> None:
 
 def write_configs(site: Site) -> None:
     (site.dir / "config/full.toml").write_text(FULL_CONFIG)
+    (site.dir / "config/later.toml").write_text(LATER_CONFIG)
+    require_every_key(site)
     (site.dir / "config/empty.toml").write_text("")
     (site.dir / ".config/quorate/config.toml").write_text("")
+    write_limits(site)
+
+
+def require_every_key(site: Site) -> None:
+    schema = json.loads(site.run("schema config").stdout)
+    tables = [schema, *schema["$defs"].values()]
+    known = {key for table in tables for key in table.get("properties", {})}
+    checks = site.read_json("explain --list")["checks"]
+    known -= {limit["key"] for check in checks for limit in check["thresholds"]}
+    configs = [tomllib.loads(text) for text in [FULL_CONFIG, LATER_CONFIG]]
+    if missing := known - set(list_keys(configs)):
+        raise RecordingError(f"LATER_CONFIG lacks the keys {sorted(missing)}")
+
+
+def write_limits(site: Site) -> None:
     checks = site.read_json("explain --list")["checks"]
     units = {limit["key"]: limit["unit"] for c in checks for limit in c["thresholds"]}
     high_units = {"low": [], "high": list(EXTREME_LIMITS), "mixed": ["percent"]}
@@ -194,10 +269,10 @@ def list_files(site: Site, pattern: str) -> list[Path]:
     return sorted(path.relative_to(site.dir) for path in site.dir.glob(pattern))
 
 
-def record_stored_files(site: Site) -> None:
+def record_stored_files(site: Site, backends: list[str]) -> None:
     for config in list_files(site, "config/*.toml"):
         site.record(f"config show --config {config} -o json")
-    for backend in SERVERS:
+    for backend in backends:
         site.record(f"snapshot list backups/{backend} -o json")
     for manifest in list_files(site, "backups/*/*.json"):
         backup = manifest.with_suffix("")
@@ -211,7 +286,8 @@ def record_stored_files(site: Site) -> None:
     site.record("drill show --verify --evidence drills")
     for drill in list_files(site, "drills/drill-*"):
         site.record(f"drill show {drill.name} --evidence drills -o json")
-    site.record("drill due --max-age 1000y --evidence drills -o json")
+    due = "drill due --max-age 1000y --evidence drills"
+    site.record(f"{due} -o json" if "etcd" in backends else f"{due} --backend vault -o json")
 
 
 def record_reports(site: Site) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 from urllib.request import ProxyHandler, Request, build_opener
 
 from .interface import record_client_variables
-from .site import SERVERS, RecordingError, Site, open_site, wait_until
+from .site import ALL_SERVERS, SERVERS, RecordingError, Site, open_site, wait_until
 
 CONFIG = "--config lab/quorate.toml"
 KEYS = [f"key{number}" for number in range(20)]
@@ -42,7 +42,7 @@ exec {program} "$@"
 
 def start_lab(site: Site, backend: str, options: str = "") -> list[str]:
     """Returns the client addresses."""
-    version = f"--version {SERVERS[backend]} --timeout 3m"
+    version = f"--version {ALL_SERVERS[backend]} --timeout 3m"
     lab = site.read_json(f"lab up {backend} --dir lab {version} {options}")
     return [member["endpoint"].split("//")[1] for member in lab["members"]]
 

@@ -14,6 +14,8 @@ from pathlib import Path
 from typing import Any
 
 SERVERS = {"etcd": "3.6.16", "zookeeper": "3.9.5", "consul": "1.14.11"}
+# Vault has archives of its own, because most tests do not start it.
+ALL_SERVERS = SERVERS | {"vault": "2.0.1"}
 
 # The first of 20 ports for each site. Other tests use 19000 and above.
 PORTS = {
@@ -28,6 +30,15 @@ PORTS = {
     "repository-zookeeper": 18260,
     "repository-consul": 18280,
     "containers": 18300,
+    "vault": 18320,
+    "files-vault": 18340,
+    "diagnoses": 18360,
+    "keys-etcd": 18380,
+    "keys-zookeeper": 18400,
+    "keys-consul": 18420,
+    "sudo": 18440,
+    "pods": 18460,
+    "lab-vault": 18480,
 }
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -64,7 +75,7 @@ class Site:
 
     def copy_server(self, backend: str) -> None:
         """A copy, because a plan names the file that a link points to."""
-        version = SERVERS[backend]
+        version = ALL_SERVERS[backend]
         script = [str(CHECKOUT / "scripts/servers"), "--quiet", f"{backend}@{version}"]
         source = subprocess.check_output(script, text=True).split("\t")[2]
         target = self.dir / "servers" / backend / version
@@ -155,7 +166,7 @@ def refuse_private_paths(path: Path) -> None:
 def open_site(program: Path, name: str, backends: Sequence[str]) -> Iterator[Site]:
     site = Site(name)
     with socket.socket(socket.AF_UNIX) as lock:
-        # The lock of tests/it/compatibility/site.rs.
+        # The lock of tests/live/compatibility/site.rs.
         lock.bind(f"\0{site.dir.name}")
         site.dir.mkdir(mode=0o700)
         try:
