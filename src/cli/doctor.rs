@@ -148,7 +148,7 @@ fn server_report(program: &ServerProgram, candidate: ServerCandidate) -> ServerR
 
 /// Program, its Debian package, its purpose, and the arguments that print its version.
 const TOOLS: &[(&str, &str, &str, &[&str])] = &[
-    ("protoc", "protobuf-compiler", "building quorate", &["--version"]),
+    ("protoc", "protobuf-compiler", "cargo install --git", &["--version"]),
     ("fio", "fio", "comparison with `probe disk`", &["--version"]),
     ("ssh", "openssh-client", "members on other machines", &["-V"]),
     ("strace", "strace", "the drill slow-disk", &["--version"]),
