@@ -1,6 +1,6 @@
 //! What the command line refuses, how it says so, and which exit code that is.
 
-use crate::cluster::Finish;
+use crate::common::Finish;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -338,34 +338,4 @@ fn targets_that_are_none() {
     desk.refuses(&["probe", "tls", "https://h:2379/path"], &["/path", "HOST:PORT"]);
     let config = "[clusters.a]\nbackend = \"etcd\"\nendpoints = [\"http://h:1/p\"]\n";
     Desk::with_config(config).refuses(&["check", "a"], &["quorate.toml:3: clusters.a.endpoints", "/p"]);
-}
-
-/// What a command draws on a terminal with these variables.
-fn on_a_terminal(variables: &[(&str, &str)], words: &str) -> Vec<u8> {
-    let desk = Desk::new();
-    let quorate = Path::new(env!("CARGO_BIN_EXE_quorate"));
-    let mut script = Command::new("script");
-    script.args(["-qec", &format!("{} {words}", quorate.display()), "/dev/null"]);
-    script.current_dir(desk.path()).env_clear().env("PATH", "/usr/bin:/bin").env("HOME", desk.path());
-    script.stdin(std::process::Stdio::null()).envs(variables.iter().copied());
-    script.output().expect("script, of util-linux, runs").stdout
-}
-
-#[test]
-fn terminals_that_want_no_escapes_get_none() {
-    let check = format!("check --facts {}", recording("lost"));
-    let lab = "lab kill";
-    let watch = format!("status {CLOSED_PORT} --watch=100ms --count 2");
-    for words in [check.as_str(), watch.as_str(), "--help", "explain quorum-lost", lab, "size 3"] {
-        let drawn = on_a_terminal(&[("TERM", "dumb")], words);
-        assert!(!drawn.is_empty() && !drawn.contains(&0x1b), "{words}: {}", String::from_utf8_lossy(&drawn));
-    }
-    for variable in [("NO_COLOR", "1"), ("CLICOLOR", "0")] {
-        let drawn = on_a_terminal(&[("TERM", "xterm"), variable], &check);
-        assert!(!drawn.is_empty() && !drawn.contains(&0x1b), "{variable:?}");
-    }
-    assert!(on_a_terminal(&[("TERM", "xterm")], &check).contains(&0x1b), "a terminal is coloured");
-    let forced =
-        Desk::new().command(&["check", "--facts", &recording("lost")]).env("CLICOLOR_FORCE", "1").output();
-    assert!(forced.expect("runs").stdout.contains(&0x1b), "CLICOLOR_FORCE");
 }

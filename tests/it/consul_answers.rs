@@ -1,8 +1,8 @@
 //! Answers that no healthy Consul gives, made by hand, and answers of versions that cannot be run here, modelled after
 //! their documented API: 1.22 with the WAL as its log's store.
 
-use crate::cluster::{CommandResult, Home};
-use crate::tls_servers::{greets, server};
+use crate::common::mock_servers::{greets, server};
+use crate::common::{CommandResult, Home};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{Read, Write};

@@ -1,6 +1,6 @@
 //! Files with the answer of the real servers: `inspect`, `snapshot verify` and `check --snapshot` agree on each.
 
-use crate::cluster::{CommandResult, Home};
+use crate::common::{CommandResult, Home};
 use serde_json::Value;
 use std::fs;
 use std::io::Read;

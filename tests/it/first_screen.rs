@@ -1,7 +1,7 @@
 //! What `check` shows at 80×24 for clusters with default settings. The facts in `tests/facts/first-screen/` are recorded from
 //! real servers; `QUORATE_BLESS=1` accepts what is shown now.
 
-use crate::cluster::{Home, variable};
+use crate::common::{Home, variable};
 use quorate::checks::{self, Selection};
 use quorate::config::values::FailOn;
 use quorate::facts::{Facts, MemberMachine, Observed, ServerActivity};

@@ -1,85 +1,26 @@
-//! The one integration-test binary: it drives the real binary against real servers.
+//! Tests of the program that need no server, no root and no tool beyond the base system: `cargo test` runs them anywhere.
 
 #![allow(clippy::disallowed_methods, reason = "tests make the files that they read")]
 
-#[macro_use]
-mod cases;
+#[path = "../common/mod.rs"]
+pub mod common;
 
-mod as_users_have_it;
-mod backup_directories;
-mod backup_origin;
 mod catalogue;
-mod causes;
-mod check_etcd;
 mod cli;
 mod compatibility;
-mod config_file;
-mod consul;
 mod consul_answers;
-mod consul_apart;
-mod consul_backup;
-mod consul_disks;
-mod consul_files;
-mod consul_local;
-mod consul_wal;
-mod destinations;
-mod diagnose;
-mod diagnosis;
-mod diagnostic_log;
-mod dialer;
-mod drill;
-mod elections;
-mod drill_locks;
-mod drill_restore;
-mod drill_sandbox;
-mod drill_target;
-mod etcd_trouble;
 mod file_verdicts;
-mod gate_action;
-mod cluster;
-mod lab;
-mod line;
-mod load_balancer;
-mod lock;
-mod inspect;
-mod local_servers;
 mod first_screen;
 mod gate_settings;
-mod hazards;
-mod hints;
-mod host;
-mod keys;
-mod kubernetes;
+mod keeper;
 mod layers;
-mod machines;
-mod manual;
-mod member;
-mod member_replaced;
 mod missing_servers;
-mod needs;
+mod on_call;
 mod packaging;
-mod packed_backups;
-mod newer_formats;
-mod pods;
-mod probe;
+mod plan_text;
 mod readers;
-mod recover;
+mod recordings;
 mod render;
-mod repository;
 mod runbook;
 mod secrets;
-mod single_keys;
-mod small_disk;
-mod snapshot;
-mod on_call;
-mod other_user;
-mod tls_servers;
-mod trust;
-mod truth;
-mod untrusted;
-mod upkeep;
-mod vault;
-mod watch;
-mod without_proc;
-mod zookeeper;
-mod zookeeper_files;
+mod stored_shapes;

@@ -1,6 +1,6 @@
 //! A machine without servers and without a checkout. `make test-dist` installs the packages that are advised.
 
-use crate::cluster::{CommandResult, Home};
+use crate::common::{CommandResult, Home};
 
 fn run_without_servers(line: &str) -> CommandResult {
     let home = Home::new();

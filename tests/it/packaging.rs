@@ -1,6 +1,6 @@
 //! What `cargo install` and `cargo package` depend on. `make test-install` does both for real.
 
-use crate::cluster::Home;
+use crate::common::Home;
 use std::process::Command;
 
 fn run_in_repository(program: &str, arguments: &[&str]) -> String {

@@ -1,7 +1,7 @@
 //! A password or a key that the user gives is not printed and not copied, wherever it was given.
 
-use crate::cluster::{CommandResult, Home, free_address};
-use crate::tls_servers::answers;
+use crate::common::mock_servers::answers;
+use crate::common::{CommandResult, Home, free_address};
 use quorate::format::base64::encode_base64;
 use serde_json::{Value, json};
 use std::os::unix::fs::PermissionsExt;

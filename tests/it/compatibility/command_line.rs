@@ -1,7 +1,7 @@
 //! Commands, flags, their values, and environment variables.
 
-use super::names::{Names, assert_nothing_lost, find_lost_names, find_lost_output};
-use super::release::list_releases;
+use crate::common::compatibility::names::{Names, assert_nothing_lost, find_lost_names, find_lost_output};
+use crate::common::compatibility::release::list_releases;
 use clap::builder::PossibleValue;
 use clap::{Arg, Command, CommandFactory};
 

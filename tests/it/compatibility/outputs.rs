@@ -1,8 +1,8 @@
 //! Check names, JSON keys, metrics and exit codes.
 
-use super::names::{Names, add_evidence, add_report_evidence};
-use super::names::{assert_nothing_lost, find_lost_names, find_lost_output};
-use super::release::{Invocation, Unpacked, list_releases};
+use crate::common::compatibility::names::{Names, add_evidence, add_report_evidence};
+use crate::common::compatibility::names::{assert_nothing_lost, find_lost_names, find_lost_output};
+use crate::common::compatibility::release::{Invocation, Unpacked, list_releases};
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;

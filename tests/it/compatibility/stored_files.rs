@@ -1,7 +1,7 @@
 //! Config files, facts, manifests and drill evidence of a release open with all their values.
 
-use super::names::{assert_nothing_lost, find_changed_values, items, text};
-use super::release::{Unpacked, list_releases};
+use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
+use crate::common::compatibility::release::{Unpacked, list_releases};
 use quorate::facts::Facts;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! A thousand mutations of each kind of a real Consul snapshot, packed and not: each is refused, reported with its place, or changes
 //! nothing that was saved. And what is no snapshot of Consul.
 
-use crate::cluster::{CommandResult, Home};
+use crate::common::{CommandResult, Home};
 use crate::readers::mutations::{Kind, Watched, each_mutation, watched};
 use quorate::format::consul::{Crc64, SnapshotContents, parse_meta, read_archive, read_snapshot_files};
 use std::fs;
@@ -207,7 +207,7 @@ fn without_permission_nothing_is_decided() {
     let open =
         tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o755)).tempdir().expect("a folder");
     let program = open.path().join("quorate");
-    crate::cluster::copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
+    crate::common::copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
     let (state, about) = (part("state.bin"), kept(&part("meta.json"), &part("state.bin")));
     let data = open.path().join("data");
     let snapshot = data.join("raft/snapshots/2-106-1795611878498");
@@ -217,7 +217,7 @@ fn without_permission_nothing_is_decided() {
     fs::write(snapshot.join("meta.json"), &about).expect("is written");
     fs::write(open.path().join("saved.snap"), SAVED).expect("is written");
     let as_nobody = |arguments: &[&str]| {
-        let mut command = crate::other_user::as_plain_user(&program);
+        let mut command = crate::common::as_plain_user(&program);
         let output = command.args(arguments).current_dir(open.path()).output().expect("it runs");
         CommandResult::new(format!("{arguments:?} as nobody"), &output)
     };

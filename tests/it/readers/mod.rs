@@ -1,9 +1,5 @@
-//! The offline readers on files that real servers wrote.
+//! The offline readers on files that real servers wrote, and on mutations of them.
 
-pub(crate) mod server;
-mod agree;
 mod consul;
-pub(crate) mod crash;
-mod segments;
 mod mutations;
 mod zookeeper;

@@ -1,4 +1,4 @@
-//! Archives that no honest program writes. `tests/it/packed_backups.rs` has those of the real programs.
+//! Archives that no honest program writes. `tests/live/packed_backups.rs` has those of the real programs.
 
 use super::*;
 use crate::snapshot::identify::{Content, Identifier};

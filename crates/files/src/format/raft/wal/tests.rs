@@ -1,4 +1,4 @@
-//! Generated logs, written as raft-wal writes them. `tests/it/consul_wal.rs` holds the reader against a real server.
+//! Generated logs, written as raft-wal writes them. `tests/live/consul_wal.rs` holds the reader against a real server.
 
 use super::super::log_entries::NewEntry;
 use super::super::log_store::{LogStore, read_log_entries, read_log_store};

@@ -1,0 +1,6 @@
+//! What earlier releases promised and wrote still works. Each test runs for every directory in `tests/releases/`.
+//! `tests/live/compatibility/` has the files that need a server.
+
+mod command_line;
+mod outputs;
+mod stored_files;

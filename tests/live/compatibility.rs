@@ -1,0 +1,8 @@
+//! What earlier releases promised and wrote still works. Each test runs for every directory in `tests/releases/`.
+
+mod site;
+mod clients;
+mod lab;
+mod journals;
+mod plan_versions;
+mod repositories;

@@ -1,0 +1,33 @@
+//! Vault (`tests/vault/`). It is not open source, so `make test` has recordings of it, and only the matrix starts it.
+use crate::common::{Finish, Home};
+
+fn passes(name: &str) {
+    let home = Home::new();
+    let quorate = home.quorate();
+    let mut python = std::process::Command::new("python3");
+    python
+        .envs(quorate.get_envs().filter_map(|(name, value)| Some((name, value?))))
+        .env("QUORATE", quorate.get_program());
+    python.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vault"));
+    python.args(["-B", "-m", "unittest", name]).finish().exits(0);
+}
+
+cases!(passes {
+    recorded_answers("test_recorded.Answers"),
+    recorded_files("test_recorded.Files"),
+} matrix {
+    live_answers("record.Live"),
+    key_holders("test_recover.Recover.test_waits_for_the_key_holders"),
+    ended_token("test_recover.Recover.test_says_that_the_token_has_ended"),
+    damaged_survivor("test_recover.Recover.test_refuses_a_survivor_with_a_damaged_page"),
+    rollback("test_recover.Recover.test_rolls_back_until_a_client_writes"),
+    two_survivors("test_recover.Recover.test_takes_the_best_of_two_sealed_survivors"),
+    left_out("test_recover.Recover.test_leaves_out_servers_without_a_host"),
+    backup("test_recover.Recover.test_restores_a_backup"),
+    auto_unseal("test_recover.Recover.test_with_auto_unseal"),
+    histories("test_recover.Histories"),
+    operations_as_root("test_operate.Operate"),
+    advice("test_operate.Advice"),
+    guards("test_guards"),
+    drills("test_operate.Drills"),
+});
