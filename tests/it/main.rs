@@ -24,3 +24,4 @@ mod render;
 mod runbook;
 mod secrets;
 mod stored_shapes;
+mod vault;

@@ -1,4 +1,4 @@
-//! Vault (`tests/vault/`). It is not open source, so `make test` has recordings of it, and only the matrix starts it.
+//! Vault (`tests/vault/`). It is not open source, so `tests/it/vault/` has recordings of it, and only the matrix starts it.
 use crate::common::{Finish, Home};
 
 fn passes(name: &str) {
@@ -12,10 +12,7 @@ fn passes(name: &str) {
     python.args(["-B", "-m", "unittest", name]).finish().exits(0);
 }
 
-cases!(passes {
-    recorded_answers("test_recorded.Answers"),
-    recorded_files("test_recorded.Files"),
-} matrix {
+cases!(passes {} matrix {
     live_answers("record.Live"),
     key_holders("test_recover.Recover.test_waits_for_the_key_holders"),
     ended_token("test_recover.Recover.test_says_that_the_token_has_ended"),

@@ -1,17 +1,27 @@
-"""Takes a real cluster through the states of test_recorded.py. With QUORATE_BLESS=1, it writes recorded/ anew."""
+"""Takes a real cluster through the states of states.json. With QUORATE_BLESS=1, it writes recorded/ for tests/it/vault/."""
 
 import json
 import os
 import tarfile
 import time
+from pathlib import Path
 
 from harness import VaultTest, until
-from test_recorded import NETWORK, RECORDED, judge_state
 
+RECORDED = Path(__file__).with_name("recorded")
+NETWORK = "192.0.2"
+STATES = json.loads(Path(__file__).with_name("states.json").read_text())
 OPEN_PAGES = ["sys/health", "sys/seal-status", "sys/leader"]
 RAFT_PAGES = ["configuration", "autopilot/state", "autopilot/configuration"]
 PAGES = [*OPEN_PAGES, "sys/ha-status", "sys/metrics", *(f"sys/storage/raft/{page}" for page in RAFT_PAGES)]
 BLESS = os.environ.get("QUORATE_BLESS") == "1"
+
+
+def judge_state(test, state):
+    quorum, roles, advice = (STATES[state][key] for key in ("quorum", "roles", "advice"))
+    report = test.check()
+    test.assertEqual((report["quorum"]["state"], [member["role"] for member in report["members"]]), (quorum, roles), state)
+    test.quorate("check", "--timeout=8s", codes=[2] if quorum == "lost" else (0, 1, 2), says=[advice])
 
 
 class Live(VaultTest):
@@ -38,7 +48,7 @@ class Live(VaultTest):
         n3.kill()
         if BLESS:
             (RECORDED / "vault.snap").write_bytes(n1.send("GET", "sys/storage/raft/snapshot", token=self.token)[2])
-            with tarfile.open(RECORDED / "data.tar.xz", "w:xz") as archive:
+            with tarfile.open(RECORDED / "data.tar.gz", "w:gz") as archive:
                 archive.add(n3.data, "data")
         n3.start()
         self.record("one-sealed")

@@ -1,0 +1,257 @@
+//! Servers that repeat what real ones answered in each state of `states.json`.
+
+use super::{copy_snapshot, find_recording, run};
+use crate::common::Home;
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{BufRead, BufReader, Write};
+use std::net::{TcpListener, TcpStream};
+use std::os::unix::fs::PermissionsExt;
+use std::sync::{Arc, Mutex};
+
+/// Stands for the first three numbers of each address in a recording.
+const RECORDED_NETWORK: &str = "192.0.2";
+const SNAPSHOT: &str = "sys/storage/raft/snapshot";
+const TOKEN: &str = "a-token-of-this-test";
+const WITH_TOKEN: &[(&str, &str)] = &[("VAULT_TOKEN", TOKEN)];
+
+/// `record.py` expects the same of the real cluster.
+#[derive(Deserialize)]
+struct State {
+    quorum: String,
+    roles: Vec<String>,
+    /// What the first screen must say.
+    advice: String,
+}
+
+#[derive(Clone)]
+struct Page {
+    status: u16,
+    location: Option<String>,
+    body: Vec<u8>,
+}
+
+#[derive(Default)]
+struct Shared {
+    /// By host and path.
+    pages: BTreeMap<(String, String), Page>,
+    /// Which host has got which token.
+    tokens: BTreeSet<(String, String)>,
+}
+
+/// Each server has an address of its own, and Vault's usual port. They end with the test process.
+struct Replay {
+    hosts: [String; 3],
+    shared: Arc<Mutex<Shared>>,
+}
+
+impl Replay {
+    fn start(state: &str) -> Replay {
+        let recorded =
+            std::fs::read_to_string(find_recording(&format!("{state}.jsonl"))).expect("a recording");
+        let mut tries = (0..10).map(|_| format!("127.{}.{}", fastrand::u8(100..250), fastrand::u8(1..250)));
+        tries
+            .find_map(|network| Replay::start_in(&network, &recorded))
+            .expect("port 8200 is free on loopback")
+    }
+
+    fn start_in(network: &str, recorded: &str) -> Option<Replay> {
+        let hosts = [1, 2, 3].map(|number| format!("{network}.{number}"));
+        let listeners: Option<Vec<TcpListener>> =
+            hosts.iter().map(|host| TcpListener::bind((host.as_str(), 8200)).ok()).collect();
+        let replay = Replay { hosts, shared: Arc::default() };
+        let mut running = BTreeSet::new();
+        for line in recorded.replace(RECORDED_NETWORK, network).lines() {
+            let (host, path, status, location, body): (String, String, u16, Option<String>, String) =
+                serde_json::from_str(line).expect("a recorded answer");
+            replay.set_page(&host, &path, Page { status, location, body: body.into_bytes() });
+            running.insert(host);
+        }
+        for (listener, host) in listeners?.into_iter().zip(replay.hosts.clone()) {
+            if running.contains(&host) {
+                let shared = replay.shared.clone();
+                std::thread::spawn(move || serve(&listener, &host, &shared));
+            }
+        }
+        Some(replay)
+    }
+
+    fn target(&self) -> String {
+        format!("vault://{}", self.hosts.join(","))
+    }
+
+    fn url(&self, index: usize) -> String {
+        format!("http://{}:8200", self.hosts[index])
+    }
+
+    fn set_page(&self, host: &str, path: &str, page: Page) {
+        self.shared.lock().expect("no server panics").pages.insert((host.into(), path.into()), page);
+    }
+
+    fn take_tokens(&self) -> Vec<(String, String)> {
+        std::mem::take(&mut self.shared.lock().expect("no server panics").tokens).into_iter().collect()
+    }
+
+    /// Since the last call, only this server has got a token, and only this one.
+    #[track_caller]
+    fn assert_only_token(&self, index: usize, token: &str) {
+        assert_eq!(self.take_tokens(), [(self.hosts[index].clone(), token.to_owned())]);
+    }
+}
+
+fn serve(listener: &TcpListener, host: &str, shared: &Mutex<Shared>) {
+    std::thread::scope(|scope| {
+        for stream in listener.incoming().flatten() {
+            scope.spawn(move || answer(stream, host, shared));
+        }
+    });
+}
+
+fn answer(mut stream: TcpStream, host: &str, shared: &Mutex<Shared>) -> Option<()> {
+    let mut reader = BufReader::new(&stream);
+    // An attempt at TLS has no line end, and would wait for an answer.
+    reader.fill_buf().ok()?.first().filter(|first| first.is_ascii_uppercase())?;
+    let head: Vec<String> =
+        reader.lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    let path = head.first()?.split(' ').nth(1)?.trim_start_matches("/v1/");
+    let mut headers = head.iter().filter_map(|line| line.split_once(": "));
+    let token = headers.find(|(name, _)| name.eq_ignore_ascii_case("x-vault-token"));
+    let page = {
+        let mut shared = shared.lock().ok()?;
+        shared.tokens.extend(token.map(|(_, token)| (host.to_owned(), token.to_owned())));
+        shared.pages.get(&(host.to_owned(), path.to_owned())).cloned()
+    };
+    let Page { status, location, body } =
+        page.unwrap_or(Page { status: 404, location: None, body: Vec::new() });
+    let location = location.map(|url| format!("Location: {url}\r\n")).unwrap_or_default();
+    let head = format!("HTTP/1.0 {status} Recorded\r\n{location}Content-Length: {}\r\n\r\n", body.len());
+    stream.write_all(&[head.as_bytes(), &body].concat()).ok()
+}
+
+#[track_caller]
+fn check(home: &Home, options: &str, variables: &[(&str, &str)]) -> Value {
+    let ran = run(home, format!("check -o json --timeout=8s {options}").trim(), variables);
+    assert!((0..=3).contains(&ran.code) && !ran.describe().contains(TOKEN), "{}", ran.describe());
+    ran.json()["clusters"][0].take()
+}
+
+fn write_private(home: &Home, name: &str, text: &str) {
+    std::fs::set_permissions(home.file(name, text), PermissionsExt::from_mode(0o600)).expect("our file");
+}
+
+fn read_json(home: &Home, name: &str) -> Value {
+    serde_json::from_slice(&std::fs::read(home.path(name)).expect("quorate has written it")).expect("JSON")
+}
+
+#[test]
+fn each_state_has_its_quorum_roles_and_advice() {
+    let home = Home::new();
+    let states: BTreeMap<String, State> =
+        serde_json::from_str(include_str!("../../vault/states.json")).expect("the states");
+    assert!(!states.is_empty());
+    for (name, state) in states {
+        let target = Replay::start(&name).target();
+        let report = check(&home, &target, WITH_TOKEN);
+        assert_eq!(report["quorum"]["state"], state.quorum, "{name}");
+        let members = report["members"].as_array().expect("members").iter();
+        assert_eq!(
+            members.filter_map(|member| member["role"].as_str()).collect::<Vec<_>>(),
+            state.roles,
+            "{name}"
+        );
+        let screen = run(&home, &format!("check --timeout=8s {target}"), WITH_TOKEN).shows(&[&state.advice]);
+        let codes = if state.quorum == "lost" { 2..=2 } else { 0..=2 };
+        assert!(codes.contains(&screen.code), "{}", screen.describe());
+        assert!(!screen.stdout.contains(TOKEN) && !screen.stderr.contains(TOKEN), "{name}");
+    }
+}
+
+#[test]
+fn without_a_token_only_what_open_pages_prove_is_said() {
+    let (home, healthy) = (Home::new(), Replay::start("healthy"));
+    let ran = run(&home, &format!("check --timeout=8s {}", healthy.target()), &[]).shows(&["token"]);
+    assert!([0, 1, 3].contains(&ran.code), "{}", ran.describe());
+    assert_eq!(healthy.take_tokens(), []);
+    assert_eq!(check(&home, &Replay::start("stale-leader").target(), &[])["quorum"]["state"], "lost");
+    let sealed = format!("vault://{}", Replay::start("one-sealed").hosts[2]);
+    assert_eq!(check(&home, &sealed, &[])["quorum"]["state"], "unknown");
+}
+
+#[test]
+fn a_token_follows_no_redirect_to_an_address_that_was_not_named() {
+    let (home, replay) = (Home::new(), Replay::start("healthy"));
+    let [active, standby, _] = &replay.hosts;
+    let location = Some(format!("{}/v1/{SNAPSHOT}", replay.url(0)));
+    replay.set_page(active, SNAPSHOT, Page { status: 200, location: None, body: copy_snapshot(&home) });
+    replay.set_page(standby, SNAPSHOT, Page { status: 307, location, body: Vec::new() });
+    let save = |hosts: &str| run(&home, &format!("snapshot save --to a.snap vault://{hosts}"), WITH_TOKEN);
+    check(&home, &format!("vault://{standby}"), WITH_TOKEN);
+    save(standby).exits(2).shows(&["follows no redirect"]);
+    replay.assert_only_token(1, TOKEN);
+    run(&home, &format!("snapshot save vault://{active} ./ --all-members"), &[])
+        .exits(64)
+        .shows(&["only the active"]);
+    save(&format!("{standby},{active}")).exits(0);
+    assert_eq!(read_json(&home, "a.snap.json")["schema"], "quorate.snapshot/v2");
+}
+
+#[test]
+fn the_variables_of_both_clients_are_read() {
+    let (home, replay) = (Home::new(), Replay::start("healthy"));
+    let (first, second) = (replay.url(0), replay.url(1));
+    let (vault, own, fork) = (("VAULT_ADDR", first.as_str()), ("VAULT_TOKEN", "own"), ("BAO_TOKEN", "fork"));
+    write_private(&home, ".vault-token", "saved");
+    for (variables, token) in [
+        (&[vault][..], "saved"),
+        (&[vault, fork], "saved"),
+        (&[vault, own, fork], "own"),
+        (&[("BAO_ADDR", &first), own, fork], "fork"),
+        (&[vault, ("BAO_ADDR", &second), fork], "saved"),
+    ] {
+        check(&home, "--backend vault", variables);
+        replay.assert_only_token(0, token);
+    }
+    for (index, token) in [(0, "own"), (1, "fork")] {
+        check(&home, &format!("vault://{}", replay.hosts[index]), &[vault, own, ("BAO_ADDR", &second), fork]);
+        replay.assert_only_token(index, token);
+    }
+    let closed = format!("{}:1", replay.hosts[0]);
+    assert_eq!(check(&home, "", &[vault, ("CONSUL_HTTP_ADDR", &closed)])["backend"], "consul");
+    write_private(
+        &home,
+        "quorate.toml",
+        &format!("[clusters.kube]\nbackend = 'etcd'\nendpoints = ['{closed}']"),
+    );
+    assert_eq!(check(&home, "--backend vault", &[vault])["backend"], "vault");
+}
+
+#[test]
+fn saved_facts_give_the_same_findings() {
+    let home = Home::new();
+    let live = check(
+        &home,
+        &format!("{} --save-facts facts.json", Replay::start("one-sealed").target()),
+        WITH_TOKEN,
+    );
+    assert_eq!(read_json(&home, "facts.json")[0]["format"], 2);
+    let saved = run(&home, "check --facts facts.json -o json", &[]);
+    assert!((0..=2).contains(&saved.code), "{}", saved.describe());
+    let list = |report: &Value| -> Vec<[Value; 2]> {
+        let findings = report["findings"].as_array().expect("findings").iter();
+        findings.map(|finding| [finding["check"].clone(), finding["summary"].clone()]).collect()
+    };
+    assert_eq!(list(&live), list(&saved.json()["clusters"][0]));
+}
+
+#[test]
+fn locks_and_single_keys_are_refused() {
+    let (home, target) = (Home::new(), Replay::start("healthy").target());
+    copy_snapshot(&home);
+    run(&home, &format!("lock exec {target} job -- true"), &[]).exits(125).shows(&["has no locks"]);
+    let restore = format!("restore vault.snap {target} --prefix a");
+    for words in ["get vault.snap --all-keys", &restore, "diff vault.snap vault.snap"] {
+        let ran = run(&home, &format!("snapshot {words}"), WITH_TOKEN).shows(&["encrypts each entry"]);
+        assert!([4, 64].contains(&ran.code), "{}", ran.describe());
+    }
+}
