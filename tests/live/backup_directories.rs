@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::common::{Home, url};
 use crate::packed_backups::shell;
+use crate::versions;
 use serde_json::Value;
 
 fn judge(home: &Home, backend: &str, dir: &str) -> Value {
@@ -134,7 +135,7 @@ fn a_compressed_backup_is_not_taken_for_one_that_shrank() {
 
 #[test]
 fn packed_snapshots_keep_their_manifest_and_are_never_pruned() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let home = &cluster.home;
     shell(home, "mkdir -p b/old");
     for name in ["b/old/1.db", "b/2.db", "b/3.db", "b/4.db", "b/5.db"] {
@@ -161,7 +162,7 @@ fn packed_snapshots_keep_their_manifest_and_are_never_pruned() {
 fn snappy_snapshots_of_zookeeper_count() {
     let options =
         ["--server-arg=snapshot.compression.method=snappy", "--server-arg=admin.enableServer=false"];
-    let cluster = Cluster::zookeeper("3.9.5", 1, &options);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &options);
     let home = &cluster.home;
     let data = cluster.lab["members"][0]["data_dir"].as_str().expect("a path");
     shell(

@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, url, wait};
 use crate::drill_restore::fill_and_save;
+use crate::versions;
 use std::path::Path;
 
 fn prune_to_one(home: &Home, dir: &Path) {
@@ -36,9 +37,9 @@ fn a_cluster_comes_back_empty(backend: &str, version: &str, data: &str) {
 }
 
 cases!(a_cluster_comes_back_empty {
-    etcd("etcd", "3.6.16", "member"),
-    consul("consul", "1.14.11", "raft"),
-    zookeeper("zookeeper", "3.9.5", "version-2"),
+    etcd("etcd", versions::etcd(), "member"),
+    consul("consul", versions::consul(), "raft"),
+    zookeeper("zookeeper", versions::zookeeper(), "version-2"),
 });
 
 /// Both are in one directory, and neither counts for the other. Endpoints of both give no snapshot.
@@ -79,25 +80,26 @@ fn two_etcd_clusters_with_one_id() {
         format!("--server-arg=--initial-cluster=n1={peer}"),
         "--server-arg=--initial-cluster-token=same".to_owned(),
     ];
-    let start = || Cluster::etcd_with("3.6.16", 1, &options.each_ref().map(String::as_str));
+    let start = || Cluster::etcd_with(versions::etcd(), 1, &options.each_ref().map(String::as_str));
     assert_kept_apart(&start(), &start(), "etcd");
 }
 
 #[test]
 fn two_consul_clusters_without_an_id() {
-    let start = || Cluster::of("consul", "1.14.11", 1, &["--server-arg=-hcl=connect { enabled = false }"]);
+    let start =
+        || Cluster::of("consul", versions::consul(), 1, &["--server-arg=-hcl=connect { enabled = false }"]);
     assert_kept_apart(&start(), &start(), "consul");
 }
 
 #[test]
 fn two_zookeeper_ensembles_with_one_name() {
-    let start = || Cluster::zookeeper("3.9.5", 1, &[]);
+    let start = || Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     assert_kept_apart(&start(), &start(), "zk");
 }
 
 #[test]
 fn an_etcd_member_that_was_forced_to_lead_alone_is_a_split_brain() {
-    let cluster = crate::cluster::Cluster::etcd("3.6.16", 3);
+    let cluster = crate::cluster::Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["--signal=TERM", "n3"]);
     let client = cluster.endpoints()[2];

@@ -2,7 +2,7 @@
 
 /// A module with the name of a function, and in it one test for each call of that function.
 ///
-/// `cases!(recovers { etcd_3_6("3.6.16") } matrix { etcd_3_7("3.7.3") })` gives `recovers::etcd_3_6` and
+/// `cases!(recovers { etcd(versions::etcd()) } matrix { etcd_3_7("3.7.3") })` gives `recovers::etcd` and
 /// `recovers::matrix::etcd_3_7`. `make test-all` adds a share of the group `matrix`, and `make test-sweep` the group `sweep`.
 macro_rules! cases {
     ($function:ident { $($name:ident($($argument:expr),*)),* $(,)? } $($group:ident $more:tt)*) => {
@@ -26,7 +26,7 @@ macro_rules! cases {
 /// [`cases`] for every version of etcd that is promised.
 macro_rules! for_each_etcd {
     ($function:ident) => {
-        cases!($function { etcd_3_6("3.6.16") } matrix {
+        cases!($function { etcd(crate::versions::etcd()) } matrix {
             etcd_3_4("3.4.23"),
             etcd_3_5("3.5.35"),
             etcd_3_7("3.7.3"),

@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home};
 use crate::readers::server::Server;
+use crate::versions;
 use serde_json::Value;
 use std::process::{Command, Stdio};
 
@@ -80,12 +81,12 @@ fn a_killed_leader_is_not_a_lost_quorum(version: &str) {
     assert_eq!(failing(&report, "critical"), [""; 0]);
 }
 
-cases!(a_killed_leader_is_not_a_lost_quorum { etcd_3_6("3.6.16") } matrix { etcd_3_4("3.4.23") });
+cases!(a_killed_leader_is_not_a_lost_quorum { etcd(versions::etcd()) } matrix { etcd_3_4("3.4.23") });
 
 /// A deadline too short for any answer to a read proves nothing.
 #[test]
 fn a_deadline_too_short_for_a_read_is_no_lost_quorum() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.check(&[]).exits(0);
     for timeout in ["10ms", "20ms", "30ms"] {
         let report = cluster.check(&["--timeout", timeout]).json();
@@ -98,7 +99,7 @@ fn a_deadline_too_short_for_a_read_is_no_lost_quorum() {
 #[test]
 fn the_default_limit_is_enough_for_a_verdict() {
     crate::needs::whole_machine();
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let followers = cluster.with_role("follower");
     let state = || {
         let output =
@@ -112,7 +113,7 @@ fn the_default_limit_is_enough_for_a_verdict() {
 
 #[test]
 fn what_was_seen_can_be_judged_again() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let facts = cluster.home.path("facts.json");
     let facts = facts.to_str().expect("a path");
     let mut seen = cluster.check(&["--save-facts", facts]).exits(0).json();
@@ -134,7 +135,7 @@ fn what_was_seen_can_be_judged_again() {
 
 #[test]
 fn a_reader_that_goes_away_is_no_failure() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     for format in ["table", "json"] {
         let mut check = cluster.home.quorate();
         check.args(["check", "-o", format, "--config", cluster.config()]);
@@ -161,7 +162,7 @@ fn a_reader_that_goes_away_is_no_failure() {
 fn pages_on_another_socket_are_found() {
     for flag in ["--listen-client-http-urls", "--listen-metrics-urls"] {
         let pages = crate::common::url();
-        let server = Server::start("3.6.16", &[&format!("{flag}={pages}")]);
+        let server = Server::start(versions::etcd(), &[&format!("{flag}={pages}")]);
         let home = Home::new();
         let file = home.path("q.toml");
         // A slow disk leaves it undecided on which side of a limit a percentile is: not the question here.
@@ -262,7 +263,7 @@ fn bad_arguments_name_the_cure() {
 /// A client learns the limit only with the first answer.
 #[test]
 fn one_request_at_a_time_is_enough() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--max-concurrent-streams=1"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--server-arg=--max-concurrent-streams=1"]);
     cluster.wait_for_quorum_state("healthy");
     for _ in 0..5 {
         let report = cluster.check(&[]).json();

@@ -3,10 +3,11 @@
 use crate::cluster::Cluster;
 use crate::common::{Home, url};
 use crate::readers::server::Server;
+use crate::versions;
 
 #[test]
 fn an_expired_waiver_brings_its_finding_back_and_stops_nothing() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let config = std::fs::read_to_string(cluster.config()).expect("readable");
     let check_with = |days: &[&str]| {
         let waiver =
@@ -45,8 +46,12 @@ fn config_init_writes_a_file_that_loads_for_any_names() {
     });
     let file = folder.path().join("etcd.yaml");
     std::fs::write(&file, settings.to_string()).expect("a file");
-    let _server =
-        Server::start_at("3.6.16", &client, folder, &["--config-file", file.to_str().expect("a path")]);
+    let _server = Server::start_at(
+        versions::etcd(),
+        &client,
+        folder,
+        &["--config-file", file.to_str().expect("a path")],
+    );
     let home = Home::new();
     home.run(&["config", "init", &client.replace("http://", "etcd://"), "--name", name]).exits(0);
     let config: toml::Table =

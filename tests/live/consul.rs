@@ -3,6 +3,7 @@
 use crate::cluster::{BusyMachine, Cluster};
 use crate::common::report::{findings, found, loud, member, quorum};
 use crate::common::{CommandResult, Home, PATIENCE, free_address, pause_since};
+use crate::versions;
 use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::{HttpClient, HttpResponse};
@@ -12,7 +13,6 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-pub(crate) const NEWEST: &str = "1.14.11";
 /// The same with the log store of later versions: see `scripts/servers.d`.
 pub(crate) const WITH_WAL: &str = "1.14.11-wal";
 
@@ -56,7 +56,7 @@ fn a_cluster_declines(version: &str) {
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(member(&healthy, "n1")["version"], version);
     // The service mesh, whose trust domain is a cluster's own name, is on by default since 1.14.
-    assert_eq!(healthy["clusters"][0]["cluster_id"].is_string(), version == NEWEST);
+    assert_eq!(healthy["clusters"][0]["cluster_id"].is_string(), version == versions::consul());
     let loud = loud(&healthy);
     assert!(loud.iter().all(|check| PLAIN.contains(check)), "beyond the truth: {loud:?}");
     for check in ["client-tls", "peer-tls", "auth", "gossip-encryption"] {
@@ -105,12 +105,12 @@ fn a_cluster_declines(version: &str) {
     assert_eq!((quorum(&gone)["state"].as_str(), quorum(&gone)["voters"].as_u64()), (Some("lost"), Some(3)));
 }
 
-cases!(a_cluster_declines { consul_1_14(NEWEST) } matrix { consul_1_13("1.13.9") });
+cases!(a_cluster_declines { consul(versions::consul()) } matrix { consul_1_13("1.13.9") });
 
 /// A server counts our own connections, too.
 fn a_check_needs_one_connection_for_each_client(limit: usize) {
     let limit = format!("--server-arg=-hcl=limits {{ http_max_conns_per_client = {limit} }}");
-    let cluster = consul(NEWEST, 3, &[&limit]);
+    let cluster = consul(versions::consul(), 3, &[&limit]);
     all_told(&cluster);
     let _busy = BusyMachine::new();
     for _ in 0..5 {
@@ -127,7 +127,7 @@ cases!(a_check_needs_one_connection_for_each_client { one(1) } matrix { two(2) }
 /// default timing (raft_multiplier 5) that is five seconds and more.
 #[test]
 fn a_leader_that_is_named_is_no_quorum() {
-    let cluster = consul(NEWEST, 3, &["--server-arg=-hcl=performance { raft_multiplier = 5 }"]);
+    let cluster = consul(versions::consul(), 3, &["--server-arg=-hcl=performance { raft_multiplier = 5 }"]);
     let leader = cluster.with_role("leader")[0].clone();
     let followers = cluster.with_role("follower");
     cluster.lab("kill", &[leader.as_str(), followers[0].as_str()]);
@@ -151,7 +151,7 @@ pub(crate) fn run<T>(work: impl Future<Output = T>) -> T {
 
 /// Sizes that tolerate no more than one fewer would.
 fn even_numbers_of_servers(nodes: usize, severity: &str) {
-    let cluster = consul(NEWEST, nodes, &[]);
+    let cluster = consul(versions::consul(), nodes, &[]);
     let report = cluster.check(&["--fail-on", "never"]).exits(0).json();
     assert_eq!(quorum(&report)["voters"], nodes, "{report:#}");
     assert_eq!(found(&report, "even-voters"), [severity]);
@@ -169,7 +169,7 @@ pub(crate) struct Secured {
 impl Secured {
     pub(crate) fn new(nodes: usize, options: &[&str]) -> Secured {
         let options: Vec<&str> = ["--tls"].iter().chain(options).copied().collect();
-        let cluster = consul(NEWEST, nodes, &options);
+        let cluster = consul(versions::consul(), nodes, &options);
         let file = |key: &str| PathBuf::from(cluster.lab["tls"][key].as_str().expect("a path"));
         let files = TlsFiles {
             ca: Some(file("ca")),
@@ -324,7 +324,7 @@ fn writes(secured: &Secured) {
 #[test]
 fn dangerous_settings() {
     let plain = consul(
-        NEWEST,
+        versions::consul(),
         1,
         &[
             "--server-arg=-enable-script-checks",
@@ -385,7 +385,7 @@ pub(crate) fn until(cluster: &Cluster, so: impl Fn(&Value) -> bool) -> Value {
 /// As Consul's own client is told.
 #[test]
 fn the_environment_names_the_cluster() {
-    let cluster = consul(NEWEST, 1, &[]);
+    let cluster = consul(versions::consul(), 1, &[]);
     let address = cluster.endpoints()[0].trim_start_matches("http://").to_owned();
     let home = Home::new();
     let check = |variables: &[(&str, &str)]| {

@@ -4,7 +4,8 @@
 use crate::cluster::Cluster;
 use crate::common::report::{findings, found, quorum};
 use crate::common::{free_address, wait};
-use crate::consul::{NEWEST, consul, until};
+use crate::consul::{consul, until};
+use crate::versions;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::process::Command;
@@ -122,7 +123,7 @@ fn start_empty(cluster: &Cluster, started: &[&str], change: impl Fn(&str, &mut V
 /// Each cause of "never had a leader", and its remedy.
 #[test]
 fn servers_without_a_first_leader() {
-    let cluster = consul(NEWEST, 3, &[]);
+    let cluster = consul(versions::consul(), 3, &[]);
     too_few(&cluster);
     another_key(&cluster);
     a_cloned_id(&cluster);
@@ -247,7 +248,7 @@ fn lost_disks(cluster: &Cluster) {
 /// and of the others no key.
 #[test]
 fn every_server_leads_its_own_cluster() {
-    let cluster = consul(NEWEST, 3, &[]);
+    let cluster = consul(versions::consul(), 3, &[]);
     start_empty(&cluster, &SERVERS, |_, settings| settings["bootstrap_expect"] = json!(1));
     // A server that has just started is not yet known to lead its own.
     let names_all = |f: &Value| f["summary"].as_str().is_some_and(|summary| summary.contains("n1, n2, n3"));
@@ -300,7 +301,7 @@ fn every_server_leads_its_own_cluster() {
 /// All servers got new addresses, or one of them another key: they keep their votes, and are joined, not removed.
 #[test]
 fn servers_that_lost_sight_of_each_other() {
-    let cluster = consul(NEWEST, 3, &[]);
+    let cluster = consul(versions::consul(), 3, &[]);
     type_consul(&cluster, "n1", &["kv", "put", "kept", "yes"]);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &SERVERS);
@@ -324,7 +325,7 @@ fn servers_that_lost_sight_of_each_other() {
 /// The query for the gossip keys crashed 3 of 732 servers that started while `check` ran.
 #[test]
 fn the_gossip_keys_are_not_asked_for_while_a_server_may_start() {
-    let cluster = consul(NEWEST, 3, &["--server-arg=-encrypt=AAAAAAAAAAAAAAAAAAAAAA=="]);
+    let cluster = consul(versions::consul(), 3, &["--server-arg=-encrypt=AAAAAAAAAAAAAAAAAAAAAA=="]);
     let count_queries = || {
         let log = std::fs::read_to_string(cluster.lab["members"][0]["log"].as_str().expect("a path"));
         log.expect("readable").matches("Received list-keys query").count()

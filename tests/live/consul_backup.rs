@@ -2,7 +2,8 @@
 
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
-use crate::consul::{NEWEST, consul, run};
+use crate::consul::{consul, run};
+use crate::versions;
 use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::HttpClient;
@@ -90,4 +91,4 @@ fn saved_and_restored_with_and_without_a_leader(version: &str) {
     assert_eq!(files(), 2);
 }
 
-cases!(saved_and_restored_with_and_without_a_leader { consul_1_14(NEWEST) } matrix { consul_1_13("1.13.9") });
+cases!(saved_and_restored_with_and_without_a_leader { consul(versions::consul()) } matrix { consul_1_13("1.13.9") });

@@ -3,7 +3,8 @@
 use crate::cluster::Cluster;
 use crate::common::PATIENCE;
 use crate::common::report::{findings, found, member, quorum};
-use crate::consul::{NEWEST, consul, run, until};
+use crate::consul::{consul, run, until};
+use crate::versions;
 use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::HttpClient;
@@ -14,7 +15,7 @@ use std::os::unix::fs::PermissionsExt;
 /// After a restart without a leader, gossip knows no server that raft counts.
 #[test]
 fn a_replaced_disk_and_what_was_left_behind() {
-    let cluster = consul(NEWEST, 3, &[]);
+    let cluster = consul(versions::consul(), 3, &[]);
     let dir = |name: &str| cluster.home.path("state/quorate/labs/consul").join(name);
     let leader = cluster.with_role("leader")[0].clone();
     let replaced = if leader == "n3" { "n2" } else { "n3" };
@@ -45,7 +46,7 @@ fn a_replaced_disk_and_what_was_left_behind() {
     let report = until(&cluster, |report| !found(report, "gossip-membership").is_empty());
     assert!(found(&report, "gossip-membership").iter().all(|severity| severity == "critical"), "{report:#}");
     assert_eq!(quorum(&report)["state"], "lost", "{report:#}");
-    assert_eq!(member(&report, "n1")["version"], NEWEST);
+    assert_eq!(member(&report, "n1")["version"], versions::consul());
 }
 
 /// A server that was thrown out goes on answering: told, and what its disk lets others read, and how old the snapshots are.

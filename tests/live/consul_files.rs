@@ -4,7 +4,8 @@
 use crate::cluster::Cluster;
 use crate::common::report::found;
 use crate::common::{CommandResult, Home, wait};
-use crate::consul::{NEWEST, consul, run};
+use crate::consul::{consul, run};
+use crate::versions;
 use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::HttpClient;
@@ -179,7 +180,7 @@ fn number(value: &Value) -> u64 {
 
 #[test]
 fn a_newer_server_with_two_others() {
-    of_real_servers(NEWEST, 3);
+    of_real_servers(versions::consul(), 3);
 }
 
 #[test]

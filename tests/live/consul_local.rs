@@ -4,7 +4,8 @@
 use crate::cluster::Cluster;
 use crate::common::report::{SLOW, findings, found};
 use crate::common::wait;
-use crate::consul::{NEWEST, all_told, consul, until};
+use crate::consul::{all_told, consul, until};
+use crate::versions;
 use serde_json::Value;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -176,7 +177,7 @@ fn limits(cluster: &Cluster) {
 
 #[test]
 fn what_a_server_was_started_with() {
-    let cluster = consul(NEWEST, 3, &["--tls"]);
+    let cluster = consul(versions::consul(), 3, &["--tls"]);
     let report = all_told(&cluster);
     for check in ["tls-files", "gossip-encryption", "data-dir-permissions"] {
         assert!(findings(&report, "pass").any(|f| f["check"] == check), "{check}: {report:#}");

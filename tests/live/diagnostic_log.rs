@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::common::{Finish, Home};
+use crate::versions;
 
 fn requests_are_logged_without_secrets(system: &str, version: &str, login: &str, expected: &[&str]) {
     let cluster = Cluster::of(system, version, 1, &[]);
@@ -24,9 +25,9 @@ fn requests_are_logged_without_secrets(system: &str, version: &str, login: &str,
 }
 
 cases!(requests_are_logged_without_secrets {
-    etcd("etcd", "3.6.16", "--user=root --password-file=secret", &["Maintenance/Status: Ok", "/metrics: 200"]),
-    zookeeper("zookeeper", "3.9.5", "--user=u --password-file=secret", &["request srvr", "request session"]),
-    consul("consul", "1.14.11", "--token-file=secret", &["/v1/agent/self: 200"]),
+    etcd("etcd", versions::etcd(), "--user=root --password-file=secret", &["Maintenance/Status: Ok", "/metrics: 200"]),
+    zookeeper("zookeeper", versions::zookeeper(), "--user=u --password-file=secret", &["request srvr", "request session"]),
+    consul("consul", versions::consul(), "--token-file=secret", &["/v1/agent/self: 200"]),
 });
 
 #[test]

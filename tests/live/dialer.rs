@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use quorate::address::Address;
 use quorate::backend::open_backend;
 use quorate::dialer::Dialer;
@@ -60,7 +61,7 @@ fn every_connection_takes_the_route(backend: BackendKind, version: &str) {
     );
 }
 cases!(every_connection_takes_the_route {
-    etcd(BackendKind::Etcd, "3.6.16"),
-    zookeeper(BackendKind::Zookeeper, "3.9.5"),
-    consul(BackendKind::Consul, "1.14.11"),
+    etcd(BackendKind::Etcd, versions::etcd()),
+    zookeeper(BackendKind::Zookeeper, versions::zookeeper()),
+    consul(BackendKind::Consul, versions::consul()),
 });

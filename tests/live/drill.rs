@@ -2,12 +2,11 @@
 //! cannot be changed unnoticed, and no lab.
 
 use crate::common::{CommandResult, Home, PATIENCE};
+use crate::versions;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::process::{Child, Stdio};
 use std::time::Duration;
-
-const VERSION: &str = "3.6.16";
 
 fn drill(home: &Home, scenario: &str, version: &str, options: &[&str]) -> CommandResult {
     let mut args = vec!["drill", "run", scenario, "--version", version, "-o", "json"];
@@ -119,7 +118,7 @@ fn drills_at_the_same_time_leave_one_chain_of_evidence(versions: [&str; 2]) {
 }
 
 cases!(drills_at_the_same_time_leave_one_chain_of_evidence {
-    etcd_3_4_and_3_6(["3.4.23", "3.6.16"]),
+    etcd_3_4_and_3_6(["3.4.23", versions::etcd()]),
 } matrix {
     etcd_3_5_and_3_7(["3.5.35", "3.7.3"]),
 });
@@ -139,7 +138,7 @@ fn keeps_its_cluster(record: &Value, backend: &str) {
 #[test]
 fn a_stuck_consul_cluster_is_recovered() {
     let home = Home::new();
-    let record = passes(&home, "stuck-quorum", "1.14.11", &["--backend", "consul"]);
+    let record = passes(&home, "stuck-quorum", versions::consul(), &["--backend", "consul"]);
     keeps_its_cluster(&record, "consul");
     expects(&record, "the cluster keeps its id");
     home.run(&["drill", "due", "--backend", "consul"]).exits(0);
@@ -157,7 +156,7 @@ fn a_recovery_that_loses_writes_turns_the_drill_red() {
     );
     let run = home
         .quorate()
-        .args(["drill", "run", "stuck-quorum", "--version", VERSION, "-o", "json"])
+        .args(["drill", "run", "stuck-quorum", "--version", versions::etcd(), "-o", "json"])
         .args(["--verify-with", &command])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -187,7 +186,7 @@ fn a_recovery_that_loses_writes_turns_the_drill_red() {
 
 #[test]
 fn members_that_come_back_from_the_dead_are_found_and_harmless() {
-    let record = passes(&Home::new(), "dead-return", VERSION, &[]);
+    let record = passes(&Home::new(), "dead-return", versions::etcd(), &[]);
     expects(&record, "reports the member of the old cluster");
     expects(&record, "cannot vote");
     expects(&record, "do not join");
@@ -209,7 +208,7 @@ fn old_members_join(backend: &str, version: &str) {
 /// This is also the drill of a stuck quorum: it begins with one.
 #[test]
 fn old_members_of_zookeeper_take_the_data_of_the_others() {
-    old_members_join("zookeeper", "3.9.5");
+    old_members_join("zookeeper", versions::zookeeper());
 }
 
 #[test]
@@ -219,20 +218,20 @@ fn old_members_of_consul_take_the_data_of_the_others() {
 
 #[test]
 fn a_damaged_copy_does_not_become_the_new_cluster() {
-    let record = passes(&Home::new(), "corrupt-survivor", VERSION, &[]);
+    let record = passes(&Home::new(), "corrupt-survivor", versions::etcd(), &[]);
     expects(&record, "the damaged copy is not used for the new cluster");
 }
 
 #[test]
 fn a_minority_of_consul_refuses_writes_as_root() {
     crate::needs::root();
-    passes(&Home::new(), "minority-partition", "1.14.11", &["--backend", "consul"]);
+    passes(&Home::new(), "minority-partition", versions::consul(), &["--backend", "consul"]);
 }
 
 #[test]
 fn a_minority_of_etcd_refuses_writes_as_root() {
     crate::needs::root();
-    let record = passes(&Home::new(), "minority-partition", VERSION, &[]);
+    let record = passes(&Home::new(), "minority-partition", versions::etcd(), &[]);
     expects(&record, "the disconnected leader acknowledges no write");
     let measured = |what: &str| list(&record, "measures").iter().any(|measure| measure["what"] == what);
     assert!(measured("slowest refusal"), "{record:#}");
@@ -240,7 +239,7 @@ fn a_minority_of_etcd_refuses_writes_as_root() {
 
 #[test]
 fn a_slow_disk_is_named() {
-    let record = passes(&Home::new(), "slow-disk", VERSION, &[]);
+    let record = passes(&Home::new(), "slow-disk", versions::etcd(), &[]);
     expects(&record, "critical");
     let home = Home::new();
     let mut without = home.quorate();
@@ -254,7 +253,9 @@ fn begun(home: &Home) -> Child {
     let said = home.path("progress");
     let stderr = std::fs::File::create(&said).expect("a file");
     let mut run = home.quorate();
-    run.args(["drill", "run", "stuck-quorum", "--version", VERSION]).stdout(Stdio::null()).stderr(stderr);
+    run.args(["drill", "run", "stuck-quorum", "--version", versions::etcd()])
+        .stdout(Stdio::null())
+        .stderr(stderr);
     let run = run.spawn().expect("quorate starts");
     until("a recovery is on its way", || {
         std::fs::read_to_string(&said).expect("readable").contains("recovery 05-")

@@ -4,6 +4,7 @@
 use crate::cluster::Cluster;
 use crate::common::Home;
 use crate::recover::reseed::Store;
+use crate::versions;
 use serde_json::Value;
 use std::path::Path;
 
@@ -54,7 +55,7 @@ fn proves_a_backup(backend: &str, version: &str) -> (Home, String) {
 
 #[test]
 fn a_backup_of_etcd() {
-    let (home, to) = proves_a_backup("etcd", "3.6.16");
+    let (home, to) = proves_a_backup("etcd", versions::etcd());
     // The newest in the directory of the config file.
     let text = format!(
         "[clusters.prod]\nbackend = \"etcd\"\nendpoints = [\"http://127.0.0.1:1\"]\nsnapshots = \"{}\"\n",
@@ -77,9 +78,9 @@ fn a_backup_of_etcd() {
 
 #[test]
 fn a_backup_of_consul() {
-    let (home, to) = proves_a_backup("consul", "1.14.11");
+    let (home, to) = proves_a_backup("consul", versions::consul());
     // Somebody replaced the file, but not its manifest.
-    let other = Cluster::of("consul", "1.14.11", 1, &[]);
+    let other = Cluster::of("consul", versions::consul(), 1, &[]);
     std::fs::remove_file(&to).expect("removed");
     let second = home.path("backups/other.db").display().to_string();
     other.run(&["snapshot", "save", "--to", &second]).exits(0);
@@ -91,5 +92,5 @@ fn a_backup_of_consul() {
 
 #[test]
 fn a_backup_of_zookeeper() {
-    proves_a_backup("zookeeper", "3.9.5");
+    proves_a_backup("zookeeper", versions::zookeeper());
 }

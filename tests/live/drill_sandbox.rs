@@ -4,6 +4,7 @@ use crate::cluster::{Cluster, server_dir};
 use crate::common::{CommandResult, Home, OTHER_USER, as_plain_user, copy_program, free_address, variable};
 use crate::drill_restore::fill_and_save;
 use crate::needs;
+use crate::versions;
 use serde_json::Value;
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -19,7 +20,7 @@ fn save_consul_with_vault(home: &Home, vault: &str) {
         "--server-arg=-hcl=connect {{ ca_provider = \"vault\" ca_config {{ address = \"{vault}\" token = \"t\" \
          root_pki_path = \"root\" intermediate_pki_path = \"intermediate\" }} }}"
     );
-    let cluster = Cluster::of("consul", "1.14.11", 1, &[&option]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[&option]);
     fill_and_save(&cluster, "consul", home.path("saved.snap").to_str().expect("a path"));
 }
 
@@ -52,7 +53,7 @@ fn a_restored_consul_does_not_reach_its_vault_over_a_unix_socket() {
 
 fn save_etcd() -> Home {
     let home = Home::new();
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.run(&["snapshot", "save", "--to", home.path("saved.db").to_str().expect("a path")]).exits(0);
     home
 }
@@ -111,7 +112,7 @@ fn a_user_gets_a_user_namespace_as_root() {
     let dir = home.path("");
     copy_program(env!("CARGO_BIN_EXE_quorate"), home.path("quorate"));
     for program in ["etcd", "etcdutl"] {
-        copy_program(server_dir("etcd", "3.6.16").join(program), home.path(program));
+        copy_program(server_dir("etcd", versions::etcd()).join(program), home.path(program));
     }
     std::fs::set_permissions(&dir, PermissionsExt::from_mode(0o755)).expect("a mode");
     for path in [dir.clone(), home.path("saved.db"), home.path("saved.db.json")] {

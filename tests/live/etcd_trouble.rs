@@ -4,6 +4,7 @@
 use crate::cluster::Cluster;
 use crate::common::mock_servers::Ca;
 use crate::common::{CommandResult, Home, free_address, url, wait};
+use crate::versions;
 use rcgen::ExtendedKeyUsagePurpose;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -78,7 +79,7 @@ async fn authentication_without_a_user_hides_no_quorum(version: &'static str) {
     assert_eq!(saved.code, 2, "{version}");
     let saved = saved.says(&["--user"]);
     assert!(!saved.stderr.contains("stop a member"), "{version}: {}", saved.stderr);
-    if version == "3.6.16" {
+    if version == versions::etcd() {
         let alarms = finding(&report, "alarms");
         assert!(alarms["status"] == "unknown" && alarms.to_string().contains("--user"), "{alarms}");
     }
@@ -88,7 +89,7 @@ async fn authentication_without_a_user_hides_no_quorum(version: &'static str) {
     });
 }
 
-cases!(authentication_without_a_user_hides_no_quorum { etcd_3_6("3.6.16") } matrix { etcd_3_4("3.4.23") });
+cases!(authentication_without_a_user_hides_no_quorum { etcd(versions::etcd()) } matrix { etcd_3_4("3.4.23") });
 
 /// Writes certificates of another CA for all members, which expired yesterday.
 fn expire_certificates(cluster: &Cluster) -> Ca {
@@ -112,7 +113,7 @@ fn expire_certificates(cluster: &Cluster) -> Ca {
 /// The client ports are silent until a member has joined the others, which refuse it.
 #[test]
 fn members_that_restarted_with_expired_certificates() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--tls"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--tls"]);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n1", "n2", "n3"]);
     let _ca = expire_certificates(&cluster);
@@ -135,7 +136,7 @@ fn members_that_restarted_with_expired_certificates() {
 /// One setting, seen as a flag and as a variable. With both, etcd does not start.
 #[test]
 fn a_variable_beside_ordinary_flags_is_seen() {
-    let program = crate::readers::server::programs("3.6.16").join("etcd");
+    let program = crate::readers::server::programs(versions::etcd()).join("etcd");
     for (variable, flags) in [(Some("true"), &[][..]), (None, &["--force-new-cluster"][..])] {
         let (home, client, peer) = (Home::new(), url(), url());
         let mut command = Command::new(&program);
@@ -197,7 +198,7 @@ fn a_learner_that_the_list_calls_a_voter_has_no_vote() {
 /// A member that listens at a new peer address, which the member list does not have.
 #[test]
 fn a_peer_url_where_nothing_listens_is_reported() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n3"]);
     let member = cluster.lab["members"][2].clone();
@@ -227,7 +228,7 @@ fn a_peer_url_where_nothing_listens_is_reported() {
 /// "Add a third voter now" must not stand beside "Never add a member".
 #[test]
 fn two_voters_of_which_one_is_lost() {
-    let cluster = Cluster::etcd("3.6.16", 2);
+    let cluster = Cluster::etcd(versions::etcd(), 2);
     cluster.wait_for_quorum_state("healthy");
     let healthy = cluster.check(&[]).json()["clusters"][0].clone();
     assert!(finding(&healthy, "even-voters")["remedy"].to_string().contains("Add a third voter"));

@@ -1,6 +1,7 @@
 //! Each cluster of the config file has its own gate.
 
 use crate::cluster::Cluster;
+use crate::versions;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ fn list_checks(cluster: &Value) -> BTreeSet<&str> {
 
 #[test]
 fn each_cluster_has_its_own_checks_severity_and_thresholds() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.wait_for_quorum_state("healthy");
     let declare = |name: &str, settings: &str| {
         format!(
@@ -52,7 +53,7 @@ fn each_cluster_has_its_own_checks_severity_and_thresholds() {
 
 #[test]
 fn a_missing_file_of_one_cluster_does_not_stop_the_others() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.wait_for_quorum_state("healthy");
     let declare = |name: &str, settings: &str| {
         format!(

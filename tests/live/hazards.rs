@@ -4,8 +4,9 @@ use crate::cluster::Cluster;
 use crate::common::mock_servers::Ca;
 use crate::common::report::found;
 use crate::common::wait;
-use crate::consul::{NEWEST, consul};
+use crate::consul::consul;
 use crate::etcd_trouble::Process;
+use crate::versions;
 use quorate::format::bbolt::{Database, EditedDatabase};
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use std::path::Path;
@@ -30,7 +31,8 @@ fn consul_is_not_restarted_while_only_old_connections_carry_it() {
     } } });
     let settings = ca.dir.path().join("tls.json");
     std::fs::write(&settings, tls.to_string()).expect("written");
-    let cluster = consul(NEWEST, 3, &[&format!("--server-arg=-config-file={}", settings.display())]);
+    let cluster =
+        consul(versions::consul(), 3, &[&format!("--server-arg=-config-file={}", settings.display())]);
     let leader = cluster.with_role("leader").remove(0);
     wait("the leader may restart", || cluster.check(&["--before-restart", &leader]).code == 0);
 
@@ -74,7 +76,7 @@ fn a_member_that_raft_does_not_count_is_not_removed() {
     let data = arguments.iter().find_map(|word| word.strip_prefix("--data-dir=")).expect("a directory");
     cluster.lab("kill", &["n1"]);
     add_to_member_list(&Path::new(data).join("member/snap/db"), 0x1111_1111_1111_1111);
-    let newer = crate::readers::server::programs("3.6.16").join("etcd");
+    let newer = crate::readers::server::programs(versions::etcd()).join("etcd");
     let _n1 = Process::start(Command::new(newer).args(&arguments));
     let has_drift = || found(&cluster.check(&[]).json(), "membership-drift").contains(&"critical".to_owned());
     wait("the old member is back in the list", has_drift);

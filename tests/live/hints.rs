@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, free_address};
+use crate::versions;
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
 
@@ -210,7 +211,7 @@ fn tls_options(cluster: &Cluster) -> String {
 
 #[test]
 fn every_command_suggested_about_etcd_can_be_typed() {
-    type_every_hint(&Cluster::etcd("3.6.16", 3), "etcd", "");
+    type_every_hint(&Cluster::etcd(versions::etcd(), 3), "etcd", "");
 }
 
 #[test]
@@ -221,10 +222,10 @@ fn every_command_suggested_about_etcd_with_tls_can_be_typed() {
 
 #[test]
 fn every_command_suggested_about_consul_can_be_typed() {
-    type_every_hint(&Cluster::of("consul", "1.14.11", 3, &[]), "consul", "");
+    type_every_hint(&Cluster::of("consul", versions::consul(), 3, &[]), "consul", "");
 }
 
 #[test]
 fn every_command_suggested_about_zookeeper_can_be_typed() {
-    type_every_hint(&Cluster::zookeeper("3.9.5", 3, &[]), "zookeeper", "");
+    type_every_hint(&Cluster::zookeeper(versions::zookeeper(), 3, &[]), "zookeeper", "");
 }

@@ -4,6 +4,7 @@ use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home};
 use crate::readers::crash::{NO_COMMITS, load_and_kill};
 use crate::readers::server::Server;
+use crate::versions;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -257,7 +258,7 @@ cases!(survivors { etcd_3_7("3.7.3") } matrix { etcd_3_4("3.4.23") });
 
 /// A stopped server's directory, whose files a test may break.
 fn stopped(home: &Home) -> PathBuf {
-    let mut server = Server::start("3.6.16", &[]);
+    let mut server = Server::start(versions::etcd(), &[]);
     for round in 0..20 {
         server.put_all(&[(format!("/some/key/{round}"), "v".repeat(3000))]);
     }

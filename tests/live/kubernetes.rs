@@ -2,6 +2,7 @@
 
 use crate::cluster::{Cluster, VERSIONS};
 use crate::common::{CommandResult, Home};
+use crate::versions;
 use etcd_client::{Client, Txn, TxnOp};
 use serde_json::Value;
 
@@ -123,7 +124,7 @@ async fn an_api_server_with_a_prefix_of_its_own_is_declared() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn thousands_of_objects_are_read_in_pages() {
-    let server = tokio::task::spawn_blocking(|| Cluster::etcd(VERSIONS[2], 1)).await.expect("starts");
+    let server = tokio::task::spawn_blocking(|| Cluster::etcd(versions::etcd(), 1)).await.expect("starts");
     let mut client = server.client().await;
     load(&mut client, secrets(3500, "many", &encrypted("kms:v2:vault"))).await;
     // One is plaintext, behind everything a default look reads.

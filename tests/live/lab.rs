@@ -3,13 +3,12 @@
 use crate::cluster::{Cluster, alive, pids};
 use crate::common::{CommandResult, Home, PATIENCE, as_plain_user, copy_program};
 use crate::readers::server::programs;
+use crate::versions;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Stdio;
 use std::time::Duration;
-
-const VERSION: &str = "3.6.16";
 
 fn state(home: &Home, member: usize) -> String {
     let labs = home.run(&["lab", "status", "-o", "json"]).exits(0).json();
@@ -26,7 +25,7 @@ fn until(what: &str, mut holds: impl FnMut() -> bool) {
 
 #[test]
 fn a_lab_lives_and_leaves_nothing() {
-    let cluster = Cluster::etcd_with(VERSION, 3, &["--tls"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--tls"]);
     let home = &cluster.home;
     let started = pids(&cluster.lab);
     assert_eq!(cluster.lab["schema"], "quorate.lab/v1");
@@ -71,7 +70,7 @@ fn a_lab_lives_and_leaves_nothing() {
 
 #[test]
 fn a_member_that_dies_by_itself_is_dead_and_not_exited() {
-    let cluster = Cluster::etcd(VERSION, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let pid = pids(&cluster.lab)[0].to_string();
     let kill = std::process::Command::new("kill").args(["-9", &pid]).status().expect("kill runs");
     assert!(kill.success());
@@ -80,7 +79,7 @@ fn a_member_that_dies_by_itself_is_dead_and_not_exited() {
 
 #[test]
 fn a_client_without_a_handshake_does_not_prevent_a_stop() {
-    let cluster = Cluster::etcd(VERSION, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let address = cluster.endpoints()[0].trim_start_matches("http://");
     let _silent = std::net::TcpStream::connect(address).expect("a connection");
     // etcd accepts connections in order.
@@ -94,7 +93,7 @@ fn servers_outlive_a_killed_maker_and_are_found_again() {
     let home = Home::new();
     let mut maker = home
         .quorate()
-        .args(["lab", "up", "etcd", "--version", VERSION])
+        .args(["lab", "up", "etcd", "--version", versions::etcd()])
         .stderr(Stdio::null())
         .stdout(Stdio::null())
         .spawn()
@@ -115,7 +114,7 @@ fn whenever_the_maker_is_killed_down_leaves_nothing() {
     for milliseconds in [1, 4, 8, 12, 20, 60, 400] {
         let home = Home::new();
         let mut command = home.quorate();
-        command.args(["lab", "up", "etcd", "--version", VERSION, "--tls"]);
+        command.args(["lab", "up", "etcd", "--version", versions::etcd(), "--tls"]);
         let mut maker = command.stderr(Stdio::null()).stdout(Stdio::null()).spawn().expect("quorate starts");
         std::thread::sleep(Duration::from_millis(milliseconds));
         maker.kill().expect("the maker is killed");
@@ -132,7 +131,9 @@ fn of_two_makers_of_one_name_one_wins() {
     let home = Home::new();
     let up = |home: &Home, name: &[&str]| {
         let mut command = home.quorate();
-        command.args(["lab", "up", "etcd", "-o", "json", "--version", VERSION, "--nodes", "1"]).args(name);
+        command
+            .args(["lab", "up", "etcd", "-o", "json", "--version", versions::etcd(), "--nodes", "1"])
+            .args(name);
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("quorate starts")
     };
     let racing =
@@ -160,11 +161,13 @@ fn a_directory_of_others_is_left_alone() {
     std::fs::create_dir(&theirs).expect("a directory");
     std::fs::write(theirs.join("precious"), "").expect("a file");
     let theirs = theirs.to_str().expect("a path");
-    home.run(&["lab", "up", "etcd", "--version", VERSION, "--dir", theirs]).exits(4).says(&["not empty"]);
+    home.run(&["lab", "up", "etcd", "--version", versions::etcd(), "--dir", theirs])
+        .exits(4)
+        .says(&["not empty"]);
     home.run(&["lab", "down", "--dir", theirs]).exits(4).says(&["is not a lab directory"]);
     assert!(home.has_no_lab() && home.path("theirs/precious").exists());
 
-    home.run(&["lab", "up", "etcd", "--version", VERSION, "--nodes", "1", "--dir", "ours"]).exits(0);
+    home.run(&["lab", "up", "etcd", "--version", versions::etcd(), "--nodes", "1", "--dir", "ours"]).exits(0);
     std::fs::write(home.path("ours/precious"), "").expect("a file");
     home.run(&["lab", "down", "--dir", "ours"]).exits(0);
     let left: Vec<_> = std::fs::read_dir(home.path("ours")).expect("it stays").flatten().collect();
@@ -174,7 +177,7 @@ fn a_directory_of_others_is_left_alone() {
 
 #[test]
 fn kept_data_stays_and_servers_end() {
-    let cluster = Cluster::etcd(VERSION, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.home.run(&["lab", "down", "--keep"]).exits(0);
     assert!(!pids(&cluster.lab).iter().any(|pid| alive(*pid)));
     assert!(cluster.home.path("state/quorate/labs/etcd/n1/data/member").is_dir());
@@ -190,7 +193,8 @@ fn kept_data_stays_and_servers_end() {
 #[test]
 fn a_server_that_does_not_start_is_explained_and_removed() {
     let home = Home::new();
-    let up = ["lab", "up", "etcd", "--version", VERSION, "--nodes", "1", "--server-arg=--no-such-flag"];
+    let up =
+        ["lab", "up", "etcd", "--version", versions::etcd(), "--nodes", "1", "--server-arg=--no-such-flag"];
     home.run(&up).exits(2).says(&["the log of n1:", "no-such-flag", "exited during startup"]);
     assert!(home.has_no_lab());
 }
@@ -198,7 +202,7 @@ fn a_server_that_does_not_start_is_explained_and_removed() {
 #[test]
 fn a_server_that_never_serves_is_late_and_removed() {
     let home = Home::new();
-    let up = ["lab", "up", "etcd", "--version", VERSION, "--timeout", "10ms"];
+    let up = ["lab", "up", "etcd", "--version", versions::etcd(), "--timeout", "10ms"];
     home.run(&up).exits(2).says(&["is not ready after"]);
     assert!(home.has_no_lab());
 }
@@ -206,8 +210,10 @@ fn a_server_that_never_serves_is_late_and_removed() {
 #[test]
 fn a_stolen_port_is_replaced_by_another() {
     let home = Home::new();
-    let real =
-        home.run(&["lab", "up", "etcd", "--version", VERSION, "--nodes", "1", "-o", "json"]).exits(0).json();
+    let real = home
+        .run(&["lab", "up", "etcd", "--version", versions::etcd(), "--nodes", "1", "-o", "json"])
+        .exits(0)
+        .json();
     home.run(&["lab", "down"]).exits(0);
     let real = real["members"][0]["spec"]["program"].as_str().expect("a program").to_owned();
     // etcd, except that its first start finds its port taken.
@@ -279,7 +285,7 @@ fn two_machines_that_are_off_are_a_lost_quorum(cluster: &Cluster) {
 #[test]
 fn links_of_an_isolated_lab_are_cut_and_healed_as_root() {
     crate::needs::root();
-    let cluster = Cluster::etcd_with(VERSION, 3, &["--isolated"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--isolated"]);
     let bridge = format!("/sys/class/net/qlab{}", cluster.lab["network"]["index"]);
     assert!(std::path::Path::new(&bridge).exists());
     cluster.lab("partition", &["n1|n2,n3"]);
@@ -311,7 +317,7 @@ fn a_network_of_its_own_is_refused_to_a_plain_user() {
     let program = home.path("quorate");
     copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
     let etcd = home.path("etcd");
-    copy_program(programs(VERSION).join("etcd"), &etcd);
+    copy_program(programs(versions::etcd()).join("etcd"), &etcd);
     std::fs::set_permissions(home.path(""), PermissionsExt::from_mode(0o1777)).expect("a mode");
     for line in ["lab up etcd --isolated", "lab up zookeeper --isolated", "drill run minority-partition"] {
         let mut command = as_plain_user(&program);

@@ -2,7 +2,8 @@
 
 use crate::cluster::Cluster;
 use crate::common::{Home, free_address, url, wait};
-use crate::consul::{NEWEST, consul};
+use crate::consul::consul;
+use crate::versions;
 use crate::zookeeper::word;
 use serde_json::Value;
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -112,7 +113,7 @@ for_each_etcd!(etcd_behind_a_balancer_has_no_copy_until_one_runs);
 /// Its member list has only the proxy, at the address that it advertises.
 #[test]
 fn the_grpc_proxy_of_etcd_is_not_a_member() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let proxy = free_address().to_string();
     let mut command = Command::new(cluster.program());
@@ -132,7 +133,7 @@ fn the_grpc_proxy_of_etcd_is_not_a_member() {
 
 #[test]
 fn zookeeper_behind_a_balancer() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=admin.enableServer=false"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=admin.enableServer=false"]);
     cluster.wait_for_quorum_state("healthy");
     let balancer = start_balancer(&cluster.endpoints());
     assert_healthy_behind(&format!("zk://{balancer}"), &balancer);
@@ -141,7 +142,7 @@ fn zookeeper_behind_a_balancer() {
 #[test]
 fn zookeeper_is_judged_if_the_balancer_begins_at_a_server_without_a_leader_as_root() {
     crate::needs::root();
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--isolated", "--server-arg=tickTime=500"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--isolated", "--server-arg=tickTime=500"]);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("partition", &["n1|n2,n3"]);
     let endpoints = cluster.endpoints();
@@ -157,7 +158,7 @@ fn zookeeper_is_judged_if_the_balancer_begins_at_a_server_without_a_leader_as_ro
 #[test]
 fn only_a_session_speaks_for_a_zookeeper_server_behind_a_balancer() {
     let arguments = ["--server-arg=admin.enableServer=false", "--server-arg=4lw.commands.whitelist=*"];
-    let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &arguments);
     cluster.wait_for_quorum_state("healthy");
     let [first, second] = [0, 1].map(|index| authority(cluster.endpoints()[index]).to_owned());
     let balancer = start_balancer_with(move |client| {
@@ -171,7 +172,7 @@ fn only_a_session_speaks_for_a_zookeeper_server_behind_a_balancer() {
 /// Else the words of any server there would count as those of the server with the first session.
 #[test]
 fn a_zookeeper_session_that_hangs_does_not_hide_the_balancer() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=admin.enableServer=false"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=admin.enableServer=false"]);
     cluster.wait_for_quorum_state("healthy");
     let [first, second] = [0, 1].map(|index| authority(cluster.endpoints()[index]).to_owned());
     let silent = TcpListener::bind(free_address()).expect("a free port");
@@ -198,7 +199,7 @@ fn find_zookeeper_servers_behind(balancer: &str) -> Value {
 
 #[test]
 fn consul_behind_a_balancer() {
-    let cluster = consul(NEWEST, 3, &[]);
+    let cluster = consul(versions::consul(), 3, &[]);
     cluster.wait_for_quorum_state("healthy");
     let balancer = start_balancer(&cluster.endpoints());
     let servers: Vec<&str> = cluster.endpoints().into_iter().map(authority).collect();

@@ -72,6 +72,7 @@ mod truth;
 mod untrusted;
 mod upkeep;
 mod vault;
+mod versions;
 mod watch;
 mod without_proc;
 mod zookeeper;

@@ -1,7 +1,8 @@
 //! `quorate member` on real clusters: what is allowed works to its end, what is refused changes nothing.
 
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::Cluster;
 use crate::common::{CommandResult, PATIENCE, url};
+use crate::versions;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::io::{Read, Write};
@@ -251,7 +252,7 @@ for_each_etcd!(a_stuck_cluster_is_left_alone);
 
 #[test]
 fn down_to_one_and_no_further() {
-    let cluster = Cluster::etcd(VERSIONS[2], 2);
+    let cluster = Cluster::etcd(versions::etcd(), 2);
     cluster.wait_for_quorum_state("healthy");
     let leader = cluster.with_role("leader").remove(0);
     let planned = member(&cluster, &["remove", &leader, "--dry-run"]).exits(0);
@@ -269,7 +270,7 @@ fn down_to_one_and_no_further() {
 
 #[test]
 fn words_that_name_no_member() {
-    let cluster = Cluster::etcd(VERSIONS[2], 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     member(&cluster, &["remove", "n7", "--yes"]).exits(64).says(&["no member `n7`"]);
     member(&cluster, &["add", "n2", "--peer-urls", "10.0.0.1:2380"]).exits(64).says(&["http://HOST:PORT"]);
     member(&cluster, &["add", "n2"]).exits(64);

@@ -2,7 +2,8 @@
 
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
-use crate::consul::{NEWEST, consul};
+use crate::consul::consul;
+use crate::versions;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -32,7 +33,7 @@ fn outcomes(report: &Value) -> Vec<&str> {
 
 #[test]
 fn a_zookeeper_server_by_reconfig() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=reconfigEnabled=true", SUPER]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=reconfigEnabled=true", SUPER]);
     cluster.wait_until_warm();
     // Without a login, nothing is changed.
     member(&cluster, "remove", &["n3", "--yes"]).exits(2).says(&["/zookeeper/config", "super user"]);
@@ -105,4 +106,4 @@ fn a_consul_server(version: &str) {
     member(&cluster, "remove", &["n3", "--yes"]).exits(4).says(&["quorum is lost"]);
 }
 
-cases!(a_consul_server { consul_1_14(NEWEST) } matrix { consul_1_13("1.13.9") });
+cases!(a_consul_server { consul(versions::consul()) } matrix { consul_1_13("1.13.9") });

@@ -3,12 +3,12 @@
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home};
 use crate::recover::oracle::take_disks;
+use crate::versions;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 const NEWER: &str = "written by a newer quorate";
-const ETCD: &str = "3.6.16";
 
 fn write_json(path: &Path, document: &Value) {
     fs::create_dir_all(path.parent().expect("a parent")).expect("a directory");
@@ -58,7 +58,7 @@ fn last_run_file(cluster: &Cluster) -> PathBuf {
 
 #[test]
 fn a_newer_run_blocks_only_its_own_cluster() {
-    let cluster = Cluster::etcd(ETCD, 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n2", "n3"]);
     take_disks(&cluster, &[1, 2]);
@@ -128,7 +128,7 @@ fn a_newer_run_blocks_only_its_own_cluster() {
 
 #[test]
 fn a_snapshot_with_a_newer_manifest_is_kept_and_not_trusted() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.wait_for_quorum_state("healthy");
     fs::create_dir(cluster.home.path("backups")).expect("a directory");
     for name in ["backups/a.db", "backups/b.db", "backups/c.db"] {
@@ -152,7 +152,7 @@ fn a_snapshot_with_a_newer_manifest_is_kept_and_not_trusted() {
 
 #[test]
 fn newer_records_of_checks_and_jobs_are_not_replaced() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.wait_for_quorum_state("healthy");
     let newer = set_field(&last_run_file(&cluster), "format", json!(2));
     cluster.check(&[]).says(&["warning", NEWER]);
@@ -183,7 +183,7 @@ fn newer_records_of_checks_and_jobs_are_not_replaced() {
 
 #[test]
 fn newer_labs_do_not_break_the_other_labs() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let home = &cluster.home;
     let labs = home.path("state/quorate/labs");
     // In each lab, another one of its three files is newer.

@@ -2,11 +2,12 @@
 
 use crate::common::{Home, wait};
 use crate::readers::server::Server;
+use crate::versions;
 use serde_json::json;
 
 #[test]
 fn hardening_alone_is_told_from_a_cluster_that_does_not_serve() {
-    let (home, server) = (Home::new(), Server::start("3.6.16", &[]));
+    let (home, server) = (Home::new(), Server::start(versions::etcd(), &[]));
     let target = server.endpoint().replace("http", "etcd");
     let check = |options: &[&str]| {
         home.run(&[&["check", &target, "--timeout=10s", "--fail-on=warning"], options].concat())
@@ -37,7 +38,7 @@ fn hardening_alone_is_told_from_a_cluster_that_does_not_serve() {
 
 #[test]
 fn backup_saves_to_the_place_of_the_config_file() {
-    let (home, server) = (Home::new(), Server::start("3.6.16", &[]));
+    let (home, server) = (Home::new(), Server::start(versions::etcd(), &[]));
     let cluster = format!("[clusters.prod]\nbackend = 'etcd'\nendpoints = ['{}']\n", server.endpoint());
     home.file("quorate.toml", &cluster);
     home.run(&["backup", "prod"]).exits(64).says(&["set `snapshots`"]);

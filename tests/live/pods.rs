@@ -5,6 +5,7 @@ use crate::causes::find_failure;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
 use crate::common::mock_servers::server;
+use crate::versions;
 use quorate::kubernetes::{ApiAccess, ApiServer, Method, Surroundings};
 use quorate::transport::Deadline;
 use serde_json::{Value, json};
@@ -15,7 +16,7 @@ use std::time::Duration;
 
 /// Its etcd is also the cluster in the pods.
 fn start_api_server(members: usize) -> (Cluster, PathBuf, Value) {
-    let cluster = Cluster::etcd_with("3.6.16", members, &["--with-apiserver"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), members, &["--with-apiserver"]);
     let path = Path::new(cluster.config()).with_file_name("apiserver").join("kubeconfig");
     let settings = serde_json::from_slice(&std::fs::read(&path).expect("readable")).expect("JSON");
     (cluster, path, settings)

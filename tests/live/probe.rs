@@ -1,6 +1,7 @@
 //! `quorate probe disk` and `quorate probe commit`, on a real disk and real servers.
 
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::Cluster;
+use crate::versions;
 use serde_json::Value;
 use std::path::Path;
 use std::process::{Command, Output};
@@ -125,7 +126,7 @@ for_each_etcd!(commit_writes_only_with_consent_and_cleans_up);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn commit_says_what_the_server_refuses() {
-    let server = tokio::task::spawn_blocking(|| Cluster::etcd(VERSIONS[2], 1)).await.expect("starts");
+    let server = tokio::task::spawn_blocking(|| Cluster::etcd(versions::etcd(), 1)).await.expect("starts");
     let mut client = server.client().await;
     client.user_add("root", "secret", None).await.expect("a user");
     client.user_grant_role("root", "root").await.expect("a role");

@@ -1,6 +1,7 @@
 //! The tools of each system accept every command in the pages, and the page for a stuck quorum is followed on a real cluster.
 
 use crate::cluster::{Cluster, server_dir};
+use crate::versions;
 use quorate::runbook::{BlockKind, PAGES};
 use std::path::PathBuf;
 use std::process::Command;
@@ -8,7 +9,7 @@ use std::process::Command;
 /// Commands of etcd's tools, with `--help` behind them: unknown verbs and flags are refused, and nothing is done.
 #[test]
 fn every_command_of_etcd_in_a_page_is_one() {
-    let tools = server_dir("etcd", "3.6.16");
+    let tools = server_dir("etcd", versions::etcd());
     let mut parsed = 0;
     for page in PAGES {
         for block in page.blocks().into_iter().filter(|block| block.kind == BlockKind::ByHand) {
@@ -30,7 +31,7 @@ fn every_command_of_etcd_in_a_page_is_one() {
 /// Commands of consul: the verb has to be there, and its help has to name every flag.
 #[test]
 fn every_command_of_consul_in_a_page_is_one() {
-    let consul = server_dir("consul", "1.14.11").join("consul");
+    let consul = server_dir("consul", versions::consul()).join("consul");
     let mut parsed = 0;
     for (page, command) in by_hand("consul ") {
         let words: Vec<&str> = command.split_whitespace().skip(1).collect();
@@ -61,7 +62,7 @@ fn every_command_of_consul_in_a_page_is_one() {
 /// Commands of ZooKeeper's shell and its four-letter words.
 #[test]
 fn every_command_of_zookeeper_in_a_page_is_one() {
-    let jars = server_dir("zookeeper", "3.9.5").join("*");
+    let jars = server_dir("zookeeper", versions::zookeeper()).join("*");
     let shell = Command::new("java")
         .args(["-cp", jars.to_str().expect("a path"), "org.apache.zookeeper.ZooKeeperMain"])
         .args(["-server", "127.0.0.1:1", "help"])
@@ -101,7 +102,7 @@ fn by_hand(program: &str) -> Vec<(&'static str, String)> {
 
 #[test]
 fn the_page_for_a_stuck_quorum_recovers_a_real_cluster() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let name = cluster.check(&[]).json()["clusters"][0]["name"].as_str().expect("a name").to_owned();
     cluster.lab("kill", &["n2", "n3"]);

@@ -4,6 +4,7 @@ use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, wait};
 use crate::line::Line;
 use crate::small_disk::SmallDisk;
+use crate::versions;
 use etcd_client::{Certificate, Client, ConnectOptions, DeleteOptions, Identity, TlsOptions};
 use serde_json::Value;
 use std::future::Future;
@@ -161,7 +162,7 @@ for_each_etcd!(the_survivor_of_a_stuck_cluster_gives_it_too);
 
 #[test]
 fn every_member_once() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let dir = folder(&cluster.home, "all");
     let saved = save(&cluster, &dir, &["--all-members"]).exits(0).json();
@@ -229,7 +230,7 @@ fn other_certificate(cluster: &Cluster) -> (PathBuf, PathBuf) {
 
 #[test]
 fn what_is_damaged_is_told_and_what_is_foreign_is_named() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     load(&cluster);
     let home = &cluster.home;
     let sound = home.path("sound.db");
@@ -295,7 +296,7 @@ fn find_db(dir: &Path) -> Option<PathBuf> {
 
 #[test]
 fn what_is_there_stays() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let dir = folder(&cluster.home, "out");
     let file = dir.join("a.db");
     std::fs::write(&file, b"precious").expect("written");
@@ -320,7 +321,7 @@ fn what_is_there_stays() {
 
 #[test]
 fn a_full_disk_leaves_nothing_as_root() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let small = SmallDisk::mount(&cluster.home.path("small"), "8k");
     save(&cluster, &small.path.join("a.db"), &[]).exits(2).says(&["no space left"]);
     assert_eq!(names(&small.path), [""; 0]);
@@ -329,7 +330,7 @@ fn a_full_disk_leaves_nothing_as_root() {
 /// kill -9 at each call that could leave something: the name is there whole, or not at all, and the next run sweeps.
 #[test]
 fn killed_at_any_call_nothing_has_the_name() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     load(&cluster);
     let dir = folder(&cluster.home, "killed");
     let mut kills = 0;
@@ -366,7 +367,7 @@ fn killed_at_any_call_nothing_has_the_name() {
 
 #[test]
 fn a_stream_that_stops_is_given_up_and_ctrl_c_leaves_nothing() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     block_on(async {
         let mut client = client(&cluster).await;
         for n in 0..30 {
@@ -407,7 +408,7 @@ fn a_stream_that_stops_is_given_up_and_ctrl_c_leaves_nothing() {
 
 #[test]
 fn pruning_deletes_only_what_it_may() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let dir = folder(&cluster.home, "shelf");
     for n in 0..4 {
         block_on(async { client(&cluster).await.put("k", n.to_string(), None).await.expect("puts") });

@@ -1,8 +1,9 @@
 //! Files that another user wrote or named, on a command that runs as root.
 
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, copy_program};
 use crate::other_user::OtherUser;
+use crate::versions;
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::Path;
@@ -209,7 +210,7 @@ fn a_process_that_names_an_endless_file_does_not_fill_the_memory() {
 
 #[test]
 fn recorded_facts_are_private_and_hold_no_token() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let facts = cluster.home.file("facts.json", "");
     mode(&facts, 0o644);
     cluster.check(&["--save-facts", &facts.display().to_string()]).exits(0);
@@ -239,7 +240,7 @@ fn a_program_on_path_that_another_user_can_change_is_not_run() {
         let mut command = home.quorate();
         command.args(line.split(' ')).env("PATH", &dir);
         if line.starts_with("lab") {
-            let etcd = crate::readers::server::programs(VERSIONS[2]).join("etcd");
+            let etcd = crate::readers::server::programs(versions::etcd()).join("etcd");
             command.env("QUORATE_ETCD", etcd).env("QUORATE_SERVERS", home.path("no-servers"));
         }
         let ran = CommandResult::new(line.into(), &command.output().expect("quorate starts"));

@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Finish, Home};
 use crate::needs;
+use crate::versions;
 use std::process::Command;
 
 pub(crate) fn run_without_proc(home: &Home, arguments: &[&str]) -> CommandResult {
@@ -28,4 +29,4 @@ fn a_data_directory_may_be_in_use_as_root(system: &str, version: &str) {
     run_without_proc(&cluster.home, &["inspect", "./saved.snap"]).exits(0);
 }
 
-cases!(a_data_directory_may_be_in_use_as_root { etcd("etcd", "3.6.16"), consul("consul", "1.14.11") });
+cases!(a_data_directory_may_be_in_use_as_root { etcd("etcd", versions::etcd()), consul("consul", versions::consul()) });

@@ -14,6 +14,7 @@ mod secured;
 
 use crate::cluster::Cluster;
 use crate::common::{Home, PATIENCE, wait};
+use crate::versions;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::io::{Read, Write};
@@ -74,14 +75,14 @@ fn beyond_plain(report: &Value) -> Vec<String> {
 #[test]
 fn an_ensemble_declines_and_ruok_does_not_notice() {
     let words = "--server-arg=4lw.commands.whitelist=srvr,ruok,mntr";
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[words]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[words]);
     // The speed of this machine is not the subject.
     let policy = "[policy]\nlinearizable_read_warn = \"20s\"\nlinearizable_read_critical = \"30s\"\n";
     let config = std::fs::read_to_string(cluster.config()).expect("a config file");
     std::fs::write(cluster.config(), format!("{config}\n{policy}")).expect("written");
     let healthy = cluster.wait_until_warm().exits(0).json();
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
-    assert_eq!(healthy["clusters"][0]["members"][0]["version"], "3.9.5");
+    assert_eq!(healthy["clusters"][0]["members"][0]["version"], versions::zookeeper());
     assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
     assert_eq!(beyond_plain(&healthy), ["version-known-bug"], "{healthy:#}");
     assert!(says(&healthy, "version-known-bug").contains("fixed in 3.9.7"), "{healthy:#}");
@@ -150,7 +151,7 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
 
 #[test]
 fn an_ensemble_with_tls_everywhere() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--tls"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--tls"]);
     let healthy = cluster.wait_until_warm().json();
     assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
     for check in

@@ -10,6 +10,7 @@ mod session;
 use self::session::Session;
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home};
+use crate::versions;
 use serde_json::Value;
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
@@ -144,8 +145,8 @@ fn agrees(version: &str, options: &[&str], suffix: &str) {
 }
 
 cases!(agrees {
-    plain("3.9.5", &[], ""),
-    snappy("3.9.5", &["--server-arg=-Dzookeeper.snapshot.compression.method=snappy"], ".snappy"),
+    plain(versions::zookeeper(), &[], ""),
+    snappy(versions::zookeeper(), &["--server-arg=-Dzookeeper.snapshot.compression.method=snappy"], ".snappy"),
 } matrix {
     gz_of_3_9_3("3.9.3", &["--server-arg=-Dzookeeper.snapshot.compression.method=gz"], ".gz"),
     plain_of_3_8_3("3.8.3", &[], ""),
@@ -225,7 +226,8 @@ fn flip(path: &Path, at: usize) {
 
 #[test]
 fn an_ensemble_s_directories_and_what_is_missing_in_them() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[WORDS, EXTENDED, "--server-arg=snapCount=90"]);
+    let cluster =
+        Cluster::zookeeper(versions::zookeeper(), 3, &[WORDS, EXTENDED, "--server-arg=snapCount=90"]);
     let (home, data) = (&cluster.home, directory(&cluster, 0));
     let session = Session::open(cluster.endpoints()[0]);
     let filled = std::thread::scope(|scope| {
@@ -451,7 +453,7 @@ fn damages(cluster: &Cluster, data: &Path) {
 fn a_snapshot_without_digest_is_for_servers_without_digest() {
     let options =
         [WORDS, EXTENDED, "--server-arg=-Dzookeeper.digest.enabled=false", "--server-arg=snapCount=50"];
-    let cluster = Cluster::zookeeper("3.9.5", 1, &options);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &options);
     let session = Session::open(cluster.endpoints()[0]);
     session.fill(120);
     cluster.lab("kill", &["n1"]);

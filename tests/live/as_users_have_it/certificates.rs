@@ -3,6 +3,7 @@
 use super::{Server, run, shell};
 use crate::cluster::server_dir;
 use crate::common::{Home, free_address, wait};
+use crate::versions;
 
 /// The client's certificate is X.509 version 1 where openssl still writes that.
 pub(super) const MAKE_CERTIFICATES: &str = "
@@ -48,7 +49,7 @@ fn every_usual_form_of_a_certificate_opens_a_connection() {
     let (client, peer) = (free_address(), free_address());
     let _etcd = Server::start(
         &home,
-        server_dir("etcd", "3.6.16").join("etcd"),
+        server_dir("etcd", versions::etcd()).join("etcd"),
         &format!(
             "--listen-client-urls=https://{client} --advertise-client-urls=https://{client} --listen-peer-urls=http://{peer} \
              --cert-file=server.pem --key-file=server.key --trusted-ca-file=ca.pem --client-cert-auth"
@@ -124,7 +125,7 @@ fn the_stores_that_a_zookeeper_server_names_are_opened() {
             address.port()
         ),
     );
-    let jars = server_dir("zookeeper", "3.9.5").join("*");
+    let jars = server_dir("zookeeper", versions::zookeeper()).join("*");
     let main = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
     let line = format!("-Xmx128m -XX:TieredStopAtLevel=1 -cp {} {main} {dir}zoo.cfg", jars.display());
     let _server = Server::start(&home, "java", &line);

@@ -5,7 +5,8 @@ use crate::cluster::server_dir;
 use crate::common::mock_servers::server;
 use crate::common::report::quorum;
 use crate::common::{Home, free_address, wait};
-use crate::consul::{NEWEST, consul};
+use crate::consul::consul;
+use crate::versions;
 use std::io::{Read, Write};
 use std::sync::{Arc, Mutex};
 
@@ -19,7 +20,7 @@ pub(super) fn start_agent(home: &Home, name: &str, options: &str) -> (Server, St
     home.file(&format!("{name}.json"), &settings.to_string());
     let line =
         format!("agent -node={name} -data-dir={name} -config-file={name}.json -bind=127.0.0.1 {options}");
-    (Server::start(home, server_dir("consul", NEWEST).join("consul"), &line), socket)
+    (Server::start(home, server_dir("consul", versions::consul()).join("consul"), &line), socket)
 }
 
 #[test]
@@ -76,7 +77,7 @@ fn the_token_file_of_the_environment_comes_before_its_token() {
 /// The Community edition refuses both, and that shows that they were sent.
 #[test]
 fn a_lock_is_taken_in_the_namespace_and_the_partition() {
-    let cluster = consul(NEWEST, 1, &[]);
+    let cluster = consul(versions::consul(), 1, &[]);
     let home = Home::new();
     for (variable, word) in [("CONSUL_NAMESPACE", "Namespaces"), ("CONSUL_PARTITION", "Partitions")] {
         let variables = [("CONSUL_HTTP_ADDR", cluster.endpoints()[0]), (variable, "team")];

@@ -4,7 +4,7 @@ use super::consul_agents::start_agent;
 use super::run;
 use crate::cluster::server_dir;
 use crate::common::{Home, PATIENCE, free_address, wait};
-use crate::consul::NEWEST;
+use crate::versions;
 use quorate::backend::consul::Consul;
 use quorate::consent::{Consent, ConsentRequest};
 use quorate::facts::BackendKind;
@@ -29,7 +29,7 @@ fn a_restore_waits_until_the_leadership_is_established() {
         start_agent(&home, name, &line)
     };
     let kv = |socket: &str, line: &str| {
-        let mut command = Command::new(server_dir("consul", NEWEST).join("consul"));
+        let mut command = Command::new(server_dir("consul", versions::consul()).join("consul"));
         command.arg("kv").args(line.split(' ')).env("CONSUL_HTTP_ADDR", socket).output().expect("consul runs")
     };
     let (_source, at_source) = start("source", "");

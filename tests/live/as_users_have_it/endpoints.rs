@@ -4,10 +4,11 @@ use super::certificates::MAKE_CERTIFICATES;
 use super::{Server, run, shell};
 use crate::cluster::{Cluster, server_dir};
 use crate::common::{Home, free_address, wait};
+use crate::versions;
 
 #[test]
 fn a_list_of_endpoints_is_read_in_every_usual_spelling() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let one = cluster.endpoints()[0].trim_start_matches("http://").to_owned();
     let other = one.replace("127.0.0.1", "localhost");
     let home = Home::new();
@@ -47,7 +48,7 @@ fn etcd_is_reached_at_a_socket(scheme: &str, tls: &str) {
     let home = Home::new();
     shell(&home, MAKE_CERTIFICATES);
     let url = format!("{scheme}://{}", home.path("Etcd.sock").display());
-    let dir = server_dir("etcd", "3.6.16");
+    let dir = server_dir("etcd", versions::etcd());
     let files = if tls.is_empty() { "" } else { "--cert-file=server.pem --key-file=server.key" };
     let line = format!(
         "--listen-client-urls={url} --advertise-client-urls={scheme}://localhost:1 --listen-peer-urls=http://{} {files}",
@@ -80,7 +81,7 @@ fn members_whose_ca_we_lack_are_not_called_missing() {
              --cert-file=server.pem --key-file=server.key",
             list.join(",")
         );
-        Server::start(&home, server_dir("etcd", "3.6.16").join("etcd"), &line)
+        Server::start(&home, server_dir("etcd", versions::etcd()).join("etcd"), &line)
     };
     let _servers: Vec<Server> = members.iter().map(start).collect();
     let check = |more: &str| {
@@ -99,7 +100,7 @@ fn a_relay_works_without_proc_as_root() {
         "--listen-client-urls={url} --advertise-client-urls=unix://localhost:1 --listen-peer-urls=http://{}",
         free_address()
     );
-    let _server = Server::start(&home, server_dir("etcd", "3.6.16").join("etcd"), &line);
+    let _server = Server::start(&home, server_dir("etcd", versions::etcd()).join("etcd"), &line);
     let status = ["status", &format!("etcd+{url}"), "--timeout=20s"];
     wait("it serves", || home.run(&status).code == 0);
     crate::without_proc::run_without_proc(&home, &status).exits(0);

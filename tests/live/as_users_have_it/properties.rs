@@ -2,6 +2,7 @@
 
 use crate::cluster::server_dir;
 use crate::common::Home;
+use crate::versions;
 use quorate::format::java::properties::{decode_properties, parse_properties};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -51,7 +52,7 @@ fn generated_files_mean_what_they_mean_to_zookeeper() {
     }
     let output = Command::new("java")
         .args(["-XX:TieredStopAtLevel=1", "-cp"])
-        .arg(server_dir("zookeeper", "3.9.5").join("*"))
+        .arg(server_dir("zookeeper", versions::zookeeper()).join("*"))
         .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/live/as_users_have_it/PrintProperties.java"))
         .args((0..texts.len()).map(|number| format!("./{number}")))
         .current_dir(home.path(""))

@@ -3,6 +3,7 @@
 use super::run;
 use crate::cluster::{Cluster, server_dir};
 use crate::common::Home;
+use crate::versions;
 use std::process::Command;
 
 const DIGEST: &str = "org.apache.zookeeper.server.auth.DigestLoginModule required";
@@ -29,7 +30,7 @@ fn start_with_sasl(version: &str, nodes: usize, more: &[&str]) -> (Home, Cluster
 fn ask(home: &Home, server: &str, command: &str) -> String {
     let mut java = Command::new("java");
     java.args(["-XX:TieredStopAtLevel=1", "-Dzookeeper.fips-mode=false", "-cp"])
-        .arg(server_dir("zookeeper", "3.9.5").join("*"));
+        .arg(server_dir("zookeeper", versions::zookeeper()).join("*"));
     java.arg(format!("-Djava.security.auth.login.config={}", home.path("jaas").display()));
     java.args(["org.apache.zookeeper.ZooKeeperMain", "-server", server]).args(command.split(' '));
     let output = java.output().expect("java runs");
@@ -63,11 +64,11 @@ fn zookeeper_that_requires_sasl_is_checked_and_gives_locks(version: &str) {
     assert_eq!(without["clusters"][0]["quorum"]["state"], "healthy");
 }
 
-cases!(zookeeper_that_requires_sasl_is_checked_and_gives_locks { release_3_9("3.9.5") } matrix { release_3_8("3.8.3") });
+cases!(zookeeper_that_requires_sasl_is_checked_and_gives_locks { usual(versions::zookeeper()) } matrix { release_3_8("3.8.3") });
 
 #[test]
 fn a_lock_of_zookeeper_is_taken_below_the_chroot_with_its_acl() {
-    let (home, cluster) = start_with_sasl("3.9.5", 1, &[]);
+    let (home, cluster) = start_with_sasl(versions::zookeeper(), 1, &[]);
     let server = address_of(&cluster, 0);
     ask(&home, server, "create /kafka x sasl:kafka:cdrwa,world:anyone:r");
     let lock = |login: &str| run(&home, &format!("lock exec zk://{server}/kafka job {login} -- true"), &[]);
@@ -87,7 +88,7 @@ fn a_lock_of_zookeeper_is_taken_below_the_chroot_with_its_acl() {
 
 #[test]
 fn zookeeper_that_requires_sasl_is_recovered_only_with_a_login_that_it_knows() {
-    let (home, cluster) = start_with_sasl("3.9.5", 3, &[REQUIRE_SASL]);
+    let (home, cluster) = start_with_sasl(versions::zookeeper(), 3, &[REQUIRE_SASL]);
     ask(&home, address_of(&cluster, 0), "create /topic acknowledged");
     let jaas = format!("--jaas-file={}", home.path("jaas").display());
     let take_token = || {

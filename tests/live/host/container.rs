@@ -1,8 +1,8 @@
 //! Programs of a server that runs in a container, on this machine and over SSH.
 
 use super::{Hosts, soon};
-use crate::cluster::VERSIONS;
 use crate::readers::server::programs;
+use crate::versions;
 use quorate::host::container::ProgramFiles;
 use quorate::host::{Host, Process};
 use std::fs;
@@ -67,7 +67,7 @@ async fn find_process(host: &dyn Host, pid: u32) -> Process {
 
 #[tokio::test]
 async fn programs_are_taken_from_the_image_and_not_from_the_container_as_root() {
-    let container = Container::start(&programs(VERSIONS[2]).join("etcd"));
+    let container = Container::start(&programs(versions::etcd()).join("etcd"));
     for (host, _) in Hosts::start().each() {
         let process = find_process(host, container.process.id()).await;
         let program = process.exe.clone().expect("root may read it");

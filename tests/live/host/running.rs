@@ -2,6 +2,7 @@
 
 use super::{Hosts, consent, soon};
 use crate::cluster::{Cluster, pids};
+use crate::versions;
 use quorate::host::{HostError, ProcessId, Signal};
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -69,7 +70,7 @@ async fn an_exclusive_lock_is_seen_and_not_disturbed() {
 
 #[tokio::test]
 async fn a_running_etcd_is_seen_by_its_locks() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let pid = u32::try_from(pids(&cluster.lab)[0]).expect("a pid");
     for (host, _dir) in Hosts::start().each() {
         let all = host.list_processes(&["ETCD_"], soon()).await.expect("listed");

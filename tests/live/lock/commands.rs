@@ -1,8 +1,9 @@
 //! What a command learns of its lock, what its end means, and what others can read.
 
-use super::{ETCD, lock_exec, read_lines};
+use super::{lock_exec, read_lines};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use etcd_client::{Client, ConnectOptions, LockOptions, Permission};
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Output, Stdio};
@@ -17,7 +18,7 @@ fn text(bytes: &[u8]) -> String {
 
 #[test]
 fn the_exit_code_is_that_of_the_command() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let codes = [
         (&["sh", "-c", "exit 7"] as &[&str], 7),
         (&["sh", "-c", "kill -9 $$"], 137),
@@ -39,7 +40,7 @@ fn the_exit_code_is_that_of_the_command() {
 
 #[test]
 fn a_command_uses_our_input_and_gets_our_signals() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.home.file("input", "from a file\n");
     let input = std::fs::File::open(cluster.home.path("input")).expect("readable");
     let output = lock_exec(&cluster, &["input"], &["cat"]).stdin(input).output().expect("quorate runs");
@@ -61,7 +62,7 @@ fn a_command_uses_our_input_and_gets_our_signals() {
 /// Neither in the environment of the command nor in the cluster.
 #[test]
 fn no_secret_leaves_quorate() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let script = "env; etcdctl=$(dirname \"$0\")/etcdctl; $etcdctl --endpoints $1 get --prefix ''";
     let endpoint = cluster.endpoints()[0];
     let command = ["sh", "-c", script, cluster.program(), endpoint, "--password=canary-argument"];
@@ -79,7 +80,7 @@ fn no_secret_leaves_quorate() {
 
 #[test]
 fn a_lock_is_shown_and_taken_from_its_holder() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let script = "echo $FENCE_TOKEN > token; while :; do sleep 0.05; done";
     let holder = lock_exec(&cluster, &["deploy"], &["sh", "-c", script]).spawn().expect("quorate starts");
     wait("it runs", || !read_lines(&cluster.home.path("token")).is_empty());
@@ -117,7 +118,7 @@ fn a_lock_is_shown_and_taken_from_its_holder() {
 
 #[test]
 fn what_a_command_leaves_running_is_ended_with_its_lock() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let output = lock_exec(&cluster, &["left"], &["sh", "-c", "setsid sleep 1000 & echo done"])
         .stdout(Stdio::piped())
         .output()
@@ -128,7 +129,7 @@ fn what_a_command_leaves_running_is_ended_with_its_lock() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_user_needs_rights_only_for_its_lock() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let mut client = cluster.client().await;
     client.role_add("deployer").await.expect("a role");
     let below = |prefix: &str| Permission::read_write(prefix).with_prefix();

@@ -1,8 +1,9 @@
 //! Ctrl-C at a terminal ends a shell script that runs quorate, at whatever moment it comes.
 
-use super::{ETCD, lock_exec, read_lines};
+use super::{lock_exec, read_lines};
 use crate::cluster::{Cluster, alive};
 use crate::common::wait;
+use crate::versions;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::File;
 use std::io::Write;
@@ -92,7 +93,7 @@ fn is_sleeping(pid: u64) -> bool {
 
 #[test]
 fn ctrl_c_ends_the_command_and_the_script() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let job = format!("{WRITE_PIDS}; exec sleep 1000");
     for arguments in ["lock exec job", "elect run job"] {
         for press in [Script::press_ctrl_c, Script::press_ctrl_c_while_quorate_is_paused] {
@@ -112,7 +113,7 @@ fn ctrl_c_ends_the_command_and_the_script() {
 
 #[test]
 fn a_command_that_handles_ctrl_c_decides_the_exit_code() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let job = format!("trap 'exit 7' INT; {WRITE_PIDS}; while :; do sleep 0.05; done");
     for press in [Script::press_ctrl_c, Script::press_ctrl_c_while_quorate_is_paused] {
         let mut script = Script::start(&cluster, "lock exec job --ttl 5m", &job);
@@ -123,7 +124,7 @@ fn a_command_that_handles_ctrl_c_decides_the_exit_code() {
 
 #[test]
 fn ctrl_c_while_the_lock_is_given_back_ends_the_script() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let job = format!("{WRITE_PIDS}; until [ -e done ]; do sleep 0.05; done");
     let mut script = Script::start(&cluster, "lock exec job --ttl 5m", &job);
     cluster.lab("pause", &["n1"]);
@@ -136,7 +137,7 @@ fn ctrl_c_while_the_lock_is_given_back_ends_the_script() {
 
 #[test]
 fn no_command_is_started_after_ctrl_c() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let job = format!("[ -e pressed ] && touch late; [ -s pids ] || {WRITE_PIDS}");
     let mut script = Script::start(&cluster, "elect run job --every 2s --ttl 5m", &job);
     // The second run is due, and quorate waits for the cluster to record it. Other moments must have the same result.

@@ -1,8 +1,9 @@
 //! `quorate elect run`: one candidate runs the job, and another takes over.
 
-use super::{ETCD, read_lines};
+use super::read_lines;
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use serde_json::Value;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -34,7 +35,7 @@ fn kill(process: &Child, signal: &str) {
 
 #[test]
 fn another_candidate_takes_over_with_a_larger_token() {
-    let cluster = Cluster::etcd(ETCD, 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let script = "trap 'exit 0' TERM; echo $FENCE_TOKEN >> terms; while :; do sleep 0.05; done";
     let mut candidates: Vec<Child> = (0..3).map(|_| candidate(&cluster, &[], script)).collect();
     let terms = || read_lines(&cluster.home.path("terms"));
@@ -62,7 +63,7 @@ fn another_candidate_takes_over_with_a_larger_token() {
 
 #[test]
 fn a_periodic_job_runs_once_in_each_period() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let script = "trap '' USR1; date +%s%N >> runs; exit 3";
     let mut candidates: Vec<Child> =
         (0..2).map(|_| candidate(&cluster, &["--every", "2s"], script)).collect();

@@ -1,9 +1,10 @@
 //! A holder that was killed, stopped or cut off from the cluster: its command and all that it started are gone before another client
 //! has the lock.
 
-use super::{CONSUL, ETCD, ZOOKEEPER, lock_exec, read_lines};
+use super::{lock_exec, read_lines};
 use crate::cluster::{Cluster, alive};
 use crate::common::wait;
+use crate::versions;
 use quorate::drill::proxy::Proxy;
 use quorate::host::descendants::list_descendants;
 use std::io::Read;
@@ -116,18 +117,18 @@ fn lose_in_a_lab(cluster: &Cluster, scheme: &str, ttl: &str) -> Duration {
 #[test]
 fn a_holder_of_etcd_ends_before_the_next_begins() {
     crate::needs::whole_machine();
-    let takeover = lose_in_a_lab(&Cluster::etcd(ETCD, 3), "etcd", "5s");
+    let takeover = lose_in_a_lab(&Cluster::etcd(versions::etcd(), 3), "etcd", "5s");
     assert!(takeover < Duration::from_secs(8), "{takeover:?}");
 }
 
 #[test]
 fn a_holder_of_consul_ends_before_the_next_begins() {
-    lose_in_a_lab(&Cluster::of("consul", CONSUL, 3, &[]), "consul", "10s");
+    lose_in_a_lab(&Cluster::of("consul", versions::consul(), 3, &[]), "consul", "10s");
 }
 
 #[test]
 fn a_holder_of_zookeeper_ends_before_the_next_begins() {
-    lose_in_a_lab(&Cluster::zookeeper(ZOOKEEPER, 3, &[]), "zk", "7s");
+    lose_in_a_lab(&Cluster::zookeeper(versions::zookeeper(), 3, &[]), "zk", "7s");
 }
 
 fn pids(dir: &Path) -> Vec<u64> {
@@ -136,7 +137,7 @@ fn pids(dir: &Path) -> Vec<u64> {
 
 #[test]
 fn nothing_runs_on_without_its_guard_or_its_quorum() {
-    let cluster = Cluster::etcd(ETCD, 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let dir = cluster.home.path("");
     let script = "trap '' TERM; echo $$ >> pids; (setsid sh -c 'trap \"\" TERM; echo $$ >> pids; sleep 1000; :' &); \
                   while :; do sleep 0.1; done";
@@ -167,7 +168,7 @@ fn nothing_runs_on_without_its_guard_or_its_quorum() {
 /// As operators end a job that hangs. quorate has the name of the job in its arguments, too.
 #[test]
 fn pkill_of_a_job_leaves_its_guard_to_end_the_rest() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let dir = cluster.home.path("");
     let job = cluster
         .home

@@ -1,9 +1,9 @@
 //! An answer of a gateway says nothing about a lock: the request is repeated, and the job goes on.
 
-use super::CONSUL;
 use super::mock_servers::{LeaseStore, Request, forward, lease_target, response, serve_http};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, wait};
+use crate::versions;
 use std::collections::BTreeMap;
 use std::process::Stdio;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -76,7 +76,7 @@ cases!(a_lease_outlasts_a_gateway { lock_exec(VERBS[0]), elect_run(VERBS[1]) });
 
 #[test]
 fn a_lock_of_consul_outlasts_a_gateway() {
-    let cluster = Cluster::of("consul", CONSUL, 1, &[]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[]);
     let url = cluster.endpoints()[0].to_owned();
     let (address, faults) = start_faulty_gateway(move |request| forward(request, &url));
     for verb in VERBS {

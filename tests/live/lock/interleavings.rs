@@ -1,8 +1,9 @@
 //! Two clients with real locks of each system, paused at random, change a number in PostgreSQL. Often a lock is lost while its holder
 //! works. Tokens that were accepted never decrease, and no acknowledged update is lost.
 
-use super::{CONSUL, ETCD, ZOOKEEPER, open_first_member};
+use super::open_first_member;
 use crate::cluster::Cluster;
+use crate::versions;
 use futures_util::future::join_all;
 use quorate::consent::{Consent, ConsentRequest};
 use quorate::drill::databases::postgres::{Answer, FENCED, OK, PostgresServer, Session, check_token};
@@ -40,9 +41,9 @@ fn no_update_is_lost_in_any_order(backend: BackendKind, version: &str) {
 }
 
 cases!(no_update_is_lost_in_any_order {} matrix {
-    etcd(BackendKind::Etcd, ETCD),
-    consul(BackendKind::Consul, CONSUL),
-    zookeeper(BackendKind::Zookeeper, ZOOKEEPER),
+    etcd(BackendKind::Etcd, versions::etcd()),
+    consul(BackendKind::Consul, versions::consul()),
+    zookeeper(BackendKind::Zookeeper, versions::zookeeper()),
 });
 
 #[expect(clippy::print_stdout, reason = "how often a late write was refused is worth knowing")]

@@ -2,9 +2,10 @@
 
 use super::faults::lose_in_every_way;
 use super::interleavings::interleave;
-use super::{ETCD, exclude_each_other, lock_exec};
+use super::{exclude_each_other, lock_exec};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
+use crate::versions;
 use quorate::drill::proxy::Proxy;
 use quorate::kubernetes::{ApiAccess, ApiServer, Surroundings};
 use quorate::lock::kubernetes::KubernetesLocks;
@@ -65,7 +66,7 @@ fn end_wait_without_rights(cluster: &Cluster, kubeconfig: &Path, target: &[&str]
 
 /// Also returns its kubeconfig.
 fn start_api_server() -> (Cluster, PathBuf) {
-    let cluster = Cluster::etcd_with(ETCD, 1, &["--with-apiserver"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &["--with-apiserver"]);
     let path = Path::new(cluster.config()).with_file_name("apiserver").join("kubeconfig");
     (cluster, path)
 }

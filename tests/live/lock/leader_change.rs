@@ -1,9 +1,10 @@
 //! The leader dies as a job ends: the exit code is that of the job, and the lock is free after the election.
 
 use super::gateways::VERBS;
-use super::{CONSUL, ETCD, ZOOKEEPER, lock_exec};
+use super::lock_exec;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use std::path::Path;
 
 /// `target` is empty for the cluster of the config file.
@@ -27,22 +28,22 @@ fn kill_leader_as_job_ends(cluster: &Cluster, target: &[&str]) {
 
 #[test]
 fn etcd() {
-    kill_leader_as_job_ends(&Cluster::etcd(ETCD, 3), &[]);
+    kill_leader_as_job_ends(&Cluster::etcd(versions::etcd(), 3), &[]);
 }
 
 #[test]
 fn consul() {
-    kill_leader_as_job_ends(&Cluster::of("consul", CONSUL, 3, &[]), &[]);
+    kill_leader_as_job_ends(&Cluster::of("consul", versions::consul(), 3, &[]), &[]);
 }
 
 #[test]
 fn zookeeper() {
-    kill_leader_as_job_ends(&Cluster::zookeeper(ZOOKEEPER, 3, &[]), &[]);
+    kill_leader_as_job_ends(&Cluster::zookeeper(versions::zookeeper(), 3, &[]), &[]);
 }
 
 #[test]
 fn lease() {
-    let cluster = Cluster::etcd_with(ETCD, 3, &["--with-apiserver"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--with-apiserver"]);
     let kubeconfig = Path::new(cluster.config()).with_file_name("apiserver").join("kubeconfig");
     kill_leader_as_job_ends(
         &cluster,
@@ -53,7 +54,7 @@ fn lease() {
 /// The guard has seen that the job ended within the TTL.
 #[test]
 fn a_cluster_that_stays_down_does_not_change_the_exit_code() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let script = format!("'{}' lab kill n1; exit 7", env!("CARGO_BIN_EXE_quorate"));
     let output = lock_exec(&cluster, &["job"], &["sh", "-c", &script]).output();
     CommandResult::new("lock exec".into(), &output.expect("quorate runs"))

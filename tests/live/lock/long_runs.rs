@@ -1,9 +1,9 @@
 //! The renewals of six days at the default TTL use up nothing: no limit, no memory, no descriptors.
 
 use super::mock_servers::{LeaseStore, forward, lease_target, response, serve_http};
-use super::{CONSUL, ETCD};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, wait};
+use crate::versions;
 use std::io::{Read, Write};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -102,7 +102,7 @@ cases!(a_lease { lock_exec(LOCK_EXEC), elect_run(ELECT_RUN) });
 /// One renewal in a hundred reaches the real server.
 #[test]
 fn a_session_of_consul() {
-    let cluster = Cluster::of("consul", CONSUL, 1, &[]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[]);
     let url = cluster.endpoints()[0].to_owned();
     let renewals = Arc::new(AtomicU64::new(0));
     let counted = renewals.clone();
@@ -120,7 +120,7 @@ fn a_session_of_consul() {
 
 #[test]
 fn a_lease_of_etcd() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let count_renewals = || {
         let address = cluster.endpoints()[0].trim_start_matches("http://");
         let mut stream = std::net::TcpStream::connect(address).expect("connects");

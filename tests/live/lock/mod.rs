@@ -18,6 +18,7 @@ mod wrong_settings;
 
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, PATIENCE, wait};
+use crate::versions;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use quorate::facts::BackendKind;
@@ -29,10 +30,6 @@ use quorate::transport::tls::{TlsMaterial, install_provider};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
-
-const ETCD: &str = "3.6.16";
-const CONSUL: &str = "1.14.11";
-const ZOOKEEPER: &str = "3.9.5";
 
 /// `lock exec` with the config file of the cluster: its options and the lock, then the command.
 fn lock_exec(cluster: &Cluster, lock: &[&str], command: &[&str]) -> Command {
@@ -95,7 +92,7 @@ fn elect_once(cluster: &Cluster, target: &[&str]) {
 
 #[test]
 fn clients_of_etcd_exclude_each_other() {
-    let cluster = Cluster::etcd(ETCD, 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     exclude_each_other(&cluster, &[]);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(hold_after_compaction(&cluster));
@@ -208,7 +205,7 @@ async fn count_reads(cluster: &Cluster) -> u64 {
 fn clients_of_consul_exclude_each_other() {
     // A client that cannot enter the queue within 3 s watches the lock itself, and wakes with the first one.
     crate::needs::whole_machine();
-    let cluster = Cluster::of("consul", CONSUL, 3, &[]);
+    let cluster = Cluster::of("consul", versions::consul(), 3, &[]);
     exclude_each_other(&cluster, &[]);
     let short = lock_exec(&cluster, &["--ttl", "5s", "--grace", "1s", "short"], &["true"]).output();
     CommandResult::new("lock exec".into(), &short.expect("quorate starts"))
@@ -220,7 +217,7 @@ fn clients_of_consul_exclude_each_other() {
 
 #[test]
 fn clients_of_zookeeper_exclude_each_other() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 3, &["--server-arg=maxClientCnxns=200"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=maxClientCnxns=200"]);
     exclude_each_other(&cluster, &[]);
     // A renewal takes longer here than in other systems.
     let short = lock_exec(&cluster, &["--ttl", "6s", "--grace", "2s", "short"], &["true"]).output();
@@ -234,7 +231,7 @@ fn clients_of_zookeeper_exclude_each_other() {
 
 #[test]
 fn the_default_grace_fits_a_short_session_limit_of_zookeeper() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &["--server-arg=maxSessionTimeout=10000"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &["--server-arg=maxSessionTimeout=10000"]);
     let run = |options: &[&str]| {
         let output = lock_exec(&cluster, options, &["true"]).output();
         CommandResult::new("lock exec".into(), &output.expect("quorate starts"))

@@ -1,8 +1,9 @@
 //! Locks of `etcdctl lock`, `consul lock` and kazoo are the same locks.
 
-use super::{CONSUL, ETCD, ZOOKEEPER, lock_exec};
+use super::lock_exec;
 use crate::cluster::Cluster;
 use crate::common::{PATIENCE, wait};
+use crate::versions;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -44,7 +45,7 @@ fn exclude_another_program(cluster: &Cluster, others: impl Fn(&str) -> Command) 
 
 #[test]
 fn etcdctl_lock_is_the_same_lock() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let etcdctl = Path::new(cluster.program()).with_file_name("etcdctl");
     exclude_another_program(&cluster, |script| {
         let mut command = Command::new(&etcdctl);
@@ -55,7 +56,7 @@ fn etcdctl_lock_is_the_same_lock() {
 
 #[test]
 fn consul_lock_is_the_same_lock() {
-    let cluster = Cluster::of("consul", CONSUL, 1, &[]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[]);
     exclude_another_program(&cluster, |script| {
         let mut command = Command::new(cluster.program());
         let address = format!("-http-addr={}", cluster.endpoints()[0]);
@@ -77,7 +78,7 @@ sys.exit(code)
 
 #[test]
 fn a_lock_of_kazoo_is_the_same_lock() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     exclude_another_program(&cluster, |script| {
         // Debian's package belongs to Debian's Python, which may not be the first in the PATH.
         let mut command = Command::new("/usr/bin/python3");
@@ -90,7 +91,7 @@ fn a_lock_of_kazoo_is_the_same_lock() {
 /// zookeeper-client has the recipe of Curator, with its names.
 #[test]
 fn a_lock_of_curator_is_the_same_lock() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     // A lock that is dropped is deleted by a task.
     let _context = runtime.enter();

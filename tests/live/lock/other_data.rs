@@ -1,8 +1,9 @@
 //! Keys and znodes beside a lock that belong to no client of it.
 
-use super::{ETCD, ZOOKEEPER, lock_exec};
+use super::lock_exec;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use etcd_client::PutOptions;
 use zookeeper_client::{Acl, Acls, AuthId, Client, CreateMode, Permission};
 
@@ -29,7 +30,7 @@ fn assert_nested_names_are_two_locks(cluster: &Cluster) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn data_of_etcd_is_neither_shown_nor_released() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let mut client = cluster.client().await;
     let lease = client.lease_grant(600, None).await.expect("a lease").id();
     for (name, lease) in [("app", 0), ("service", lease)] {
@@ -45,7 +46,7 @@ async fn data_of_etcd_is_neither_shown_nor_released() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_persistent_znode_of_zookeeper_holds_no_lock() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     let client = Client::connect(cluster.endpoints()[0].trim_start_matches("zk://")).await.expect("connects");
     let path = "/app/lock-0000000000";
     client.mkdir(path, &CreateMode::Persistent.with_acls(Acls::anyone_all())).await.expect("created");
@@ -57,7 +58,7 @@ async fn a_persistent_znode_of_zookeeper_holds_no_lock() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lock_below_a_protected_znode_of_zookeeper_is_protected() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     let endpoint = cluster.endpoints()[0];
     let client = Client::connect(endpoint.trim_start_matches("zk://")).await.expect("connects");
     client.auth("digest", b"ops:secret").await.expect("logged in");

@@ -1,8 +1,9 @@
 //! The examples of `runbooks/fencing.md`, as they are written there: a holder writes, and a former holder gets an error.
 
-use super::{CONSUL, ETCD, ZOOKEEPER, lock_exec};
+use super::lock_exec;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use std::path::Path;
 
 fn read_example(heading: &str) -> &'static str {
@@ -23,7 +24,7 @@ fn assert_fences(cluster: &Cluster, script: &str) {
 
 #[test]
 fn the_example_for_etcd_refuses_a_former_holder() {
-    let cluster = Cluster::etcd(ETCD, 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let programs = Path::new(cluster.program()).parent().expect("a directory").display();
     let setup = format!("export PATH={programs}:$PATH ETCDCTL_ENDPOINTS={}", cluster.endpoints()[0]);
     assert_fences(&cluster, &(setup + read_example("etcd:")));
@@ -31,14 +32,14 @@ fn the_example_for_etcd_refuses_a_former_holder() {
 
 #[test]
 fn the_example_for_consul_refuses_a_former_holder() {
-    let cluster = Cluster::of("consul", CONSUL, 1, &[]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[]);
     let setup = format!("CONSUL_HTTP_ADDR={}", cluster.endpoints()[0]);
     assert_fences(&cluster, &(setup + read_example("Consul (")));
 }
 
 #[test]
 fn the_example_for_zookeeper_refuses_a_former_holder() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     let address = cluster.endpoints()[0].trim_start_matches("zk://");
     let setup = format!(
         "import os, sys, kazoo.client\nclient = kazoo.client.KazooClient('{address}')\nclient.start()\nclient.ensure_path('/settings')"

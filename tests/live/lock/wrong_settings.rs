@@ -1,8 +1,8 @@
 //! A client with wrong TLS settings is told so, and not that the cluster may have lost its quorum.
 
-use super::{CONSUL, ETCD, ZOOKEEPER};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 
 fn assert_diagnosed(backend: &str, version: &str) {
     let cluster = Cluster::of(backend, version, 1, &["--tls"]);
@@ -22,15 +22,15 @@ fn assert_diagnosed(backend: &str, version: &str) {
 
 #[test]
 fn wrong_tls_settings_for_etcd_are_named() {
-    assert_diagnosed("etcd", ETCD);
+    assert_diagnosed("etcd", versions::etcd());
 }
 
 #[test]
 fn wrong_tls_settings_for_consul_are_named() {
-    assert_diagnosed("consul", CONSUL);
+    assert_diagnosed("consul", versions::consul());
 }
 
 #[test]
 fn wrong_tls_settings_for_zookeeper_are_named() {
-    assert_diagnosed("zookeeper", ZOOKEEPER);
+    assert_diagnosed("zookeeper", versions::zookeeper());
 }

@@ -1,6 +1,7 @@
 //! What the readers say equals what the servers and their own tools say, for every version.
 
 use super::server::Server;
+use crate::versions;
 use quorate::files::FileSource;
 use quorate::format::bbolt::Database;
 use quorate::format::etcd::{
@@ -206,7 +207,7 @@ fn compare_directory(version: &str, server: &Server, index: u64) {
 /// Before the first compaction servers say -1.
 #[test]
 fn a_store_that_was_never_compacted_agrees() {
-    let server = Server::start("3.6.16", &[]);
+    let server = Server::start(versions::etcd(), &[]);
     for round in 0..5 {
         server.put_all(&[("a".to_owned(), round.to_string()), (format!("b{round}"), "x".to_owned())]);
     }
@@ -246,7 +247,7 @@ fn a_restored_database_with_a_raised_revision_agrees(version: &str) {
 }
 
 cases!(a_restored_database_with_a_raised_revision_agrees {
-    etcd_3_6("3.6.16"),
+    etcd(versions::etcd()),
 } matrix {
     etcd_3_5("3.5.35"),
 });

@@ -2,11 +2,12 @@
 
 use super::agree::{log_files, segments};
 use super::server::Server;
+use crate::versions;
 use quorate::format::etcd::wal::{EntryOperation, LogReplay, scan_segments};
 
 #[test]
 fn a_log_of_several_files_is_read_through() {
-    let mut server = Server::start("3.6.16", &["--unsafe-no-fsync"]);
+    let mut server = Server::start(versions::etcd(), &["--unsafe-no-fsync"]);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
         let mut client = etcd_client::Client::connect([server.endpoint()], None).await.expect("connected");

@@ -4,10 +4,11 @@ use super::helpers::Running;
 use super::oracle::Ctl;
 use super::present_data::{put, start};
 use super::reseed::{Store, lose_two};
+use crate::versions;
 
 #[test]
 fn advice_comes_before_the_confirmation_and_at_the_end() {
-    let cluster = start("etcd", "3.6.16", 3);
+    let cluster = start("etcd", versions::etcd(), 3);
     for prefix in ["gone", "a `b`"] {
         assert!(
             put(&cluster, &format!("{prefix}/core/keyring"))
@@ -30,7 +31,7 @@ fn advice_comes_before_the_confirmation_and_at_the_end() {
 
 #[test]
 fn the_log_of_consul_adds_and_deletes_applications() {
-    let cluster = start("consul", "1.14.11", 3);
+    let cluster = start("consul", versions::consul(), 3);
     let store = Store::open(cluster.endpoints()[0]);
     let add = |prefix: &str| {
         assert!(

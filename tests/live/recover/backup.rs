@@ -3,6 +3,7 @@
 use super::oracle::{Ctl, cluster_id, data_dir, files, roles, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use std::path::Path;
 
 fn a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be(version: &str) {
@@ -65,7 +66,7 @@ fn a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be(vers
 }
 
 cases!(a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be {
-    etcd_3_6("3.6.16"),
+    etcd(versions::etcd()),
 } matrix {
     etcd_3_4("3.4.23"),
 });

@@ -3,6 +3,7 @@
 use super::oracle::{Ctl, data_dir, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::path::Path;
 use std::process::Command;
 
@@ -51,7 +52,7 @@ for_each_etcd!(a_copied_database_is_named_and_recovered_from);
 
 #[test]
 fn a_database_that_was_cut_short_is_refused() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     Ctl::new(&cluster, 0).puts("w/", 30);
     signal(&cluster, "-KILL", &[0]);
     let bytes = std::fs::read(data_dir(&cluster, 0).join("member/snap/db")).expect("a database");

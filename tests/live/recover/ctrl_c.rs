@@ -3,6 +3,7 @@
 use super::helpers::{Running, config_with_command, stuck, with};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 
 const NOTICE: &str = "stopping after this step";
 
@@ -38,7 +39,7 @@ fn finish_step(cluster: &Cluster, running: Running) -> (i32, String) {
 
 #[test]
 fn ctrl_c_stops_a_run_after_the_step() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let config = config_that_waits(&cluster, "stop");
     let (code, said) = finish_step(&cluster, interrupt(&cluster, &config, "run"));
     assert!(code == 75 && said.contains("continue: `quorate recover resume"), "{code}: {said}");
@@ -48,7 +49,7 @@ fn ctrl_c_stops_a_run_after_the_step() {
 
 #[test]
 fn a_second_ctrl_c_does_not_wait_for_the_step() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let config = config_that_waits(&cluster, "stop");
     let running = interrupt(&cluster, &config, "run");
     running.signal("-INT");

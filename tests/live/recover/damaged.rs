@@ -3,6 +3,7 @@
 use super::helpers::{config_with, lose_two, with};
 use super::oracle::{Ctl, data_dir, roles, runtime, signal, take_disks};
 use crate::cluster::Cluster;
+use crate::versions;
 use serde_json::Value;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -44,7 +45,7 @@ fn falsifying(cluster: &Cluster, from: &str, to: &str) -> std::path::PathBuf {
 
 #[test]
 fn a_restored_directory_in_which_a_value_is_another_one_is_never_started() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     Ctl::new(&cluster, 0).does(&["put", "/balance", "one-hundred"]);
     lose_two(&cluster);
@@ -66,7 +67,7 @@ fn seed(plan: &Value) -> String {
 
 #[test]
 fn a_running_survivor_with_a_damaged_database_is_passed_over_for_the_other_one() {
-    let cluster = Cluster::etcd("3.6.16", 5);
+    let cluster = Cluster::etcd(versions::etcd(), 5);
     let (leader, others) = roles(&cluster);
     let wrote = Ctl::new(&cluster, leader).puts("written/", 40);
     signal(&cluster, "-KILL", &[leader, others[0], others[1]]);
@@ -162,7 +163,7 @@ fn a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes(version
 }
 
 cases!(a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes {
-    etcd_3_6("3.6.16"),
+    etcd(versions::etcd()),
 } matrix {
     etcd_3_4("3.4.23"),
     etcd_3_5("3.5.35"),

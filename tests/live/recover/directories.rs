@@ -3,6 +3,7 @@
 use super::helpers::{Running, config_with, stuck, with};
 use super::oracle::{Ctl, data_dir, files};
 use crate::cluster::Cluster;
+use crate::versions;
 use std::path::Path;
 
 /// A config file in which a member has another data directory.
@@ -13,7 +14,7 @@ fn misplaced(cluster: &Cluster, member: usize, dir: &Path) -> String {
 
 #[test]
 fn a_directory_that_is_not_the_servers_own_is_refused_with_the_line_to_write() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let own = data_dir(&cluster, 0);
     let before = files(own.parent().expect("a parent"));
     let line = format!("data_dir = {:?}", own.display().to_string());
@@ -38,7 +39,7 @@ fn a_directory_that_is_not_the_servers_own_is_refused_with_the_line_to_write() {
 
 #[test]
 fn what_is_no_data_directory_is_never_renamed_for_a_member_that_is_lost() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let lost = data_dir(&cluster, 1);
     let above = lost.parent().expect("a parent");
     with(&cluster, &misplaced(&cluster, 1, above), &["recover", "run", "--yes"]).exits(4).says(&[
@@ -53,7 +54,7 @@ fn what_is_no_data_directory_is_never_renamed_for_a_member_that_is_lost() {
 
 #[test]
 fn a_link_to_the_data_directory_is_followed() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let own = data_dir(&cluster, 0);
     let link = cluster.home.path("link");
     std::os::unix::fs::symlink(&own, &link).expect("a link");
@@ -75,7 +76,7 @@ struct EmptyStart {
 
 impl EmptyStart {
     fn new() -> EmptyStart {
-        let cluster = stuck("3.6.16", &[]);
+        let cluster = stuck(versions::etcd(), &[]);
         let old = super::oracle::cluster_id(&cluster.wait_for_quorum_state("lost").json());
         let lab = data_dir(&cluster, 0).ancestors().nth(2).expect("the lab").join("lab.json");
         let own = format!("--data-dir={}", data_dir(&cluster, 0).display());

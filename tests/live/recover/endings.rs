@@ -1,6 +1,7 @@
 //! Ways in which a proxy with no server behind it ends a connection.
 
 use super::helpers::{Running, stuck};
+use crate::versions;
 use quorate::backend::etcd::Etcd;
 use quorate::backend::etcd::recovery::is_unanswered;
 use quorate::facts::BackendKind;
@@ -112,7 +113,7 @@ fn no_ending_of_a_connection_is_an_answer_of_etcd() {
 
 #[test]
 fn proxies_before_stopped_servers_do_not_stop_a_recovery() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let proxies = [(1, ENDINGS[2]), (2, ENDINGS[4])];
     let proxies = proxies.map(|(member, ending)| EmptyProxy::at(cluster.endpoints()[member], ending));
     let mut run = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);

@@ -5,6 +5,7 @@ use super::interrupt::runs_until;
 use super::oracle::{Ctl, cluster_id, roles, signal};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +14,7 @@ use std::time::Duration;
 
 #[test]
 fn old_members_that_come_back_in_the_middle_stop_the_run_and_it_can_be_undone() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
     let old = cluster_id(&cluster.wait_for_quorum_state("healthy").json());
@@ -38,7 +39,7 @@ fn old_members_that_come_back_in_the_middle_stop_the_run_and_it_can_be_undone() 
 
 #[test]
 fn old_members_that_come_back_afterwards_are_named_and_can_do_nothing_to_the_new_cluster() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let (leader, others) = roles(&cluster);
     let name = |member: usize| format!("n{}", member + 1);
     let (first, second) = (name(leader), name(others[1]));
@@ -132,7 +133,7 @@ impl Drop for EmptyProxy {
 
 #[test]
 fn a_proxy_before_a_server_whose_host_shows_it_stopped_is_no_member() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let proxies: Vec<EmptyProxy> =
         [1, 2].map(|member| EmptyProxy::at(cluster.endpoints()[member])).into_iter().collect();
     let mut run = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);
@@ -147,7 +148,7 @@ fn a_proxy_before_a_server_whose_host_shows_it_stopped_is_no_member() {
 #[test]
 fn a_proxy_before_a_server_that_is_only_said_to_be_dead_stops_the_run() {
     // Of a member of which only a person says that it is dead, it may stand before one that runs.
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");
     let at = text.find("[clusters.etcd.members.n3]").expect("n3 is the last one");
     let config = cluster.home.file("vouched.toml", &text[..at]).display().to_string();

@@ -2,6 +2,7 @@
 
 use super::oracle::take_disks;
 use crate::cluster::Cluster;
+use crate::versions;
 
 fn save_backup(cluster: &Cluster) -> String {
     cluster.wait_for_quorum_state("healthy");
@@ -33,4 +34,4 @@ fn is_restored_only_on_request(backend: &str, version: &str) {
     assert!(source.contains("The backup is from") && source.ends_with(" ago).\""), "{source}");
 }
 
-cases!(is_restored_only_on_request { zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11") });
+cases!(is_restored_only_on_request { zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul()) });

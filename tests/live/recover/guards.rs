@@ -4,11 +4,12 @@ use super::helpers::{Running, config_with_command, disk, stuck, with};
 use super::oracle::{cluster_id, data_dir, signal};
 use crate::cluster::{alive, pids};
 use crate::common::wait;
+use crate::versions;
 use std::process::{Command, Stdio};
 
 #[test]
 fn of_two_runs_at_once_the_second_is_refused_and_told_of_the_first() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let run = ["recover", "run", "--config", cluster.config()];
     let before = disk(&cluster, 0);
 
@@ -60,7 +61,7 @@ fn what_is_typed_right_is_consent() {
 /// Somebody started a server by hand, and its service knows nothing of it: only its locks show it.
 #[test]
 fn a_server_that_its_service_does_not_know_of_keeps_its_directory() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     signal(&cluster, "-KILL", &[0]);
     wait("it is dead", || !alive(pids(&cluster.lab)[0]));
     let renamed = cluster.home.path("kv-store");
@@ -97,7 +98,7 @@ fn a_server_that_its_service_does_not_know_of_keeps_its_directory() {
 
 #[test]
 fn a_service_that_never_stops_has_a_limit_and_what_is_next_is_said() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     // One whose command comes back at once and does nothing, one whose command never comes back.
     let deaf = config_with_command(&cluster, "deaf.toml", "n1", "stop", "true");
     let slow = config_with_command(&cluster, "slow.toml", "n1", "stop", "sleep 3600");

@@ -3,6 +3,7 @@
 use super::oracle::{Ctl, roles, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, wait};
+use crate::versions;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
@@ -55,7 +56,7 @@ fn a_recovery_takes_its_password_from_standard_input() {
 
 #[test]
 fn several_clusters_take_one_password_from_standard_input_or_a_pipe() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     cluster.wait_for_quorum_state("healthy");
     enable_auth(&cluster);
     let (one, other) = (cluster.target(), cluster.target().replace("127.0.0.1", "localhost"));
@@ -79,7 +80,7 @@ fn several_clusters_take_one_password_from_standard_input_or_a_pipe() {
 
 #[test]
 fn a_client_certificate_and_its_key_come_from_pipes() {
-    let cluster = Cluster::etcd_with("3.6.16", 1, &["--tls"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &["--tls"]);
     cluster.wait_for_quorum_state("healthy");
     let tls = &cluster.lab["tls"];
     let file = |key: &str| tls[key].as_str().expect("a path").to_owned();

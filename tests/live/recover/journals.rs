@@ -2,6 +2,7 @@
 
 use super::helpers::stuck;
 use crate::cluster::Cluster;
+use crate::versions;
 use std::path::PathBuf;
 
 /// A run whose journal cannot be read, with a plan file that has this text.
@@ -17,7 +18,7 @@ fn damaged_run(cluster: &Cluster, run: &str, plan: Option<&str>) -> PathBuf {
 
 #[test]
 fn a_damaged_journal_blocks_only_the_cluster_that_it_may_concern() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let plan = cluster.run(&["recover", "plan", "-o", "json"]).exits(0).stdout;
     let old = cluster.wait_for_quorum_state("lost").json()["clusters"][0]["cluster_id"]
         .as_str()

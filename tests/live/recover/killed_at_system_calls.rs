@@ -14,6 +14,7 @@ use super::oracle::{data_dir, runtime};
 use super::stuck::written;
 use crate::cluster::{Cluster, alive};
 use crate::common::PATIENCE;
+use crate::versions;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -46,13 +47,13 @@ impl std::ops::Deref for Stuck {
 
 impl Stuck {
     pub(super) fn new() -> Stuck {
-        let cluster = Cluster::etcd_with("3.6.16", 3, &[QUICK]);
+        let cluster = Cluster::etcd_with(versions::etcd(), 3, &[QUICK]);
         Stuck::of(cluster, None)
     }
 
     /// With data directories and logs on mount points.
     fn in_mounts() -> Stuck {
-        let cluster = Cluster::etcd_with("3.6.16", 3, &[QUICK, SEPARATE_LOGS[0]]);
+        let cluster = Cluster::etcd_with(versions::etcd(), 3, &[QUICK, SEPARATE_LOGS[0]]);
         declare_logs(&cluster);
         let dirs = [data_dirs(&cluster), wal_dirs(&cluster)].concat();
         let disks = Disks::mount(&cluster, &dirs);

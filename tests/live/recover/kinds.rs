@@ -3,6 +3,7 @@
 use super::oracle::{Ctl, data_dir, keys, roles, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
+use crate::versions;
 use std::collections::BTreeSet;
 use std::process::Command;
 
@@ -46,7 +47,7 @@ cases!(with_users_it_takes_the_files_and_asks_for_credentials_before_anything_is
 /// A certificate's user logs in without a quorum, and adds members afterwards.
 #[test]
 fn with_users_a_certificate_is_enough() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--tls"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--tls"]);
     let (leader, others) = roles(&cluster);
     let ctl = Ctl::new(&cluster, leader);
     ctl.does(&["user", "add", "quorate", "--no-password"]);
@@ -85,7 +86,7 @@ fn enable_auth(ctl: &Ctl, user: &str) {
 #[test]
 fn with_tls_and_a_log_of_its_own_also_when_nothing_runs() {
     let options = ["--tls", "--server-arg=--wal-dir=wal-{member}"];
-    let cluster = Cluster::etcd_with("3.6.16", 3, &options);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &options);
     let (leader, others) = roles(&cluster);
     let survivor = others[0];
     let wrote = Ctl::new(&cluster, leader).puts("w/", 20);
@@ -113,7 +114,7 @@ fn with_tls_and_a_log_of_its_own_also_when_nothing_runs() {
 
 #[test]
 fn of_two_survivors_of_five_the_better_one_is_used_and_the_bound_on_the_loss_is_true() {
-    let cluster = Cluster::etcd("3.6.16", 5);
+    let cluster = Cluster::etcd(versions::etcd(), 5);
     let (leader, others) = roles(&cluster);
     let [better, worse, lost, also_lost] = <[usize; 4]>::try_from(others).expect("five members");
     let ctl = Ctl::new(&cluster, leader);

@@ -5,6 +5,7 @@ use super::reseed::{LONG_SESSIONS, Store, take_token};
 use super::tokens::recover_among_jobs;
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::collections::BTreeMap;
 
 /// Acknowledged keys with their zxid or index.
@@ -94,10 +95,10 @@ fn recover_from_two_of_five(cluster: &Cluster) {
 
 #[test]
 fn zookeeper_loses_what_the_plan_says_and_tokens_grow() {
-    recover_from_two_of_five(&Cluster::zookeeper("3.9.5", 5, &LONG_SESSIONS));
+    recover_from_two_of_five(&Cluster::zookeeper(versions::zookeeper(), 5, &LONG_SESSIONS));
 }
 
 #[test]
 fn consul_loses_what_the_plan_says_and_tokens_grow() {
-    recover_from_two_of_five(&Cluster::of("consul", "1.14.11", 5, &[]));
+    recover_from_two_of_five(&Cluster::of("consul", versions::consul(), 5, &[]));
 }

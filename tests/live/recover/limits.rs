@@ -6,13 +6,14 @@ use crate::cluster::{Cluster, alive, pids};
 use crate::common::{CommandResult, wait};
 use crate::line::Line;
 use crate::small_disk::SmallDisk;
+use crate::versions;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// A stuck cluster whose survivor's database has 16 MB, and a config file that reaches it over a line.
 fn over_a_line() -> (Cluster, Line, String) {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     runtime().block_on(async {
         let mut client = cluster.client().await;
@@ -83,7 +84,7 @@ fn a_disk_that_is_full_at_the_snapshot_or_for_the_journal_stops_the_run_and_no_m
 /// The disk is full only once the tool writes: what is free was enough before.
 #[test]
 fn a_disk_that_is_full_at_the_restore_stops_the_run_and_what_is_left_is_named_at_the_end_as_root() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     signal(&cluster, "-KILL", &[0]);
     wait("it is dead", || !alive(pids(&cluster.lab)[0]));
     let data = data_dir(&cluster, 0);

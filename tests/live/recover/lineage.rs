@@ -5,6 +5,7 @@ use super::oracle::{Ctl, data_dir, take_disks};
 use super::reseed::Store;
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, wait};
+use crate::versions;
 use serde_json::Value;
 
 fn is_etcd(cluster: &Cluster) -> bool {
@@ -102,12 +103,12 @@ fn a_wipe_ends_it_and_a_restore_continues_it(backend: &str, version: &str, optio
 }
 
 cases!(a_wipe_ends_it_and_a_restore_continues_it {
-    etcd("etcd", "3.6.16", &[]),
+    etcd("etcd", versions::etcd(), &[]),
 } matrix {
     etcd_3_4("etcd", "3.4.23", &[]),
-    zookeeper("zookeeper", "3.9.5", &[]),
-    consul("consul", "1.14.11", &[]),
-    consul_without_mesh("consul", "1.14.11", &["--server-arg=-hcl=connect { enabled = false }"]),
+    zookeeper("zookeeper", versions::zookeeper(), &[]),
+    consul("consul", versions::consul(), &[]),
+    consul_without_mesh("consul", versions::consul(), &["--server-arg=-hcl=connect { enabled = false }"]),
 });
 
 fn a_survivor_is_not_replaced_by_its_predecessor(backend: &str, version: &str) {
@@ -134,16 +135,16 @@ fn a_survivor_is_not_replaced_by_its_predecessor(backend: &str, version: &str) {
 }
 
 cases!(a_survivor_is_not_replaced_by_its_predecessor {
-    etcd("etcd", "3.6.16"),
+    etcd("etcd", versions::etcd()),
 } matrix {
-    zookeeper("zookeeper", "3.9.5"),
-    consul("consul", "1.14.11"),
+    zookeeper("zookeeper", versions::zookeeper()),
+    consul("consul", versions::consul()),
     consul_wal("consul", "1.14.11-wal"),
 });
 
 #[test]
 fn a_backup_without_a_key_in_common_needs_its_old_revisions_or_a_decision() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     put_keys(&cluster, "early", 3);
     wait("n3 has the keys", || Ctl::new(&cluster, 2).keys("early").len() == 3);
@@ -171,7 +172,7 @@ fn a_backup_without_a_key_in_common_needs_its_old_revisions_or_a_decision() {
 
 #[test]
 fn backups_around_the_recovery_of_a_colleague_are_the_clusters_own() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let place = create_place(&cluster, "backups");
     put_keys(&cluster, "old", 10);
     cluster.wait_for_quorum_state("healthy");

@@ -2,6 +2,7 @@
 
 use super::oracle::{Ctl, data_dir, roles, take_disks};
 use crate::cluster::Cluster;
+use crate::versions;
 use std::path::PathBuf;
 
 const OPTIONS: [&str; 1] = ["--server-arg=--wal-dir=wal-{member}"];
@@ -13,7 +14,7 @@ fn wal_dir(cluster: &Cluster, member: usize) -> PathBuf {
 
 #[test]
 fn whole_disks_with_a_log_elsewhere_are_not_counted_as_lost() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &OPTIONS);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &OPTIONS);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
@@ -44,7 +45,7 @@ fn whole_disks_with_a_log_elsewhere_are_not_counted_as_lost() {
 
 #[test]
 fn logs_that_are_left_of_lost_members_are_set_aside_before_they_join() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &OPTIONS);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &OPTIONS);
     let (leader, _) = roles(&cluster);
     let wrote = Ctl::new(&cluster, leader).puts("w/", 10);
     cluster.lab("kill", &["n2", "n3"]);

@@ -5,6 +5,7 @@ use super::reseed::{KEYS, LONG_SESSIONS, Store, filled, has_keys, take_token};
 use super::reseed_rollback::name_last_run;
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use crate::zookeeper::word;
 
 /// Without a place for a lost server, the survivor goes on alone.
@@ -80,7 +81,7 @@ fn old_consul_servers_that_return_together_take_the_new_data() {
 
 #[test]
 fn old_zookeeper_servers_that_return_together_do_not_start_or_are_reported() {
-    let (cluster, client) = go_on_without_stopped_servers("zookeeper", "3.9.5");
+    let (cluster, client) = go_on_without_stopped_servers("zookeeper", versions::zookeeper());
     cluster.home.run(&["lab", "start", "n2"]);
     wait("it ends without its id", || cluster.home.run(&["lab", "status", "--member", "n2"]).code != 0);
     return_with_old_disks(&cluster);
@@ -111,7 +112,7 @@ fn alone(version: &str) {
 
 #[test]
 fn a_consul_server_goes_on_alone() {
-    alone("1.14.11");
+    alone(versions::consul());
 }
 
 #[test]
@@ -168,12 +169,12 @@ fn from_a_backup(backend: &str, version: &str, options: &[&str]) {
 
 #[test]
 fn zookeeper_starts_again_from_a_backup() {
-    from_a_backup("zookeeper", "3.9.5", &[]);
+    from_a_backup("zookeeper", versions::zookeeper(), &[]);
 }
 
 #[test]
 fn consul_starts_again_from_a_backup() {
-    from_a_backup("consul", "1.14.11", &[]);
+    from_a_backup("consul", versions::consul(), &[]);
 }
 
 /// The snapshot has a lock whose holder may be gone.
@@ -192,7 +193,7 @@ fn has_no_lock_and_a_new_epoch(client: &Store) {
 
 #[test]
 fn consul_with_tokens_starts_again_from_a_backup() {
-    from_a_backup("consul", "1.14.11", &["--tls"]);
+    from_a_backup("consul", versions::consul(), &["--tls"]);
 }
 
 /// The super user `super:geheim`.
@@ -226,7 +227,7 @@ fn add_zookeeper_server(cluster: &Cluster, name: &str, at: usize) {
 
 #[test]
 fn a_zookeeper_server_goes_on_alone_and_grows() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[SUPER, LONG_SESSIONS[0]]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[SUPER, LONG_SESSIONS[0]]);
     cluster.wait_for_quorum_state("healthy");
     let client = Store::open(cluster.endpoints()[0]);
     client.fill("w");

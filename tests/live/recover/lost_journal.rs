@@ -5,6 +5,7 @@ use super::oracle::{Ctl, data_dir, take_disks};
 use super::other_operator::elsewhere;
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
+use crate::versions;
 use std::collections::BTreeSet;
 use std::process::Command;
 
@@ -12,7 +13,7 @@ const DEAD: [&str; 2] = ["--assume-dead", "n2"];
 
 /// n1 has every acknowledged key, n2 is stopped and its whole disk lacks 30 of them, n3 is gone.
 fn stuck_with_a_stale_member() -> (Cluster, BTreeSet<String>) {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let mut wrote = Ctl::new(&cluster, 0).puts("w/a", 10);
     cluster.lab("kill", &["n2"]);

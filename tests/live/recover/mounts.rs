@@ -6,6 +6,7 @@ use super::oracle::{Ctl, cluster_id, data_dir};
 use super::other_operator::elsewhere;
 use super::script::Stuck;
 use crate::cluster::Cluster;
+use crate::versions;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -151,7 +152,7 @@ fn logs_on_mounted_disks_are_exchanged_file_by_file_as_root(version: &str, data_
 }
 
 cases!(logs_on_mounted_disks_are_exchanged_file_by_file_as_root {
-    etcd_3_6("3.6.16", true),
+    etcd(versions::etcd(), true),
 } matrix {
     etcd_3_4("3.4.23", true),
     etcd_3_5("3.5.35", false),
@@ -160,7 +161,7 @@ cases!(logs_on_mounted_disks_are_exchanged_file_by_file_as_root {
 
 /// Killed in the middle, then back: the old data, and the old log with all its files.
 fn the_way_back_leads_over_mount_points_too_as_root(words: &str) {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &SEPARATE_LOGS);
     let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
     let disks = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat());
     declare_logs(&cluster);
@@ -190,7 +191,7 @@ cases!(the_way_back_leads_over_mount_points_too_as_root {
 });
 
 fn scripts_exchange_data_on_mount_points_and_put_it_back_as_root(goes_back: bool) {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &SEPARATE_LOGS);
     let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
     let disks = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat());
     declare_logs(&cluster);

@@ -4,6 +4,7 @@
 use super::interrupt::runs_until;
 use super::oracle::{Ctl, cluster_id, data_dir, roles, signal, take_disks};
 use crate::cluster::Cluster;
+use crate::versions;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -71,7 +72,7 @@ fn a_single_server_starts_again_with_every_key(version: &str) {
 }
 
 cases!(a_single_server_starts_again_with_every_key {
-    etcd_3_6("3.6.16"),
+    etcd(versions::etcd()),
     etcd_3_5("3.5.35"),
 } matrix {
     etcd_3_4("3.4.23"),
@@ -111,14 +112,14 @@ fn the_only_disk_left_of_a_cluster_begins_a_new_one_with_every_key(version: &str
 }
 
 cases!(the_only_disk_left_of_a_cluster_begins_a_new_one_with_every_key {
-    etcd_3_6("3.6.16"),
+    etcd(versions::etcd()),
 } matrix {
     etcd_3_7("3.7.3"),
 });
 
 #[test]
 fn entries_that_the_log_released_are_named_and_the_database_can_still_be_used() {
-    let cluster = Cluster::etcd_with("3.6.16", 1, &[OFTEN]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &[OFTEN]);
     cluster.wait_for_quorum_state("healthy");
     let early = Ctl::new(&cluster, 0).puts("w/early/", 30);
     let database = data_dir(&cluster, 0).join("member/snap/db");

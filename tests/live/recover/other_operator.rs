@@ -4,6 +4,7 @@ use super::helpers::{Running, stuck};
 use super::oracle::{Ctl, cluster_id};
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use std::process::Command;
 
 /// Makes it the command of an operator on another machine, whose user is `colleague`.
@@ -24,7 +25,7 @@ pub(crate) fn elsewhere(cluster: &Cluster, args: &[&str]) -> CommandResult {
 
 #[test]
 fn a_plan_that_waits_for_its_confirmation_leaves_a_recovered_cluster_alone() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
     let mut late = Running::at_a_terminal(&cluster, &["recover", "run", "--config", cluster.config()]);
     late.says("to continue: ");
@@ -41,7 +42,7 @@ fn a_plan_that_waits_for_its_confirmation_leaves_a_recovered_cluster_alone() {
 
 #[test]
 fn a_recovery_that_another_operator_began_is_not_crossed_and_can_be_resumed() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
     let run = ["recover", "run", "--config", cluster.config()];
     let mut late = Running::at_a_terminal(&cluster, &run);

@@ -6,11 +6,12 @@ use super::ssh::Ssh;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
 use crate::other_user::OtherUser;
+use crate::versions;
 use std::process::Command;
 
 /// One member runs, two are killed and keep their disks.
 fn stopped() -> Cluster {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     signal(&cluster, "-KILL", &[1, 2]);
     cluster.wait_for_quorum_state("lost");
@@ -48,7 +49,7 @@ fn the_same_holds_over_ssh_as_root() {
 
 #[test]
 fn a_program_on_the_path_that_another_user_can_change_is_not_run_as_root() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let other_user = OtherUser::with(&["etcd", "etcdutl"]);
     let path = format!("{}:/usr/bin:/bin", other_user.path("").display());
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");

@@ -6,6 +6,7 @@ use super::reseed::LONG_SESSIONS;
 use super::reseed_rollback::name_last_run;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use std::path::Path;
 use std::process::Command;
 
@@ -47,11 +48,11 @@ fn only_the_lock_of_a_job_forbids_a_rollback(backend: &str, version: &str, membe
 }
 
 cases!(only_the_lock_of_a_job_forbids_a_rollback {
-    etcd("etcd", "3.6.16", 1, "of clients"),
+    etcd("etcd", versions::etcd(), 1, "of clients"),
 } matrix {
-    etcd_three("etcd", "3.6.16", 3, "of clients"),
-    zookeeper("zookeeper", "3.9.5", 3, "a client has written /nightly"),
-    consul("consul", "1.14.11", 1, "a client has written nightly"),
+    etcd_three("etcd", versions::etcd(), 3, "of clients"),
+    zookeeper("zookeeper", versions::zookeeper(), 3, "a client has written /nightly"),
+    consul("consul", versions::consul(), 1, "a client has written nightly"),
 });
 
 fn a_script_does_not_count_the_lock_of_a_shipper(version: &str) {
@@ -76,4 +77,4 @@ fn a_script_does_not_count_the_lock_of_a_shipper(version: &str) {
     check().exits(1).says(&["acknowledged 2 writes"]);
 }
 
-cases!(a_script_does_not_count_the_lock_of_a_shipper {} matrix { etcd_3_4("3.4.23"), etcd_3_6("3.6.16") });
+cases!(a_script_does_not_count_the_lock_of_a_shipper {} matrix { etcd_3_4("3.4.23"), etcd(versions::etcd()) });

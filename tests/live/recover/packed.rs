@@ -5,6 +5,7 @@ use super::reseed::{LONG_SESSIONS, has_keys};
 use crate::cluster::Cluster;
 use crate::drill_restore::fill_and_save;
 use crate::packed_backups::shell;
+use crate::versions;
 
 fn a_packed_backup_is_restored(backend: &str, version: &str, pack: &str) {
     let is_zookeeper = backend == "zookeeper";
@@ -42,7 +43,7 @@ fn a_packed_backup_is_restored(backend: &str, version: &str, pack: &str) {
 }
 
 cases!(a_packed_backup_is_restored {
-    etcd("etcd", "3.6.16", "zip -q - saved saved.json > packed"),
-    zookeeper("zookeeper", "3.9.5", "tar -czf packed saved saved.json"),
-    consul("consul", "1.14.11", "tar --zstd -cf packed saved saved.json"),
+    etcd("etcd", versions::etcd(), "zip -q - saved saved.json > packed"),
+    zookeeper("zookeeper", versions::zookeeper(), "tar -czf packed saved saved.json"),
+    consul("consul", versions::consul(), "tar --zstd -cf packed saved saved.json"),
 });

@@ -6,6 +6,7 @@ use super::oracle::{Ctl, Writers};
 use super::reseed::{LONG_SESSIONS, Store};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, wait};
+use crate::versions;
 
 pub(super) fn start(backend: &str, version: &str, members: usize) -> Cluster {
     let options: &[&str] = if backend == "zookeeper" { &LONG_SESSIONS } else { &[] };
@@ -53,7 +54,7 @@ fn go_back(cluster: &Cluster, snapshot: &str, option: &str) -> CommandResult {
 
 #[test]
 fn the_plan_names_a_vault_that_goes_back_too() {
-    let cluster = start("consul", "1.14.11", 1);
+    let cluster = start("consul", versions::consul(), 1);
     assert!(put(&cluster, "vault/core/keyring") && put(&cluster, "vault/core/seal-config"));
     let good = make_mistake(&cluster);
     cluster
@@ -81,12 +82,12 @@ fn a_mistake_is_undone_and_so_is_that(backend: &str, version: &str, members: usi
 }
 
 cases!(a_mistake_is_undone_and_so_is_that {
-    etcd_3_6("etcd", "3.6.16", 1),
+    etcd("etcd", versions::etcd(), 1),
 } matrix {
     etcd_3_4("etcd", "3.4.23", 3),
-    zookeeper_3_9("zookeeper", "3.9.5", 3),
-    consul_1_14("consul", "1.14.11", 3),
-    consul_alone("consul", "1.14.11", 1),
+    zookeeper("zookeeper", versions::zookeeper(), 3),
+    consul("consul", versions::consul(), 3),
+    consul_alone("consul", versions::consul(), 1),
 });
 
 /// Then once more, with a kill and a resume.
@@ -110,21 +111,21 @@ fn a_rollback_gives_the_present_data_back(backend: &str, version: &str, stops: &
 }
 
 cases!(a_rollback_gives_the_present_data_back {} matrix {
-    etcd("etcd", "3.6.16", &["fence-n2", "swap-in-", "verify-whole"]),
-    zookeeper("zookeeper", "3.9.5", &["fence-n2", "seed-n2", "snapshot-new"]),
-    consul("consul", "1.14.11", &["fence-n2", "prepare-n2", "snapshot-new"]),
+    etcd("etcd", versions::etcd(), &["fence-n2", "swap-in-", "verify-whole"]),
+    zookeeper("zookeeper", versions::zookeeper(), &["fence-n2", "seed-n2", "snapshot-new"]),
+    consul("consul", versions::consul(), &["fence-n2", "prepare-n2", "snapshot-new"]),
 });
 
 #[test]
 fn writes_until_the_stop_are_kept_aside_and_every_member_must_be_known() {
-    let cluster = start("etcd", "3.6.16", 3);
+    let cluster = start("etcd", versions::etcd(), 3);
     let good = make_mistake(&cluster);
     let unknown = config_with(&cluster, "unknown.toml", &[("members.n3]", "members.n9]")]);
     let plan = ["recover", "plan", "--snapshot", &good, "--replace-data"];
     with(&cluster, &unknown, &plan).exits(4).says(&["how to stop n3"]);
     cluster.run(&[&plan[..], &["-o", "script"]].concat()).exits(64);
     cluster.run(&["recover", "plan", "--replace-data"]).exits(64).says(&["--snapshot"]);
-    let other = start("etcd", "3.6.16", 1);
+    let other = start("etcd", versions::etcd(), 1);
     go_back(&other, &good, "--yes").exits(4).says(&["is from cluster", "--allow-foreign-snapshot"]);
 
     let writers = Writers::start(cluster.endpoints()[0], 2);
@@ -138,7 +139,7 @@ fn writes_until_the_stop_are_kept_aside_and_every_member_must_be_known() {
 
 #[test]
 fn check_names_the_unfinished_run_and_resume_the_server_that_was_started() {
-    let cluster = start("etcd", "3.6.16", 3);
+    let cluster = start("etcd", versions::etcd(), 3);
     let good = make_mistake(&cluster);
     runs_until(&cluster, "verify-online", &["--snapshot", &good, "--replace-data"]);
     let said = cluster.run(&["check", "-v"]).prints(&["is not finished", "recover resume"]).stdout;
@@ -161,7 +162,7 @@ fn check_names_the_unfinished_run_and_resume_the_server_that_was_started() {
 
 #[test]
 fn a_declared_member_that_the_backup_lacks_is_named() {
-    let cluster = start("etcd", "3.6.16", 3);
+    let cluster = start("etcd", versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let ctl = Ctl::new(&cluster, 0);
     let members = ctl.does(&["member", "list"]);
@@ -182,7 +183,7 @@ fn a_declared_member_that_the_backup_lacks_is_named() {
 
 #[test]
 fn the_election_of_zookeeper_is_waited_for() {
-    let cluster = start("zookeeper", "3.9.5", 3);
+    let cluster = start("zookeeper", versions::zookeeper(), 3);
     let good = make_mistake(&cluster);
     cluster.lab("kill", &["n2", "n3"]);
     cluster.lab("start", &["n2"]);

@@ -7,6 +7,7 @@ use super::ssh::Ssh;
 use super::stuck::{self, write_until_stuck, written};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::fs;
 
 /// Members are known by an address on which they do not listen. Only a tunnel finds them, on the loopback of their hosts.
@@ -32,7 +33,7 @@ fn recover_through_tunnels(cluster: &Cluster) {
 
 #[test]
 fn etcd_is_recovered_through_tunnels() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let acknowledged = write_until_stuck(&cluster, || stuck::lose_two(&cluster));
     recover_through_tunnels(&cluster);
     assert!(cluster.endpoints().iter().all(|endpoint| written(endpoint) >= acknowledged));
@@ -45,11 +46,11 @@ fn reseeded_through_tunnels(backend: &str, version: &str) {
     has_keys(&cluster, &[]);
 }
 
-cases!(reseeded_through_tunnels { consul("consul", "1.14.11") } matrix { zookeeper("zookeeper", "3.9.5") });
+cases!(reseeded_through_tunnels { consul("consul", versions::consul()) } matrix { zookeeper("zookeeper", versions::zookeeper()) });
 
 #[test]
 fn lost_members_of_etcd_are_awaited_at_their_declared_endpoints() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     write_until_stuck(&cluster, || stuck::lose_two(&cluster));
     let config = fs::read_to_string(cluster.config()).expect("readable");
     let config = config.replace("endpoint = \"http://127.0.0.1:", "endpoint = \"http://localhost:");
@@ -66,7 +67,7 @@ fn lost_members_of_etcd_are_awaited_at_their_declared_endpoints() {
 
 #[test]
 fn consul_servers_whose_names_are_gone_can_be_called_dead() {
-    let (cluster, client) = filled("consul", "1.14.11");
+    let (cluster, client) = filled("consul", versions::consul());
     lose_two(&cluster);
     let mut config = fs::read_to_string(cluster.config()).expect("readable");
     for endpoint in &cluster.endpoints()[1..] {
@@ -82,7 +83,7 @@ fn consul_servers_whose_names_are_gone_can_be_called_dead() {
 
 #[test]
 fn zookeeper_has_three_voters_again_after_a_rollback_of_alone() {
-    let (cluster, client) = filled("zookeeper", "3.9.5");
+    let (cluster, client) = filled("zookeeper", versions::zookeeper());
     drop(client);
     lose_two(&cluster);
     cluster.run(&["recover", "run", "--yes", "--alone"]).exits(0);
@@ -93,7 +94,7 @@ fn zookeeper_has_three_voters_again_after_a_rollback_of_alone() {
 
 #[test]
 fn zookeeper_is_restored_from_a_machine_that_has_never_seen_it() {
-    let (cluster, _client) = filled("zookeeper", "3.9.5");
+    let (cluster, _client) = filled("zookeeper", versions::zookeeper());
     let backup = cluster.home.path("backup");
     let backup = backup.to_str().expect("UTF-8");
     cluster.run(&["snapshot", "save", backup]).exits(0);
@@ -112,7 +113,7 @@ fn zookeeper_is_restored_from_a_machine_that_has_never_seen_it() {
 
 #[test]
 fn a_snapshot_of_zookeeper_without_its_files_names_the_admin_server() {
-    let (cluster, _client) = filled("zookeeper", "3.9.5");
+    let (cluster, _client) = filled("zookeeper", versions::zookeeper());
     let (endpoint, closed) = (cluster.endpoints()[0], crate::common::free_address());
     let text = format!(
         "[clusters.c]\nbackend = \"zookeeper\"\nendpoints = [\"{endpoint}\"]\n[clusters.c.members.n1]\n\

@@ -8,6 +8,7 @@ use crate::cluster::Cluster;
 use crate::common::{CommandResult, copy_program, wait};
 use crate::consul::Secured;
 use crate::small_disk::SmallDisk;
+use crate::versions;
 use std::path::Path;
 
 const READINESS: [&str; 4] = ["drill", "run", "readiness", "-o=json"];
@@ -89,11 +90,11 @@ fn a_ready_cluster_is_recovered(backend: &str, version: &str) {
     passes_and_both_recoveries_succeed(&cluster, || has_keys(&cluster, &[]));
 }
 
-cases!(a_ready_cluster_is_recovered { zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11") });
+cases!(a_ready_cluster_is_recovered { zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul()) });
 
 #[test]
 fn each_mistake_of_the_config_file_fails_the_drill_and_the_recovery() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let backup = save_backup(&cluster, &[]);
     let edit = |name: &str, from: &str, to: &str| config_with(&cluster, name, &[(from, to)]);
@@ -140,7 +141,7 @@ fn each_mistake_of_the_config_file_fails_the_drill_and_the_recovery() {
 
 #[test]
 fn a_backup_must_exist_open_and_be_of_this_cluster() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     assert_obstacle(cluster.run(&READINESS), "no place for its backups", "`snapshots`");
     let config =
         config_with(&cluster, "kept.toml", &[("\nendpoints =", "\nsnapshots = 'kept'\nendpoints =")]);
@@ -162,7 +163,7 @@ fn a_backup_must_exist_open_and_be_of_this_cluster() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     std::fs::write(&damaged, bytes).expect("written");
-    let other = Cluster::etcd_with("3.6.16", 1, &["--name=other"]);
+    let other = Cluster::etcd_with(versions::etcd(), 1, &["--name=other"]);
     let foreign = save_backup(&other, &[]);
     assert_obstacle(drill(&cluster, &config, &damaged), "damaged", "quorate backup");
     assert_obstacle(drill(&cluster, &config, &foreign), "cluster", "");
@@ -175,7 +176,7 @@ fn a_backup_must_exist_open_and_be_of_this_cluster() {
 
 #[test]
 fn a_user_of_etcd_needs_the_role_root() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let ctl = Ctl::new(&cluster, 0);
     for words in [
         &["user", "add", "root:pw"][..],
@@ -215,12 +216,12 @@ fn a_token_of_consul_needs_management_rights() {
 
 #[test]
 fn over_ssh_a_login_must_work_and_this_machine_needs_a_server() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let backup = save_backup(&cluster, &[]);
     let ssh = Ssh::to(&cluster, |member| format!("box-{member}"));
     let drill = || ssh.run(&cluster, &[&READINESS[..], &["--snapshot", &backup]].concat());
-    ssh.has(&cluster.program().replace("3.6.16", "3.5.35"));
+    ssh.has(&cluster.program().replace(versions::etcd(), "3.5.35"));
     assert_obstacle(drill(), "has version 3.5.35", "PATH");
     std::fs::remove_file(cluster.home.path("bin/etcd")).expect("removed");
     ssh.has(cluster.program());
@@ -233,7 +234,8 @@ fn over_ssh_a_login_must_work_and_this_machine_needs_a_server() {
 fn a_full_or_read_only_disk_is_an_obstacle_as_root() {
     let home = crate::common::Home::new();
     let disk = SmallDisk::mount(&home.path("disk"), "700m");
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--dir", &disk.path.join("lab").display().to_string()]);
+    let cluster =
+        Cluster::etcd_with(versions::etcd(), 3, &["--dir", &disk.path.join("lab").display().to_string()]);
     cluster.wait_for_quorum_state("healthy");
     let backup = save_backup(&cluster, &[]);
     let mount = |words: &[&str], path: &Path| {
@@ -254,7 +256,7 @@ fn a_full_or_read_only_disk_is_an_obstacle_as_root() {
 
 #[test]
 fn a_newer_backup_of_another_program_is_not_passed_over_in_silence() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let config =
         config_with(&cluster, "kept.toml", &[("\nendpoints =", "\nsnapshots = 'kept'\nendpoints =")]);
     std::fs::create_dir(cluster.home.path("kept")).expect("created");
@@ -277,7 +279,7 @@ fn a_newer_backup_of_another_program_is_not_passed_over_in_silence() {
 fn a_log_directory_of_zookeeper_must_be_declared_and_right() {
     let home = crate::common::Home::new();
     let logs = home.path("logs").display().to_string();
-    let cluster = Cluster::zookeeper("3.9.5", 1, &[&format!("--server-arg=dataLogDir={logs}")]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[&format!("--server-arg=dataLogDir={logs}")]);
     let declare = |dir: &str| {
         config_with(&cluster, "own.toml", &[("\ndata_dir =", &format!("\nwal_dir = {dir:?}\ndata_dir ="))])
     };

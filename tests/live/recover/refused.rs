@@ -6,6 +6,7 @@ use super::oracle::{data_dir, files, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
 use crate::small_disk::SmallDisk;
+use crate::versions;
 use std::path::{Path, PathBuf};
 
 type Disk = Vec<(PathBuf, Vec<u8>)>;
@@ -28,7 +29,7 @@ fn assert_refused(cluster: &Cluster, before: &Disk, ran: CommandResult, words: &
 
 #[test]
 fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
@@ -75,7 +76,7 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
 /// Everything of quorate's own is on it.
 #[test]
 fn a_disk_without_room_is_refused_as_root() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let before = disk(&cluster, 0);
     let small = SmallDisk::mount(&cluster.home.path("small"), "16k");
     let mut run = cluster.home.quorate();
@@ -86,7 +87,7 @@ fn a_disk_without_room_is_refused_as_root() {
 
 #[test]
 fn a_run_before_the_last_is_over_a_wrong_tool_and_a_journal_of_another_cluster_are_refused() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
@@ -133,7 +134,7 @@ fn a_run_before_the_last_is_over_a_wrong_tool_and_a_journal_of_another_cluster_a
 #[test]
 fn a_server_that_is_still_ending_while_it_is_looked_at_does_not_refuse_the_plan_as_root() {
     crate::needs::root();
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     signal(&cluster, "-KILL", &[1]);
     signal(&cluster, "-STOP", &[2]);

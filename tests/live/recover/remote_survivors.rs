@@ -8,6 +8,7 @@ use super::ssh::Ssh;
 use super::unapplied_entries::{crashed_under_load, running_with_a_tail, runs_on_a_copy};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use serde_json::Value;
 
 fn ssh(cluster: &Cluster) -> Ssh {
@@ -22,7 +23,7 @@ fn steps(plan: &Value) -> Vec<String> {
 
 #[test]
 fn what_a_crashed_survivor_holds_is_fetched_replayed_and_not_lost_however_often_it_is_killed() {
-    let (cluster, oracle, survivor) = crashed_under_load("3.6.16");
+    let (cluster, oracle, survivor) = crashed_under_load(versions::etcd());
     let ssh = ssh(&cluster);
     let (name, dir) = (format!("n{}", survivor + 1), data_dir(&cluster, survivor));
     let before = files(&dir);

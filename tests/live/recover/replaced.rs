@@ -4,9 +4,8 @@ use super::helpers::{Running, config_with, lose_two, stuck};
 use super::oracle::{Ctl, data_dir};
 use crate::cluster::Cluster;
 use crate::common::url;
+use crate::versions;
 use std::os::unix::fs::PermissionsExt;
-
-const VERSION: &str = "3.6.16";
 
 /// A server that no lab knows, with its start, stop and status commands, as the config file declares it.
 fn declare_new_machine(cluster: &Cluster, name: &str, client: &str, peer: &str) -> String {
@@ -35,7 +34,7 @@ fn declare_new_machine(cluster: &Cluster, name: &str, client: &str, peer: &str) 
 
 #[test]
 fn a_new_machine_takes_the_place_of_a_lost_one() {
-    let cluster = Cluster::etcd(VERSION, 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     Ctl::new(&cluster, 0).does(&["put", "before", "1"]);
     lose_two(&cluster);
@@ -70,7 +69,7 @@ fn config_without_lost_members(cluster: &Cluster) -> String {
 
 #[test]
 fn the_operator_is_asked_about_members_that_cannot_be_seen() {
-    let cluster = stuck(VERSION, &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let config = config_without_lost_members(&cluster);
     let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", &config]);
     run.says("Type `n2 n3` if these members are dead");
@@ -97,7 +96,7 @@ fn the_operator_is_asked_about_members_that_cannot_be_seen() {
 
 #[test]
 fn without_an_answer_about_unseen_members_the_recovery_is_refused() {
-    let cluster = stuck(VERSION, &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let config = config_without_lost_members(&cluster);
     let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", &config]);
     run.says("if these members are dead");

@@ -7,6 +7,7 @@ use super::ssh::Ssh;
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
 use crate::consul::WITH_WAL;
+use crate::versions;
 use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::HttpClient;
@@ -205,7 +206,7 @@ fn two_lost_disks(backend: &str, version: &str) {
 
 cases!(two_lost_disks {
     zookeeper_3_8("zookeeper", "3.8.0"),
-    consul_1_14("consul", "1.14.11"),
+    consul("consul", versions::consul()),
 } matrix {
     consul_1_13("consul", "1.13.9"),
     consul_wal("consul", WITH_WAL),
@@ -213,7 +214,8 @@ cases!(two_lost_disks {
 
 /// Before there is a quorum again, the way back gives the old files.
 fn rolled_back(backend: &str, part: &str) {
-    let (cluster, _client) = filled(backend, if backend == "consul" { "1.14.11" } else { "3.9.5" });
+    let (cluster, _client) =
+        filled(backend, if backend == "consul" { versions::consul() } else { versions::zookeeper() });
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
     let refused = cluster.run(&["recover", "plan"]).exits(4);
@@ -299,12 +301,12 @@ fn left_out_and_back(backend: &str, version: &str) {
 
 #[test]
 fn a_zookeeper_server_that_was_left_out_comes_back() {
-    left_out_and_back("zookeeper", "3.9.5");
+    left_out_and_back("zookeeper", versions::zookeeper());
 }
 
 #[test]
 fn a_consul_server_that_was_left_out_comes_back() {
-    left_out_and_back("consul", "1.14.11");
+    left_out_and_back("consul", versions::consul());
 }
 
 /// All members are on other machines.
@@ -320,18 +322,18 @@ fn from_another_machine(backend: &str, version: &str) {
 
 #[test]
 fn zookeeper_is_recovered_from_another_machine() {
-    from_another_machine("zookeeper", "3.9.5");
+    from_another_machine("zookeeper", versions::zookeeper());
 }
 
 #[test]
 fn consul_is_recovered_from_another_machine() {
-    from_another_machine("consul", "1.14.11");
+    from_another_machine("consul", versions::consul());
 }
 
 /// The servers have their logs on disks of their own, and the lost disks are only those of the data.
 #[test]
 fn zookeeper_with_separate_logs() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[]);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["--signal", "TERM", "n1", "n2", "n3"]);
     let mut config = std::fs::read_to_string(cluster.config()).expect("readable");
@@ -361,7 +363,7 @@ fn zookeeper_with_separate_logs() {
 
 #[test]
 fn zookeeper_with_tls() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--tls"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--tls"]);
     let take_lock = || {
         let lock = [
             "lock",
@@ -407,7 +409,7 @@ fn a_consul_server_that_was_restarted_without_a_leader(version: &str) {
     cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
 }
 
-cases!(a_consul_server_that_was_restarted_without_a_leader { bolt_db("1.14.11"), wal(WITH_WAL) });
+cases!(a_consul_server_that_was_restarted_without_a_leader { bolt_db(versions::consul()), wal(WITH_WAL) });
 
 /// Killed at every call of a kind, it comes to the same end.
 fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &str) {
@@ -434,15 +436,15 @@ fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &
 }
 
 fn zookeeper_is_recovered_after_kills(call: &str) {
-    killed_again_and_again("zookeeper", "3.9.5", false, call);
+    killed_again_and_again("zookeeper", versions::zookeeper(), false, call);
 }
 
 fn consul_is_recovered_after_kills(call: &str) {
-    killed_again_and_again("consul", "1.14.11", false, call);
+    killed_again_and_again("consul", versions::consul(), false, call);
 }
 
 fn consul_is_recovered_with_a_restart_after_kills(call: &str) {
-    killed_again_and_again("consul", "1.14.11", true, call);
+    killed_again_and_again("consul", versions::consul(), true, call);
 }
 
 fn a_wal_is_recovered_after_kills(call: &str) {

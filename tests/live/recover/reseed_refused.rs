@@ -4,6 +4,7 @@ use super::oracle::{data_dir, take_disks};
 use super::reseed::{Store, filled, has_keys, lose_two};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -22,7 +23,7 @@ fn follow_refusal(cluster: &Cluster, options: &[&str], reason: &str, program: &s
 
 #[test]
 fn consul_with_another_gossip_key_or_a_forgotten_peers_file() {
-    let cluster = Cluster::of("consul", "1.14.11", 3, &["--tls"]);
+    let cluster = Cluster::of("consul", versions::consul(), 3, &["--tls"]);
     cluster.wait_for_quorum_state("healthy");
     lose_two(&cluster);
     let raft = data_dir(&cluster, 0).join("raft");
@@ -43,7 +44,7 @@ fn consul_with_another_gossip_key_or_a_forgotten_peers_file() {
 /// A start with `peers.json` panics on it. A survivor that was restarted takes no snapshot that would cover it.
 #[test]
 fn consul_with_a_large_value_in_its_log_does_not_go_on_alone() {
-    let (cluster, client) = filled("consul", "1.14.11");
+    let (cluster, client) = filled("consul", versions::consul());
     assert_eq!(client.ask_consul("kv/large", Some(&[b'x'; 512 << 10])).trim(), "true");
     wait("n1 has it", || client.keys().iter().any(|key| key == "large"));
     cluster.lab("kill", &["n1", "n2", "n3"]);
@@ -68,7 +69,7 @@ fn list_logs(dir: &Path) -> Vec<PathBuf> {
 /// The ensemble has a dynamic configuration.
 #[test]
 fn zookeeper_with_damaged_files_or_a_wrong_id() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=reconfigEnabled=true"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=reconfigEnabled=true"]);
     cluster.wait_for_quorum_state("healthy");
     Store::open(cluster.endpoints()[0]).fill("w");
     lose_two(&cluster);

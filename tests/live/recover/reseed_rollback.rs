@@ -7,6 +7,7 @@ use super::reseed::{Store, filled, has_keys, lose_two};
 use crate::cluster::Cluster;
 use crate::common::wait;
 use crate::consul::WITH_WAL;
+use crate::versions;
 
 /// The option that names the last run.
 pub(crate) fn name_last_run(cluster: &Cluster) -> String {
@@ -71,7 +72,7 @@ fn roll_back_with_kills(runs: &KilledRuns) {
 
 #[test]
 fn zookeeper_returns_to_its_old_disks() {
-    roll_back_to_newer_disks("zookeeper", "3.9.5", "version-2", &[&[], &["--alone"]]);
+    roll_back_to_newer_disks("zookeeper", versions::zookeeper(), "version-2", &[&[], &["--alone"]]);
 }
 
 fn consul_returns_to_its_old_disks(version: &str) {
@@ -83,11 +84,11 @@ fn consul_returns_to_its_old_disks(version: &str) {
     );
 }
 
-cases!(consul_returns_to_its_old_disks { bolt_db("1.14.11"), wal(WITH_WAL) });
+cases!(consul_returns_to_its_old_disks { bolt_db(versions::consul()), wal(WITH_WAL) });
 
 #[test]
 fn a_write_during_the_rollback_ends_it_and_is_kept() {
-    let (cluster, _) = filled("consul", "1.14.11");
+    let (cluster, _) = filled("consul", versions::consul());
     lose_two(&cluster);
     let armed = cluster.home.path("armed");
     let put = format!("{} kv put -http-addr={} late 1", cluster.program(), cluster.endpoints()[0]);
@@ -103,7 +104,7 @@ fn a_write_during_the_rollback_ends_it_and_is_kept() {
 }
 
 fn forbids_the_rollback(path: &str, body: &str, named: &str) {
-    let (cluster, client) = filled("consul", "1.14.11");
+    let (cluster, client) = filled("consul", versions::consul());
     lose_two(&cluster);
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     client.ask_consul(path, Some(body.as_bytes()));

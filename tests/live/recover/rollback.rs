@@ -5,6 +5,7 @@ use super::interrupt::{kill_when_it_says, runs_until};
 use super::oracle::{Ctl, cluster_id, data_dir, is_gone, keys};
 use crate::cluster::{Cluster, alive};
 use crate::common::wait;
+use crate::versions;
 
 /// The process of the first member now.
 fn pid(cluster: &Cluster) -> Option<u64> {
@@ -42,7 +43,7 @@ fn run(config: &str) -> [&str; 5] {
 /// The start was written down, and no server came of it.
 #[test]
 fn a_new_cluster_that_never_answered_has_acknowledged_nothing() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = old(&cluster);
     let tried = cluster.home.path("tried");
     // The first time it starts nothing.
@@ -95,7 +96,7 @@ cases!(writes_that_clients_made_are_counted_whether_the_server_runs_or_not {
 /// A client writes after it was looked, and before the server stops.
 #[test]
 fn a_write_at_the_last_moment_is_kept_and_the_run_goes_on() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let ctl = std::path::Path::new(cluster.program()).with_file_name("etcdctl");
     let put = format!(
         "{} --endpoints={} --command-timeout=2s put w/late v; {{}}",
@@ -119,7 +120,7 @@ fn a_write_at_the_last_moment_is_kept_and_the_run_goes_on() {
 
 #[test]
 fn a_server_that_runs_and_says_nothing_is_not_taken_for_one_that_wrote_nothing() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = old(&cluster);
     runs_until(&cluster, "verify-online: done", &[]);
     kill_server(&cluster, "-STOP");
@@ -134,7 +135,7 @@ fn a_server_that_runs_and_says_nothing_is_not_taken_for_one_that_wrote_nothing()
 /// The command outlives the process that gave it.
 #[test]
 fn a_stop_that_is_under_way_is_waited_for() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = old(&cluster);
     let (begun, over) = (cluster.home.path("begun"), cluster.home.path("over"));
     let stop = format!("touch {}; sleep 4; {{}}; touch {}", begun.display(), over.display());
@@ -150,7 +151,7 @@ fn a_stop_that_is_under_way_is_waited_for() {
 
 #[test]
 fn a_finished_recovery_without_writes_is_rolled_back() {
-    let cluster = stuck("3.6.16", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = old(&cluster);
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     let run = super::reseed_rollback::name_last_run(&cluster);

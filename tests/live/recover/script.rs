@@ -4,6 +4,7 @@ use super::oracle::{Ctl, runtime};
 use super::ssh::Ssh;
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, PATIENCE};
+use crate::versions;
 use quorate::format::etcd::wal::{FIRST_SEGMENT_NAME, LogIdentity, build_first_segment};
 use quorate::plan::Plan;
 use quorate::render::script::{EtcdctlAccess, render_scripts};
@@ -276,7 +277,7 @@ cases!(a_stuck_cluster_is_recovered_by_sh {} matrix { etcd_3_4("3.4.23") });
 
 #[test]
 fn a_script_that_is_killed_goes_on() {
-    let stuck = Stuck::make("3.6.16");
+    let stuck = Stuck::make(versions::etcd());
     let before = names(&data_dir(&stuck.cluster, 0));
     stuck.run("run", false).exits(4).says(&["not confirmed", "CONFIRM="]);
     assert!(names(&data_dir(&stuck.cluster, 0)) == before, "nothing is changed without consent");
@@ -299,7 +300,7 @@ fn a_script_that_is_killed_goes_on() {
 
 #[test]
 fn a_script_that_is_killed_is_rolled_back() {
-    let stuck = Stuck::make("3.6.16");
+    let stuck = Stuck::make(versions::etcd());
     // The locks are ended, which is no write of a client.
     stuck.kill_at("15: ");
     stuck.run("rollback", true).exits(0).says(&["as it was before"]);
@@ -375,7 +376,7 @@ fn scripts_of_several_hosts_wait_for_one_another() {
 
 #[test]
 fn a_script_refuses_a_cluster_that_writes_again() {
-    let stuck = Stuck::make("3.6.16");
+    let stuck = Stuck::make(versions::etcd());
     // The dead come back with their disks: there is a quorum again.
     for member in [1, 2] {
         let dir = data_dir(&stuck.cluster, member);
@@ -444,7 +445,7 @@ fn a_cluster_whose_space_is_used_up_is_recovered_by_sh() {
 
 #[test]
 fn what_no_shell_can_do_is_refused_with_what_can() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     let ctl = Ctl::new(&cluster, 0);
     ctl.does(&["user", "add", "root:pw"]);

@@ -4,13 +4,14 @@ use super::helpers::with_command;
 use super::oracle::{Ctl, data_dir, roles, sees_leader, signal};
 use super::script::Stuck;
 use crate::cluster::Cluster;
+use crate::versions;
 use std::path::Path;
 use std::process::Command;
 
 /// A leader that has lost its followers takes up to two election timeouts to step down.
 #[test]
 fn a_script_waits_until_the_survivor_sees_no_leader() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--election-timeout=3000"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--server-arg=--election-timeout=3000"]);
     let (leader, others) = roles(&cluster);
     let survivor = Ctl::new(&cluster, leader);
     let status = survivor.does(&["endpoint", "status", "-w", "fields"]);
@@ -30,7 +31,7 @@ fn a_script_waits_until_the_survivor_sees_no_leader() {
 /// A server with an empty log has acknowledged nothing, so nothing is lost.
 #[test]
 fn a_new_cluster_that_never_answered_does_not_forbid_the_way_back() {
-    let stuck = Stuck::of(Cluster::etcd("3.6.16", 3), fails_once);
+    let stuck = Stuck::of(Cluster::etcd(versions::etcd(), 3), fails_once);
     stuck.run("run", true).exits(2).says(&["Start n1 as the new cluster"]);
     stuck.run("rollback", true).exits(0).says(&["as it was before"]);
     let dir = data_dir(&stuck.cluster, 0).display().to_string();

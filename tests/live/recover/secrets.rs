@@ -4,6 +4,7 @@
 use super::oracle::{Ctl, data_dir, files, roles, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::fs::File;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
@@ -77,7 +78,7 @@ fn has_no_secret(dir: &Path) -> usize {
 
 #[test]
 fn no_secret_leaves_quorate() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let (leader, others) = roles(&cluster);
     let ctl = Ctl::new(&cluster, leader);
     ctl.does(&["put", "key", "CANARY-value"]);

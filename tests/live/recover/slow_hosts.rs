@@ -2,10 +2,11 @@
 
 use super::reseed::{filled, has_keys, lose_two};
 use super::ssh::Ssh;
+use crate::versions;
 
 #[test]
 fn a_slow_host_is_waited_for_or_refused_but_never_left_out() {
-    let (cluster, _client) = filled("consul", "1.14.11");
+    let (cluster, _client) = filled("consul", versions::consul());
     let ssh = Ssh::to(&cluster, |member| format!("box-{member}"));
     let program = cluster.home.path("bin/ssh");
     let script = std::fs::read_to_string(&program).expect("readable");

@@ -7,6 +7,7 @@ use super::stuck::{lose_two, write_until_stuck, written};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, variable, wait};
 use crate::host::sshd::Sshd;
+use crate::versions;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
@@ -92,7 +93,7 @@ impl Remote {
 
 #[test]
 fn members_on_other_hosts_are_recovered_killed_and_resumed() {
-    let remote = Remote::new(Cluster::etcd("3.6.16", 3));
+    let remote = Remote::new(Cluster::etcd(versions::etcd(), 3));
     let cluster = &remote.cluster;
     let acknowledged = write_until_stuck(cluster, || lose_two(cluster));
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
@@ -139,7 +140,7 @@ fn on_other_hosts_the_way_back_is_open_and_one_that_cannot_be_reached_is_not_tak
 
 #[test]
 fn a_host_that_stops_answering_in_the_middle_of_a_step_is_named_and_the_run_goes_on_later() {
-    let remote = Remote::new(stuck("3.6.16", &[]));
+    let remote = Remote::new(stuck(versions::etcd(), &[]));
     let cluster = &remote.cluster;
     let begun = cluster.home.path("begun");
     let stop = format!("[ -e {0} ] || {{ touch {0}; sleep 20; }}; {{}}", begun.display());

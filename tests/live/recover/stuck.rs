@@ -4,6 +4,7 @@ use super::interrupt::runs_until;
 use super::oracle::{cluster_id, data_dir, files, runtime, take_disks};
 use crate::cluster::Cluster;
 use crate::common::PATIENCE;
+use crate::versions;
 use quorate::transport::Deadline;
 use std::time::Duration;
 
@@ -83,7 +84,7 @@ for_each_etcd!(two_of_three_lost_for_good_are_recovered);
 
 #[test]
 fn a_cluster_that_can_be_saved_otherwise_is_refused_and_nothing_is_changed() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_for_quorum_state("healthy");
     cluster.run(&["recover", "run", "--yes"]).exits(4).says(&["has a quorum", "member replace"]);
     cluster.lab("kill", &["n2", "n3"]);
@@ -104,7 +105,7 @@ fn a_cluster_that_can_be_saved_otherwise_is_refused_and_nothing_is_changed() {
 }
 
 fn a_run_that_is_killed(back: bool) {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let acknowledged = write_until_stuck(&cluster, || lose_two(&cluster));
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
     runs_until(&cluster, "start-n1: done", &[]);

@@ -9,6 +9,7 @@ use super::ssh::Ssh;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
 use crate::upkeep::clients::Clients;
+use crate::versions;
 use serde_json::Value;
 use std::path::PathBuf;
 
@@ -63,9 +64,9 @@ fn a_colleague_resumes(system: &str, version: &str, last_words: &str) {
     cluster.run(&["restart", "--dry-run"]).exits(0);
 }
 cases!(a_colleague_resumes {
-    etcd("etcd", "3.6.16", "aside-data-n1: done"),
-    zookeeper("zookeeper", "3.9.5", "fence-n3: done"),
-    consul("consul", "1.14.11", "fence-n3: done"),
+    etcd("etcd", versions::etcd(), "aside-data-n1: done"),
+    zookeeper("zookeeper", versions::zookeeper(), "fence-n3: done"),
+    consul("consul", versions::consul(), "fence-n3: done"),
 });
 
 /// Each step is taken from a machine that has never seen the run.
@@ -89,11 +90,11 @@ fn it_changes_hands_in_each_step(system: &str, version: &str) {
     verify_recovered(&cluster, clients);
 }
 cases!(it_changes_hands_in_each_step {
-    etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 fn the_first_operator_stops_when_a_colleague_has_rolled_back(last_words: &str) {
-    let cluster = super::helpers::stuck("3.6.16", &[]);
+    let cluster = super::helpers::stuck(versions::etcd(), &[]);
     let mut first = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);
     first.says(last_words);
     first.signal("-STOP");
@@ -112,7 +113,7 @@ cases!(the_first_operator_stops_when_a_colleague_has_rolled_back {
 
 #[test]
 fn the_copy_has_no_command_and_brings_no_path() {
-    let (cluster, clients) = lose_quorum("etcd", "3.6.16");
+    let (cluster, clients) = lose_quorum("etcd", versions::etcd());
     let config = config_with_command(&cluster, "secret.toml", "n2", "start", "TOKEN=swordfish false");
     with(&cluster, &config, &["recover", "run", "--yes"]).exits(75);
     let copies = list_copies(&cluster);
@@ -135,7 +136,7 @@ fn the_copy_has_no_command_and_brings_no_path() {
 
 #[test]
 fn over_ssh_a_colleague_logs_in_by_other_names() {
-    let (cluster, clients) = lose_quorum("etcd", "3.6.16");
+    let (cluster, clients) = lose_quorum("etcd", versions::etcd());
     let ssh = Ssh::to(&cluster, |member| format!("box-{member}"));
     ssh.has(cluster.program());
     kill_when_it_says(ssh.quorate(&cluster, &["recover", "run", "--yes"]), "aside-data-n1: done");
@@ -148,7 +149,7 @@ fn over_ssh_a_colleague_logs_in_by_other_names() {
 
 #[test]
 fn of_two_colleagues_who_confirm_at_once_one_takes_it() {
-    let (cluster, clients) = lose_quorum("etcd", "3.6.16");
+    let (cluster, clients) = lose_quorum("etcd", versions::etcd());
     let id = cluster.run(&["recover", "plan", "-o", "json"]).exits(0).json()["cluster_id"].take();
     // The steps before this one depend on whether the survivor has applied the last write.
     kill_when_it_says(command_elsewhere(&cluster, &["recover", "run", "--yes"]), "aside-data-n1: done");

@@ -6,6 +6,7 @@ use super::reseed::{Store, filled, has_keys, lose_two, take_token};
 use crate::cluster::Cluster;
 use crate::common::wait;
 use crate::consul::{Secured, WITH_WAL};
+use crate::versions;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -58,17 +59,17 @@ fn one_backup_is_restored_twice(backend: &str, version: &str, members: &[&str]) 
 }
 
 cases!(one_backup_is_restored_twice {
-    etcd_3_6("etcd", "3.6.16", &["n1"]),
+    etcd("etcd", versions::etcd(), &["n1"]),
     etcd_3_4("etcd", "3.4.23", &["n1"]),
-    zookeeper("zookeeper", "3.9.5", &["n1", "n2", "n3"]),
-    consul("consul", "1.14.11", &["n1"]),
+    zookeeper("zookeeper", versions::zookeeper(), &["n1", "n2", "n3"]),
+    consul("consul", versions::consul(), &["n1"]),
 });
 
 /// As after a restore on a machine whose clock was decades ahead.
 #[test]
 fn a_backup_that_is_ahead_of_the_clock_needs_stopped_jobs() {
     let members = ["n1", "n2", "n3"];
-    let cluster = Cluster::of("zookeeper", "3.9.5", 3, &[]);
+    let cluster = Cluster::of("zookeeper", versions::zookeeper(), 3, &[]);
     cluster.lab("kill", &members);
     for member in 0..3 {
         std::fs::write(data_dir(&cluster, member).join("version-2/acceptedEpoch"), "1000000000")
@@ -172,11 +173,11 @@ fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch(version: &str) {
     recover_lagging_survivor(&cluster, "restarts");
 }
 
-cases!(a_consul_survivor_that_lagged_restarts_with_a_new_epoch { bolt_db("1.14.11") } matrix { wal(WITH_WAL) });
+cases!(a_consul_survivor_that_lagged_restarts_with_a_new_epoch { bolt_db(versions::consul()) } matrix { wal(WITH_WAL) });
 
 #[test]
 fn tokens_grow_if_a_consul_survivor_has_missed_the_first_lock() {
-    recover_lagging_survivor(&Cluster::of("consul", "1.14.11", 3, &[]), "unchanged");
+    recover_lagging_survivor(&Cluster::of("consul", versions::consul(), 3, &[]), "unchanged");
 }
 
 /// Its token has only the rights that the hint of `lock exec` names, so it cannot create the first epoch.
@@ -233,7 +234,7 @@ fn other_consul_servers_start_with_a_backup_and_higher_tokens() {
     original.run(&["snapshot", "save", "--to", &backup]).exits(0);
     client.fill("later");
     let old = take_token(&original, original.endpoints()[0]);
-    let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
+    let cluster = Cluster::of("consul", versions::consul(), 3, &[]);
     cluster.lab("kill", &["n1", "n2", "n3"]);
     take_disks(&cluster, &[0, 1, 2]);
     let new = take_token_in_killed_recovery(
@@ -254,7 +255,7 @@ fn other_consul_servers_start_with_a_backup_and_higher_tokens() {
 /// Its log has writes from after the backup, and its vote is needed.
 #[test]
 fn an_old_consul_disk_does_not_outvote_a_restored_server() {
-    let (cluster, client) = filled("consul", "1.14.11");
+    let (cluster, client) = filled("consul", versions::consul());
     let backup = cluster.home.path("backup.snap").display().to_string();
     cluster.run(&["snapshot", "save", "--to", &backup]).exits(0);
     client.fill("lost");

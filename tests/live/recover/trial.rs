@@ -6,6 +6,7 @@ use super::oracle::{Ctl, runtime};
 use super::reseed::{LONG_SESSIONS, Store};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
+use crate::versions;
 use etcd_client::{Client, CompactionOptions, ConnectOptions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -88,7 +89,7 @@ for_each_etcd!(history_above_the_quota_is_compacted_and_keys_above_it_are_refuse
 
 #[test]
 fn a_backup_with_the_alarm_nospace_is_tried_without_it() {
-    let cluster = Cluster::etcd_with("3.6.16", 1, &[QUOTA]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &[QUOTA]);
     runtime().block_on(async {
         let mut client = cluster.client().await;
         let mut revision = 0;
@@ -164,14 +165,14 @@ fn a_changed_password_needs_both_logins(version: &str, members: usize) {
         .for_each(|member| assert!(Ctl::new(&cluster, member).user("root:old").keys("/app/").is_empty()));
 }
 
-cases!(a_changed_password_needs_both_logins { etcd_3_6("3.6.16", 1) } matrix {
+cases!(a_changed_password_needs_both_logins { etcd(versions::etcd(), 1) } matrix {
     etcd_3_4("3.4.23", 3),
     etcd_3_7("3.7.3", 3),
 });
 
 #[test]
 fn the_name_of_a_client_certificate_must_be_a_user_of_the_backup() {
-    let cluster = Cluster::etcd_with("3.6.16", 1, &["--tls"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &["--tls"]);
     let ctl = Ctl::new(&cluster, 0);
     ctl.does(&["user", "add", "root:pw"]);
     ctl.does(&["user", "grant-role", "root", "root"]);
@@ -189,7 +190,8 @@ fn the_name_of_a_client_certificate_must_be_a_user_of_the_backup() {
 
 #[test]
 fn the_name_of_a_client_certificate_is_not_a_login_without_client_cert_auth() {
-    let cluster = Cluster::etcd_with("3.6.16", 1, &["--tls", "--server-arg=--client-cert-auth=false"]);
+    let cluster =
+        Cluster::etcd_with(versions::etcd(), 1, &["--tls", "--server-arg=--client-cert-auth=false"]);
     let ctl = Ctl::new(&cluster, 0);
     for user in ["root", "quorate"] {
         ctl.does(&["user", "add", &format!("{user}:pw")]);
@@ -207,7 +209,7 @@ fn the_name_of_a_client_certificate_is_not_a_login_without_client_cert_auth() {
 /// No backup is known that passes the checks of its file and ends a real server, so a script ends in its place.
 #[test]
 fn a_backup_is_refused_for_an_exit_only_if_the_server_starts_without_it() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let backup = save(&cluster, "good.db", &[]);
     let real = Path::new(cluster.program());
     std::os::unix::fs::symlink(real.with_file_name("etcdutl"), cluster.home.path("etcdutl")).expect("a link");
@@ -238,7 +240,7 @@ fn a_backup_is_refused_for_an_exit_only_if_the_server_starts_without_it() {
 
 #[test]
 fn a_backup_of_zookeeper_is_tried_and_compared() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &LONG_SESSIONS);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &LONG_SESSIONS);
     cluster.wait_for_quorum_state("healthy");
     let good = save(&cluster, "good", &[]);
     wait("a write", || Store::open(cluster.endpoints()[0]).put("wrong"));
@@ -259,7 +261,7 @@ fn create_token(cluster: &Cluster, grant: &str) -> String {
 
 #[test]
 fn a_newer_token_of_consul_needs_one_of_the_backup() {
-    let cluster = Cluster::of("consul", "1.14.11", 1, &["--tls", "--no-client-cert-auth"]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &["--tls", "--no-client-cert-auth"]);
     let weak = write_secret(&cluster, "weak", &create_token(&cluster, "-service-identity=web"));
     let old = write_secret(&cluster, "old", &create_token(&cluster, "-policy-name=global-management"));
     let backup = save(&cluster, "old.snap", &[]);

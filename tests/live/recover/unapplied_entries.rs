@@ -6,6 +6,7 @@ use super::interrupt::runs_until;
 use super::oracle::{Ctl, Oracle, Writers, cluster_id, data_dir, roles, sees_leader, signal, take_disks};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use serde_json::Value;
 use std::time::Duration;
 
@@ -26,7 +27,7 @@ for_each_etcd!(nothing_acknowledged_is_lost_in_a_crash);
 /// A leader that has lost its followers writes to its log until it steps down, also after the plan was made.
 #[test]
 fn entries_that_are_written_after_the_plan_are_kept_too() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--election-timeout=8000"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--server-arg=--election-timeout=8000"]);
     let (leader, others) = roles(&cluster);
     signal(&cluster, "-KILL", &others);
     take_disks(&cluster, &others);

@@ -9,6 +9,7 @@ use super::reseed::{LONG_SESSIONS, Store};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
 use crate::consul::WITH_WAL;
+use crate::versions;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -28,9 +29,9 @@ impl World {
     /// Besides the systems, `backend` can be `consul_wal`, or `consul_mixed`: there n3 has BoltDB.
     pub(super) fn healthy(backend: &'static str) -> World {
         let cluster = match backend {
-            "etcd" => Cluster::etcd("3.6.16", 3),
-            "zookeeper" => Cluster::zookeeper("3.9.5", 3, &LONG_SESSIONS),
-            "consul" => Cluster::of(backend, "1.14.11", 3, &[]),
+            "etcd" => Cluster::etcd(versions::etcd(), 3),
+            "zookeeper" => Cluster::zookeeper(versions::zookeeper(), 3, &LONG_SESSIONS),
+            "consul" => Cluster::of(backend, versions::consul(), 3, &[]),
             _ => Cluster::of("consul", WITH_WAL, 3, &[]),
         };
         if backend == "consul_mixed" {

@@ -8,6 +8,7 @@ use super::saved::{start_filled, start_with_random_megabytes};
 use super::{Follower, REPOSITORY, Vault, finish};
 use crate::cluster::Cluster;
 use crate::common::{url, wait};
+use crate::versions;
 use std::process::Command;
 use std::time::Duration;
 
@@ -116,7 +117,7 @@ fn a_large_upload_survives_faults_of_its_parts_and_a_slow_link() {
 
 #[test]
 fn the_trial_write_finds_out_how_a_store_is_written_to() {
-    let (vault, cluster) = (Vault::start(), start_filled("etcd", "3.6.16"));
+    let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
     let proxy = FaultyProxy::start(&vault);
     let save = || proxy.run(vault.save(&cluster).env("AWS_SKIP_SIGNATURE", "true"));
     vault.allow_anonymous(&WRITER_RIGHTS);
@@ -181,7 +182,7 @@ fn an_error_names_its_cause() {
 
 #[test]
 fn a_shipper_starts_without_its_store_and_repeats_a_hung_upload() {
-    let (vault, cluster) = (Vault::start(), start_filled("etcd", "3.6.16"));
+    let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
     let without_store = follow(&vault, &cluster, &url());
     without_store.wait_for("nothing listens on that port");
     without_store.stop();

@@ -5,6 +5,7 @@ use crate::cluster::{Cluster, server_dir};
 use crate::common::{free_address, url, wait};
 use crate::recover::helpers::config_with;
 use crate::recover::oracle::runtime;
+use crate::versions;
 use etcd_client::{Client, CompactionOptions, DeleteOptions, GetOptions, PutOptions, Txn, TxnOp};
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
@@ -219,7 +220,7 @@ fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64, away
 }
 
 cases!(a_seeded_history_is_rebuilt_through_all_faults {
-    etcd_3_6("3.6.16", 1, 0),
+    etcd(versions::etcd(), 1, 0),
 } matrix {
     etcd_3_4("3.4.23", 2, 0),
     etcd_3_5("3.5.35", 3, 60),
@@ -228,7 +229,7 @@ cases!(a_seeded_history_is_rebuilt_through_all_faults {
 
 #[test]
 fn a_compacted_gap_is_shown_and_pruning_keeps_what_a_moment_needs() {
-    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let (vault, cluster) = (Vault::start(), Cluster::etcd(versions::etcd(), 1));
     let mut work = Workload::new(&cluster, 5);
     let follower = vault.follow(&cluster, &[]);
     follower.wait_for("saved s3://");
@@ -265,12 +266,12 @@ fn a_compacted_gap_is_shown_and_pruning_keeps_what_a_moment_needs() {
     follower.wait_for("users or members have changed");
     follower.stop();
     vault.run(&["snapshot", "prune", REPOSITORY, "--keep-days=1", "--yes"]).exits(0);
-    work.assert_rebuilt(&vault, "3.6.16", before);
+    work.assert_rebuilt(&vault, versions::etcd(), before);
     vault
         .run(&["snapshot", "prune", REPOSITORY, "--keep=2", "--yes"])
         .exits(0)
         .prints(&["deleted", "quorate-changes/"]);
-    work.assert_rebuilt(&vault, "3.6.16", after);
+    work.assert_rebuilt(&vault, versions::etcd(), after);
     vault
         .run(&["snapshot", "rebuild", REPOSITORY, "old.db", "--to-revision", &before.to_string()])
         .exits(2)
@@ -279,7 +280,7 @@ fn a_compacted_gap_is_shown_and_pruning_keeps_what_a_moment_needs() {
 
 #[test]
 fn the_second_before_a_mistake_is_found_and_recovered() {
-    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let (vault, cluster) = (Vault::start(), Cluster::etcd(versions::etcd(), 1));
     let mut work = Workload::new(&cluster, 6);
     let follower = vault.follow(&cluster, &[]);
     follower.wait_for("saved s3://");
@@ -310,7 +311,7 @@ fn the_second_before_a_mistake_is_found_and_recovered() {
 
 #[test]
 fn a_repository_is_used_if_it_is_newer_than_the_survivor() {
-    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 3));
+    let (vault, cluster) = (Vault::start(), Cluster::etcd(versions::etcd(), 3));
     cluster.wait_for_quorum_state("healthy");
     let mut work = Workload::new(&cluster, 7);
     let follower = vault.follow(&cluster, &[]);
@@ -340,7 +341,7 @@ fn a_repository_is_used_if_it_is_newer_than_the_survivor() {
 
 #[test]
 fn a_cluster_that_serves_goes_back_twice_while_it_is_followed() {
-    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let (vault, cluster) = (Vault::start(), Cluster::etcd(versions::etcd(), 1));
     let mut work = Workload::new(&cluster, 8);
     let follower = vault.follow(&cluster, &[]);
     follower.wait_for("saved s3://");

@@ -8,6 +8,7 @@ use crate::recover::helpers::{config_with, lose_two};
 use crate::recover::oracle::data_dir;
 use crate::recover::reseed::Store;
 use crate::recover::reseed_rollback::name_last_run;
+use crate::versions;
 
 /// Returns the position after them.
 fn put_keys(cluster: &Cluster, prefix: &str) -> i64 {
@@ -59,8 +60,8 @@ fn a_rollback_is_no_loss_of_data(backend: &str, version: &str, members: usize) {
 }
 
 cases!(a_rollback_is_no_loss_of_data {
-    etcd("etcd", "3.6.16", 1),
-    zookeeper("zookeeper", "3.9.5", 3),
+    etcd("etcd", versions::etcd(), 1),
+    zookeeper("zookeeper", versions::zookeeper(), 3),
 });
 
 /// Soon after a first recovery, the second one raises the position by little.
@@ -102,17 +103,17 @@ fn a_survivor_wins_over_the_cluster_that_was_rolled_back(backend: &str, version:
 }
 
 cases!(a_survivor_wins_over_the_cluster_that_was_rolled_back {
-    etcd("etcd", "3.6.16", 1),
-    zookeeper("zookeeper", "3.9.5", 1),
-    consul("consul", "1.14.11", 1),
-    second_recovery_of_etcd("etcd", "3.6.16", 2),
-    second_recovery_of_zookeeper("zookeeper", "3.9.5", 2),
-    second_recovery_of_consul("consul", "1.14.11", 2),
+    etcd("etcd", versions::etcd(), 1),
+    zookeeper("zookeeper", versions::zookeeper(), 1),
+    consul("consul", versions::consul(), 1),
+    second_recovery_of_etcd("etcd", versions::etcd(), 2),
+    second_recovery_of_zookeeper("zookeeper", versions::zookeeper(), 2),
+    second_recovery_of_consul("consul", versions::consul(), 2),
 });
 
 #[test]
 fn old_servers_of_consul_that_return_are_a_loss_only_if_clients_have_written() {
-    let (vault, cluster) = (Vault::start(), Cluster::of("consul", "1.14.11", 1, &[]));
+    let (vault, cluster) = (Vault::start(), Cluster::of("consul", versions::consul(), 1, &[]));
     let write = |key: &str| wait("a write", || Store::open(cluster.endpoints()[0]).put(key));
     let save = || finish(&mut vault.save(&cluster));
     let go_back = || {
@@ -146,7 +147,7 @@ fn old_servers_of_consul_that_return_are_a_loss_only_if_clients_have_written() {
 #[test]
 fn after_a_wipe_of_zookeeper_the_offer_is_the_last_shipped_change() {
     let one_voter = ["--server-arg=standaloneEnabled=false"];
-    let (vault, cluster) = (Vault::start(), Cluster::zookeeper("3.9.5", 1, &one_voter));
+    let (vault, cluster) = (Vault::start(), Cluster::zookeeper(versions::zookeeper(), 1, &one_voter));
     cluster.wait_for_quorum_state("healthy");
     put_keys(&cluster, "a");
     let follower = vault.follow(&cluster, &["--every=1h"]);

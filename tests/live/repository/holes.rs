@@ -5,6 +5,7 @@ use super::{Vault, finish};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, wait};
 use crate::recover::helpers::config_with;
+use crate::versions;
 
 /// A cluster whose config file names the directory `repo` and the file `recipients` of the vault.
 struct Configured<'a> {
@@ -15,7 +16,7 @@ struct Configured<'a> {
 
 impl<'a> Configured<'a> {
     fn start(vault: &'a Vault) -> Configured<'a> {
-        let cluster = Cluster::etcd("3.6.16", 1);
+        let cluster = Cluster::etcd(versions::etcd(), 1);
         vault.shell(&format!("mkdir -p repo; echo {} > recipients", vault.recipient));
         let (repo, keys) = (vault.home.path("repo"), vault.home.path("recipients"));
         let lines = format!("snapshots = {repo:?}\nencrypt_to = [{keys:?}]\nbackend = ");

@@ -4,6 +4,7 @@ use super::{REPOSITORY, Vault, mark_time, recover_from_store};
 use crate::cluster::Cluster;
 use crate::common::wait;
 use crate::recover::reseed::Store;
+use crate::versions;
 
 /// Saves with `snapshot save`, and returns the path and the zxid.
 fn save_plain(cluster: &Cluster, name: &str) -> (String, i64) {
@@ -14,7 +15,8 @@ fn save_plain(cluster: &Cluster, name: &str) -> (String, i64) {
 
 #[test]
 fn zookeeper_has_the_same_tree_at_each_moment_across_epochs() {
-    let (vault, cluster) = (Vault::start(), Cluster::zookeeper("3.9.5", 3, &["--server-arg=snapCount=100"]));
+    let (vault, cluster) =
+        (Vault::start(), Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=snapCount=100"]));
     cluster.wait_for_quorum_state("healthy");
     let follower = vault.follow(&cluster, &[]);
     follower.wait_for("saved s3://");
@@ -49,7 +51,7 @@ fn zookeeper_has_the_same_tree_at_each_moment_across_epochs() {
 
 #[test]
 fn zookeeper_writes_just_before_an_unseen_election_are_not_taken_for_shipped() {
-    let (vault, cluster) = (Vault::start(), Cluster::zookeeper("3.9.5", 3, &[]));
+    let (vault, cluster) = (Vault::start(), Cluster::zookeeper(versions::zookeeper(), 3, &[]));
     cluster.wait_for_quorum_state("healthy");
     // Only a leader reports an epoch without a transaction. The shipper must read the next one, and n1 has the lowest id.
     cluster.lab("kill", &["n1"]);
@@ -77,7 +79,7 @@ fn zookeeper_writes_just_before_an_unseen_election_are_not_taken_for_shipped() {
 
 #[test]
 fn consul_is_saved_when_it_has_changed_and_rebuilt_from_the_last_snapshot() {
-    let (vault, cluster) = (Vault::start(), Cluster::of("consul", "1.14.11", 1, &[]));
+    let (vault, cluster) = (Vault::start(), Cluster::of("consul", versions::consul(), 1, &[]));
     let store = Store::open(cluster.endpoints()[0]);
     wait("a write", || store.put("first"));
     let follower = vault.follow(&cluster, &["--every=200ms"]);

@@ -4,6 +4,7 @@ use super::{REPOSITORY, Running, Vault, finish, recover_from_store};
 use crate::cluster::Cluster;
 use crate::common::wait;
 use crate::drill_restore::fill_and_save;
+use crate::versions;
 use std::process::Stdio;
 
 pub(super) fn start_filled(backend: &str, version: &str) -> Cluster {
@@ -14,7 +15,7 @@ pub(super) fn start_filled(backend: &str, version: &str) -> Cluster {
 
 /// An etcd with one key for each.
 pub(super) fn start_with_random_megabytes(count: usize) -> Cluster {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     crate::recover::oracle::runtime().block_on(async {
         let mut client = cluster.client().await;
         for number in 0..count {
@@ -60,15 +61,15 @@ fn a_snapshot_comes_back_with_and_without_quorate(backend: &str, version: &str) 
 }
 
 cases!(a_snapshot_comes_back_with_and_without_quorate {
-    etcd("etcd", "3.6.16"),
+    etcd("etcd", versions::etcd()),
 } matrix {
-    consul("consul", "1.14.11"),
-    zookeeper("zookeeper", "3.9.5"),
+    consul("consul", versions::consul()),
+    zookeeper("zookeeper", versions::zookeeper()),
 });
 
 #[test]
 fn each_failure_has_its_own_message() {
-    let (vault, cluster) = (Vault::start(), start_filled("etcd", "3.6.16"));
+    let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
     let save_anonymously = || finish(vault.save(&cluster).env("AWS_SKIP_SIGNATURE", "true"));
     finish(&mut vault.on(&cluster, &["snapshot", "save", "s3://absent/x"]))
         .exits(2)
@@ -160,7 +161,7 @@ fn a_killed_upload_leaves_nothing_and_a_large_one_has_parts() {
 
 #[test]
 fn the_config_file_names_bucket_and_recipient_and_checks_read_them() {
-    let (vault, cluster) = (Vault::start(), start_filled("etcd", "3.6.16"));
+    let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
     let name = cluster.lab["name"].as_str().expect("a name");
     cluster.home.file("recipients.txt", &format!("# ops\n{}\n", vault.recipient));
     let declared = format!("snapshots = {REPOSITORY:?}\nencrypt_to = [\"recipients.txt\"]\nendpoints =");

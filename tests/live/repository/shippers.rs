@@ -5,6 +5,7 @@ use crate::cluster::Cluster;
 use crate::common::{Home, wait};
 use crate::recover::oracle::{runtime, take_disks};
 use crate::recover::reseed::Store;
+use crate::versions;
 use etcd_client::{Client, ConnectOptions, DeleteOptions, PutOptions, Txn, TxnOp};
 use serde_json::Value;
 
@@ -47,7 +48,7 @@ pub(super) fn rebuild(vault: &Vault, options: &[&str]) -> Value {
 #[test]
 fn changes_of_a_pause_keep_their_leases_and_have_no_exact_time() {
     let (vault, cluster) =
-        (Vault::start(), Cluster::etcd_with("3.6.16", 1, &["--server-arg=--unsafe-no-fsync"]));
+        (Vault::start(), Cluster::etcd_with(versions::etcd(), 1, &["--server-arg=--unsafe-no-fsync"]));
     let first = vault.follow(&cluster, &[]);
     first.wait_for("saved s3://");
     first.stop();
@@ -92,7 +93,7 @@ fn a_large_deletion_is_shipped_and_a_recovery_offers_the_moment_before() {
 
 #[test]
 fn the_only_copy_of_changes_is_shipped_after_the_cluster_is_wiped() {
-    let (mut vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let (mut vault, cluster) = (Vault::start(), Cluster::etcd(versions::etcd(), 1));
     let follower = vault.follow(&cluster, &[]);
     follower.wait_for("saved s3://");
     vault.server = None;
@@ -119,8 +120,10 @@ fn the_only_copy_of_changes_is_shipped_after_the_cluster_is_wiped() {
 
 #[test]
 fn a_shipper_that_starts_under_nospace_ships() {
-    let (vault, cluster) =
-        (Vault::start(), Cluster::etcd_with("3.6.16", 1, &["--server-arg=--quota-backend-bytes=2000000"]));
+    let (vault, cluster) = (
+        Vault::start(),
+        Cluster::etcd_with(versions::etcd(), 1, &["--server-arg=--quota-backend-bytes=2000000"]),
+    );
     let last = put_keys(&cluster, "kept", 10, None);
     runtime().block_on(async {
         let mut client = cluster.client().await;
@@ -168,8 +171,8 @@ fn a_shipper_without_the_store_hands_over(backend: &str, version: &str) {
 }
 
 cases!(a_shipper_without_the_store_hands_over {
-    etcd("etcd", "3.6.16"),
-    zookeeper("zookeeper", "3.9.5"),
+    etcd("etcd", versions::etcd()),
+    zookeeper("zookeeper", versions::zookeeper()),
 });
 
 #[test]
@@ -178,7 +181,7 @@ fn enabled_authentication_is_saved_and_logins_are_renewed() {
     let keys = Home::new();
     let key = keys.file("jwt", "a secret of the test, for the signature of its tokens").display().to_string();
     let token = format!("--server-arg=--auth-token=jwt,priv-key={key},sign-method=HS256,ttl=2s");
-    let cluster = Cluster::etcd_with("3.6.16", 1, &[&token]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &[&token]);
     runtime().block_on(async {
         let mut client = cluster.client().await;
         client.user_add("root", "secret", None).await.expect("a user");
@@ -214,7 +217,7 @@ fn enabled_authentication_is_saved_and_logins_are_renewed() {
 
 #[test]
 fn a_new_password_is_read_from_its_file() {
-    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let (vault, cluster) = (Vault::start(), Cluster::etcd(versions::etcd(), 1));
     let log_in = async |password: &str| {
         let login = ConnectOptions::new().with_user("root", password);
         Client::connect([cluster.endpoints()[0]], Some(login)).await.expect("logged in")

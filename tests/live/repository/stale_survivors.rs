@@ -6,6 +6,7 @@ use crate::common::wait;
 use crate::recover::helpers::config_with;
 use crate::recover::oracle::{runtime, take_disks};
 use crate::recover::reseed::Store;
+use crate::versions;
 
 fn put(cluster: &Cluster, key: &str) {
     wait("a write", || match cluster.lab["backend"] == "etcd" {
@@ -78,8 +79,8 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
 }
 
 cases!(the_plan_finds_the_newer_repository {
-    etcd("etcd", "3.6.16"),
+    etcd("etcd", versions::etcd()),
 } matrix {
-    zookeeper("zookeeper", "3.9.5"),
-    consul("consul", "1.14.11"),
+    zookeeper("zookeeper", versions::zookeeper()),
+    consul("consul", versions::consul()),
 });

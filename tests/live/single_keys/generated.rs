@@ -3,6 +3,7 @@
 use super::{Client, Scene};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use fastrand::Rng;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,9 +14,9 @@ use std::time::Duration;
 type Keys = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 cases!(exactly_the_chosen_keys_are_back {
-    etcd("etcd", "3.6.16", 3, 1..3),
-    zookeeper("zookeeper", "3.9.5", 1, 3..4),
-    consul("consul", "1.14.11", 1, 5..6),
+    etcd("etcd", versions::etcd(), 3, 1..3),
+    zookeeper("zookeeper", versions::zookeeper(), 1, 3..4),
+    consul("consul", versions::consul(), 1, 5..6),
 } matrix {
     etcd_3_5("etcd", "3.5.35", 3, 10..16),
     zookeeper_3_8("zookeeper", "3.8.3", 3, 20..26),

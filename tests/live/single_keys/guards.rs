@@ -3,10 +3,11 @@
 use super::Scene;
 use crate::cluster::{Cluster, PATIENT_ETCDCTL, server_dir};
 use crate::common::{Finish, wait};
+use crate::versions;
 use serde_json::json;
 use std::process::Command;
 
-cases!(the_backup_of_another_cluster_is_refused { etcd("etcd", "3.6.16"), consul("consul", "1.14.11"), zookeeper("zookeeper", "3.9.5") });
+cases!(the_backup_of_another_cluster_is_refused { etcd("etcd", versions::etcd()), consul("consul", versions::consul()), zookeeper("zookeeper", versions::zookeeper()) });
 
 fn the_backup_of_another_cluster_is_refused(system: &str, version: &str) {
     let [own, other] = [(); 2].map(|()| Scene::start(system, version, &[]));
@@ -65,7 +66,7 @@ fn the_limits_of_the_servers_are_kept(version: &str) {
 
 #[test]
 fn a_rollback_does_not_fill_the_quota() {
-    let scene = Scene::start("etcd", "3.6.16", &["--server-arg=--quota-backend-bytes=8388608"]);
+    let scene = Scene::start("etcd", versions::etcd(), &["--server-arg=--quota-backend-bytes=8388608"]);
     let fill =
         |length| (0..20).for_each(|number| scene.client.put(format!("app/{number}"), vec![b'x'; length]));
     fill(1);
@@ -78,9 +79,9 @@ fn a_rollback_does_not_fill_the_quota() {
 
 #[test]
 fn a_rollback_leaves_the_keys_of_a_later_run() {
-    let scene = Scene::start("etcd", "3.6.16", &[]);
+    let scene = Scene::start("etcd", versions::etcd(), &[]);
     let etcdctl = |line: &str| {
-        let mut command = Command::new(server_dir("etcd", "3.6.16").join("etcdctl"));
+        let mut command = Command::new(server_dir("etcd", versions::etcd()).join("etcdctl"));
         command
             .args(PATIENT_ETCDCTL)
             .args(["--endpoints", scene.cluster.endpoints()[0]])
@@ -119,7 +120,7 @@ fn a_rollback_leaves_the_keys_of_a_later_run() {
 
 #[test]
 fn a_token_of_consul_that_only_reads_can_compare() {
-    let cluster = Cluster::of("consul", "1.14.11", 1, &["--tls"]);
+    let cluster = Cluster::of("consul", versions::consul(), 1, &["--tls"]);
     let consul = |words: &[&str]| {
         let files = [
             ("CACERT", "/tls/ca"),
@@ -158,7 +159,7 @@ fn a_token_of_consul_that_only_reads_can_compare() {
 
 #[test]
 fn the_rules_of_kubernetes_hold_for_a_resumed_run_and_a_second_one() {
-    let scene = Scene::start("etcd", "3.6.16", &[]);
+    let scene = Scene::start("etcd", versions::etcd(), &[]);
     let client = &scene.client;
     let put = |path: &str| {
         client.put(
@@ -189,7 +190,7 @@ fn the_rules_of_kubernetes_hold_for_a_resumed_run_and_a_second_one() {
 
 #[test]
 fn an_owner_and_its_claims_arrive_in_one_revision() {
-    let scene = Scene::start("etcd", "3.6.16", &[]);
+    let scene = Scene::start("etcd", versions::etcd(), &[]);
     let put = |path: String, metadata| {
         scene.client.put(format!("/registry/{path}"), json!({ "metadata": metadata }).to_string())
     };
@@ -220,11 +221,11 @@ fn an_owner_and_its_claims_arrive_in_one_revision() {
 
 #[test]
 fn the_option_key_can_still_be_the_private_key_of_a_certificate() {
-    let cluster = Cluster::etcd_with("3.6.16", 1, &["--tls"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &["--tls"]);
     let file = |name: &str| cluster.lab["tls"][name].as_str().expect("a path");
     let login = ["--endpoints", cluster.endpoints()[0], "--cacert", file("ca"), "--cert", file("cert")];
     let etcdctl = |words: &[&str]| {
-        let mut command = Command::new(server_dir("etcd", "3.6.16").join("etcdctl"));
+        let mut command = Command::new(server_dir("etcd", versions::etcd()).join("etcdctl"));
         command
             .args(PATIENT_ETCDCTL)
             .args(login)

@@ -3,7 +3,7 @@
 /// [`cases`] for the three systems.
 macro_rules! for_each_system {
     ($function:ident) => {
-        cases!($function { etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11") } matrix {
+        cases!($function { etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul()) } matrix {
             etcd_3_4("etcd", "3.4.23"),
             etcd_3_7("etcd", "3.7.3"),
             zookeeper_3_8("zookeeper", "3.8.0"),
@@ -20,6 +20,7 @@ mod zookeeper;
 
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::versions;
 use client::Client;
 use std::process::{Child, Command, Stdio};
 

@@ -2,6 +2,7 @@
 
 use super::Scene;
 use crate::common::wait;
+use crate::versions;
 use reqwest::Method;
 use serde_json::json;
 
@@ -18,7 +19,7 @@ impl Scene {
     }
 }
 
-cases!(the_moment_before_a_shipped_deletion_is_found { etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5") });
+cases!(the_moment_before_a_shipped_deletion_is_found { etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()) });
 
 fn the_moment_before_a_shipped_deletion_is_found(system: &str, version: &str) {
     let scene = Scene::start(system, version, &[]);
@@ -56,7 +57,7 @@ fn the_moment_before_a_shipped_deletion_is_found(system: &str, version: &str) {
 
 #[test]
 fn consul_has_the_moments_of_its_snapshots_and_keeps_flags() {
-    let scene = Scene::start("consul", "1.14.11", &[]);
+    let scene = Scene::start("consul", versions::consul(), &[]);
     let client = &scene.client;
     std::fs::create_dir(scene.cluster.home.path("repository")).expect("a directory");
     for value in ["first", "last"] {
@@ -109,7 +110,7 @@ fn a_data_directory_has_the_deleted_value(system: &str, version: &str) {
 
 #[test]
 fn the_conditions_in_a_log_of_consul_are_decided_as_the_server_did() {
-    let scene = Scene::start("consul", "1.14.11", &[]);
+    let scene = Scene::start("consul", versions::consul(), &[]);
     let (client, mut random) = (&scene.client, fastrand::Rng::with_seed(1));
     let mut indexes = vec![0];
     for round in 0..300 {

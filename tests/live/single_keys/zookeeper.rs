@@ -2,6 +2,7 @@
 
 use super::Scene;
 use super::client::OPEN;
+use crate::versions;
 use std::time::Duration;
 use zookeeper_client::{Acls, CreateMode};
 
@@ -10,7 +11,7 @@ cases!(znodes_come_back_as_they_were { from_the_log(false) } matrix { from_a_sna
 fn znodes_come_back_as_they_were(restarts: bool) {
     const PATHS: [&str; 6] =
         ["/app", "/app/secret", "/app/secret/a", "/app/box", "/app/box/n-0000001200", "/app/brief"];
-    let scene = Scene::start("zookeeper", "3.9.5", &["--server-arg=extendedTypesEnabled=true"]);
+    let scene = Scene::start("zookeeper", versions::zookeeper(), &["--server-arg=extendedTypesEnabled=true"]);
     let client = &scene.client;
     client.on_zookeeper(async |zk| {
         zk.auth("digest", b"ops:word").await?;

@@ -3,6 +3,7 @@
 use crate::common::mock_servers::server;
 use crate::common::{Home, free_address, wait};
 use crate::readers::server::Server;
+use crate::versions;
 use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
@@ -144,7 +145,7 @@ fn an_address_that_etcd_advertises_gets_no_password(version: &str) {
     assert_ne!(left["clusters"][0]["quorum"]["state"], "healthy", "{left:#}");
 }
 
-cases!(an_address_that_etcd_advertises_gets_no_password { etcd_3_6("3.6.16") } matrix { etcd_3_4("3.4.23") });
+cases!(an_address_that_etcd_advertises_gets_no_password { etcd(versions::etcd()) } matrix { etcd_3_4("3.4.23") });
 
 /// An address of this machine that is not loopback: Consul's servers on loopback are never looked for.
 fn own_address() -> std::net::IpAddr {
@@ -206,7 +207,7 @@ fn an_address_that_consul_reports_gets_no_token() {
     let raft = json!({ "state": "Follower", "term": "3", "last_contact": "5ms", "last_log_index": "9",
                        "commit_index": "9", "applied_index": "9" });
     let agent = json!({
-        "Config": { "Datacenter": "dc1", "NodeName": "s1", "NodeID": "s1", "Server": true, "Version": "1.14.11" },
+        "Config": { "Datacenter": "dc1", "NodeName": "s1", "NodeID": "s1", "Server": true, "Version": versions::consul() },
         "DebugConfig": {}, "Stats": { "raft": raft, "consul": { "leader_addr": &leader } },
     });
     let told = leader.clone();

@@ -4,6 +4,7 @@ use super::run_measured;
 use crate::common::mock_servers::server;
 use crate::common::{Home, url};
 use crate::readers::server::Server;
+use crate::versions;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
@@ -26,8 +27,12 @@ fn a_member_list_beyond_any_cluster_is_not_followed() {
     );
     let file = folder.path().join("etcd.yaml");
     std::fs::write(&file, settings).expect("a file");
-    let _server =
-        Server::start_at("3.6.16", &client, folder, &["--config-file", file.to_str().expect("a path")]);
+    let _server = Server::start_at(
+        versions::etcd(),
+        &client,
+        folder,
+        &["--config-file", file.to_str().expect("a path")],
+    );
 
     let target = client.replace("http://", "etcd://");
     let (ran, most) = run_measured(&Home::new(), &["check", &target, "-o", "json"]);

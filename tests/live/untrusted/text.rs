@@ -2,6 +2,7 @@
 
 use crate::common::{Home, url};
 use crate::readers::server::Server;
+use crate::versions;
 use std::process::Command;
 
 /// Sets the terminal's title, and ends the command before it.
@@ -18,7 +19,7 @@ fn a_members_name_drives_no_terminal_and_is_one_word_of_a_command() {
         cluster,
     ];
     let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
-    let server = Server::start("3.6.16", &flags);
+    let server = Server::start(versions::etcd(), &flags);
     let target = server.endpoint().replace("http://", "etcd://");
     let home = Home::new();
     let escaped = "n1\\x1b]0;owned\\x07\\u{202e}; reboot";

@@ -193,7 +193,7 @@ fn members_keep_their_quorum_through_each_runbook(system: &'static str, version:
     clients.verify();
 }
 cases!(members_keep_their_quorum_through_each_runbook {
-    etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 fn the_cluster_comes_back_after_all_have_expired(system: &'static str, version: &str) {
@@ -230,5 +230,5 @@ fn the_cluster_comes_back_after_all_have_expired(system: &'static str, version: 
     clients.verify_writes();
 }
 cases!(the_cluster_comes_back_after_all_have_expired {
-    etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });

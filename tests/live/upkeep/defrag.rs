@@ -51,7 +51,7 @@ for_each_etcd!(files_shrink_with_one_handover);
 
 #[test]
 fn history_is_dropped_only_on_request() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     fill(&cluster, "/same", 32, 1);
     // The history is 97% of the data. Each commit copies the last leaf, which can leave a quarter of the file free.
     let kept = cluster.run(&["defrag", "--min-free=70", "--yes"]).exits(0);
@@ -79,7 +79,7 @@ fn stall_snapshot(endpoint: &str) -> TcpStream {
 
 #[test]
 fn a_snapshot_and_another_defragmentation_are_waited_for() {
-    let cluster = fragmented("3.6.16");
+    let cluster = fragmented(versions::etcd());
     // More than the sockets of a stalled stream hold.
     fill(&cluster, "/live/", 128, 128);
     let busy = cluster.with_role("follower").remove(0);
@@ -110,7 +110,7 @@ fn a_snapshot_and_another_defragmentation_are_waited_for() {
 
 #[test]
 fn a_kill_in_each_step_is_resumed() {
-    let cluster = fragmented("3.6.16");
+    let cluster = fragmented(versions::etcd());
     let clients = start_clients(&cluster);
     let planned = cluster.run(&["defrag", "--compact", "--dry-run", "-o", "json"]).exits(0).json();
     kill_in_each_step(&cluster, &["defrag", "--compact"], &planned["steps"]);
@@ -120,7 +120,7 @@ fn a_kill_in_each_step_is_resumed() {
 
 #[test]
 fn a_lost_member_stops_the_run_and_a_new_run_takes_its_place() {
-    let cluster = fragmented("3.6.16");
+    let cluster = fragmented(versions::etcd());
     let clients = start_clients(&cluster);
     let planned = cluster.run(&["defrag", "--dry-run", "-o", "json"]).exits(0).json();
     let [first, _, last] = list_planned(&planned)[..] else { unreachable!("{planned}") };

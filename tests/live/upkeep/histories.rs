@@ -92,9 +92,9 @@ impl People {
 fn no_write_is_lost(system: &str, seed: u8) {
     let dice = Sha256::digest([system.as_bytes(), &[seed]].concat()).map(usize::from);
     let cluster = match system {
-        "etcd" => Cluster::etcd("3.6.16", 3),
-        "zookeeper" => Cluster::zookeeper("3.9.5", 3, &LONG_SESSIONS),
-        _ => Cluster::of(system, "1.14.11", 3, &[]),
+        "etcd" => Cluster::etcd(versions::etcd(), 3),
+        "zookeeper" => Cluster::zookeeper(versions::zookeeper(), 3, &LONG_SESSIONS),
+        _ => Cluster::of(system, versions::consul(), 3, &[]),
     };
     cluster.wait_until_warm();
     // What the other members acknowledge, n1 may lack when they are lost.

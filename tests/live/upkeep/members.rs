@@ -59,7 +59,7 @@ fn a_dead_member_is_replaced_on_its_machine(system: &str, version: &str) {
     verify_third(&cluster, clients);
 }
 cases!(a_dead_member_is_replaced_on_its_machine {
-    etcd_3_6("etcd", "3.6.16"), zookeeper_3_9("zookeeper", "3.9.5"), consul_1_14("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 } matrix {
     etcd_3_4("etcd", "3.4.23"), etcd_3_5("etcd", "3.5.35"), etcd_3_7("etcd", "3.7.3"),
     zookeeper_3_8("zookeeper", "3.8.3"), consul_1_13("consul", "1.13.9"), consul_wal("consul", "1.14.11-wal")
@@ -71,8 +71,8 @@ fn a_kill_in_each_step_is_resumed(system: &str, version: &str) {
     kill_in_each_step(&cluster, &["member", "replace", "n3"], &planned["machine"]["steps"]);
     verify_third(&cluster, clients);
 }
-cases!(a_kill_in_each_step_is_resumed { etcd("etcd", "3.6.16") } matrix {
-    zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+cases!(a_kill_in_each_step_is_resumed { etcd("etcd", versions::etcd()) } matrix {
+    zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 fn a_removed_member_is_added_on_its_machine(system: &str, version: &str, options: &[&str]) {
@@ -101,16 +101,16 @@ fn a_removed_member_is_added_on_its_machine(system: &str, version: &str, options
 }
 cases!(a_removed_member_is_added_on_its_machine {
     // Its log is cut: the leader sends a snapshot.
-    etcd("etcd", "3.6.16", &["--server-arg=--snapshot-count=10", "--server-arg=--snapshot-catchup-entries=1"])
+    etcd("etcd", versions::etcd(), &["--server-arg=--snapshot-count=10", "--server-arg=--snapshot-catchup-entries=1"])
 } matrix {
-    zookeeper("zookeeper", "3.9.5", &["--server-arg=reconfigEnabled=true", "--server-arg=skipACL=yes"]),
-    consul("consul", "1.14.11", &[])
+    zookeeper("zookeeper", versions::zookeeper(), &["--server-arg=reconfigEnabled=true", "--server-arg=skipACL=yes"]),
+    consul("consul", versions::consul(), &[])
 });
 
 /// etcd lets nobody log in at a learner.
 #[test]
 fn a_learner_gets_its_vote_with_a_password() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--bcrypt-cost=4"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--server-arg=--bcrypt-cost=4"]);
     block_on(async {
         let mut client = cluster.client().await;
         client.user_add("root", "example", None).await.expect("a user");
@@ -127,7 +127,7 @@ fn a_learner_gets_its_vote_with_a_password() {
 
 #[test]
 fn a_leader_that_still_answers_is_replaced_on_request() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let clients = start_clients(&cluster);
     cluster.run(&["member", "lead", "n3", "--yes"]).exits(0);
     cluster
@@ -139,7 +139,7 @@ fn a_leader_that_still_answers_is_replaced_on_request() {
 
 #[test]
 fn a_wrong_place_is_refused_and_a_silent_one_gets_the_steps() {
-    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
     let [second, third] = [1, 2].map(|at| data_dir(&cluster, at).display().to_string());
     let wrong = config_with(&cluster, "wrong.toml", &[(&second, "/nowhere"), (&third, &second)]);
     with(&cluster, &wrong, &["member", "replace", "n3", "--yes"])
@@ -165,7 +165,7 @@ fn a_wrong_place_is_refused_and_a_silent_one_gets_the_steps() {
 
 #[test]
 fn a_loss_during_a_replacement_is_waited_for_and_blocks_no_recovery() {
-    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
     kill_at(&cluster, &["member", "replace", "n3"], "03-aside-data: done");
     cluster
         .run(&["recover", "rollback", "--yes"])
@@ -183,7 +183,7 @@ fn a_loss_during_a_replacement_is_waited_for_and_blocks_no_recovery() {
 
 #[test]
 fn a_peer_url_is_updated_unless_the_quorum_needs_the_old_one() {
-    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
     let new = url();
     let update =
         |name: &str, urls: &str| cluster.run(&["member", "update", name, "--peer-urls", urls, "--yes"]);
@@ -199,7 +199,7 @@ fn a_peer_url_is_updated_unless_the_quorum_needs_the_old_one() {
 
 #[test]
 fn a_wrong_peer_url_is_named_and_the_run_goes_on_when_it_is_corrected() {
-    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
     let right = listed(&cluster, "n3")["peer_urls"][0].as_str().expect("a URL").to_owned();
     cluster.run(&["member", "remove", "n3", "--yes"]).exits(0);
     let wrong = url();
@@ -216,7 +216,7 @@ fn a_wrong_peer_url_is_named_and_the_run_goes_on_when_it_is_corrected() {
 
 #[test]
 fn a_log_in_an_unknown_place_is_refused() {
-    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
     let log = cluster.home.path("elsewhere");
     std::fs::rename(data_dir(&cluster, 2).join("member/wal"), &log).expect("moved");
     cluster
@@ -236,7 +236,7 @@ fn a_log_in_an_unknown_place_is_refused() {
 
 #[test]
 fn a_rollback_needs_no_quorum_while_the_list_is_unchanged() {
-    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
     let lose = format!(
         "{{}}; {} lab kill --dir {} n2; sleep 5",
         env!("CARGO_BIN_EXE_quorate"),

@@ -15,6 +15,7 @@ mod starts;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
 use crate::recover::interrupt::kill_when_it_says;
+use crate::versions;
 use clients::Clients;
 use etcd_client::{Client, CompactionOptions, DeleteOptions};
 use serde_json::Value;

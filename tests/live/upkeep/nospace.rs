@@ -41,7 +41,7 @@ for_each_etcd!(one_command_leads_to_a_working_write);
 
 #[test]
 fn live_data_that_does_not_fit_is_named_and_can_be_deleted() {
-    let cluster = full_cluster("3.6.16", 1, 400);
+    let cluster = full_cluster(versions::etcd(), 1, 400);
     // A full file also has free pages: the first rescues make room for more keys.
     let mut rounds = (0..20).map(|round| {
         fill(&cluster, &format!("/registry/events/{round}-"), 400, 400);
@@ -64,7 +64,7 @@ fn live_data_that_does_not_fit_is_named_and_can_be_deleted() {
 
 #[test]
 fn a_rescue_is_resumed_after_a_kill_in_each_step() {
-    let cluster = full_cluster("3.6.16", 3, 2);
+    let cluster = full_cluster(versions::etcd(), 3, 2);
     let planned = cluster.run(&["defrag", "--dry-run", "-o", "json"]).exits(0).json();
     kill_in_each_step(&cluster, &["defrag"], &planned["steps"]);
     assert_rescued(&cluster);
@@ -72,7 +72,7 @@ fn a_rescue_is_resumed_after_a_kill_in_each_step() {
 
 #[test]
 fn a_member_that_is_lost_during_a_rescue_does_not_keep_writes_out() {
-    let cluster = full_cluster("3.6.16", 3, 2);
+    let cluster = full_cluster(versions::etcd(), 3, 2);
     kill_at(&cluster, &["defrag"], "02-compact: done");
     cluster.lab("kill", &["n3"]);
     cluster.wait_for_quorum_state("at-risk");

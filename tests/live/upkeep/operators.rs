@@ -33,12 +33,12 @@ fn a_second_operator_is_told_who_holds_the_lock(system: &str, version: &str) {
     clients.verify();
 }
 cases!(a_second_operator_is_told_who_holds_the_lock {
-    etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 #[test]
 fn a_restart_is_taken_over_without_its_command() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     let clients = start_clients(&cluster);
     hold_member(&cluster, "n1,n2,n3").kill();
@@ -65,7 +65,7 @@ fn a_restart_is_taken_over_without_its_command() {
 
 #[test]
 fn a_holder_that_is_suspended_loses_the_lock_and_stops() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     fragment(&cluster);
     let mut first = Running::of(&cluster, command_elsewhere(&cluster, &["restart", "--yes"]));
@@ -88,7 +88,7 @@ fn a_holder_that_is_suspended_loses_the_lock_and_stops() {
 
 #[test]
 fn a_run_that_keeps_a_member_stopped_is_not_worked_against() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     let backup = cluster.home.path("backup.db").display().to_string();
     cluster.run(&["snapshot", "save", &backup]).exits(0);
@@ -110,7 +110,7 @@ fn a_run_that_keeps_a_member_stopped_is_not_worked_against() {
 
 #[test]
 fn a_run_of_upkeep_starts_nothing_during_a_recovery() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     let first = hold_member(&cluster, "n3");
     cluster.lab("kill", &["n2"]);
@@ -126,7 +126,7 @@ fn a_run_of_upkeep_starts_nothing_during_a_recovery() {
 
 #[test]
 fn a_recovery_is_not_rolled_back_after_a_replacement() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     crate::recover::helpers::lose_two(&cluster);
     cluster.run(&["recover", "run", "--yes"]).exits(0);

@@ -31,14 +31,14 @@ fn the_stopped_member_is_started_again(system: &str, version: &str, fault: &str)
     clients.verify_writes();
 }
 cases!(the_stopped_member_is_started_again {
-    etcd("etcd", "3.6.16", "kill"), zookeeper("zookeeper", "3.9.5", "kill"), consul("consul", "1.14.11", "kill"),
-    etcd_frozen("etcd", "3.6.16", "pause"),
+    etcd("etcd", versions::etcd(), "kill"), zookeeper("zookeeper", versions::zookeeper(), "kill"), consul("consul", versions::consul(), "kill"),
+    etcd_frozen("etcd", versions::etcd(), "pause"),
 });
 
 /// A command that is under way has changed the member, so it is not broken off.
 #[test]
 fn a_loss_during_the_command_is_said_at_once() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     let clients = start_clients(&cluster);
     let gate = cluster.home.path("gate");
@@ -59,7 +59,7 @@ fn a_loss_during_the_command_is_said_at_once() {
 
 #[test]
 fn a_rollback_does_not_succeed_without_a_quorum() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.lab("kill", &["n1", "n2", "n3"]);
     cluster.lab("start", &["n1"]);
     cluster.run(&["restart", "--without-quorum", "--run=false", "--yes"]).exits(75).says(&["stop-n1"]);
@@ -69,7 +69,7 @@ fn a_rollback_does_not_succeed_without_a_quorum() {
 /// Only root may move the leadership.
 #[test]
 fn a_restart_goes_on_when_the_leader_may_not_hand_over() {
-    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--bcrypt-cost=4"]);
+    let cluster = Cluster::etcd_with(versions::etcd(), 3, &["--server-arg=--bcrypt-cost=4"]);
     cluster.wait_until_warm();
     let leader = cluster.with_role("leader").remove(0);
     block_on(async {

@@ -39,16 +39,16 @@ fn the_script_of_0_1_0_ends_with_a_healthy_cluster(system: &str, version: &str, 
     clients.verify();
 }
 cases!(the_script_of_0_1_0_ends_with_a_healthy_cluster {
-    etcd_3_6("etcd", "3.6.16", &[]),
-    zookeeper("zookeeper", "3.9.5", &["--server-arg=reconfigEnabled=true", "--server-arg=skipACL=yes"]),
-    consul("consul", "1.14.11", &[]),
+    etcd("etcd", versions::etcd(), &[]),
+    zookeeper("zookeeper", versions::zookeeper(), &["--server-arg=reconfigEnabled=true", "--server-arg=skipACL=yes"]),
+    consul("consul", versions::consul(), &[]),
 } matrix {
     etcd_3_4("etcd", "3.4.23", &[]), etcd_3_5("etcd", "3.5.35", &[])
 });
 
 #[test]
 fn a_voter_that_has_its_data_is_left_alone_by_promote() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.lab("kill", &["n3"]);
     cluster.wait_for_quorum_state("at-risk");
     cluster.run(&["member", "replace", "n3", "--yes"]).exits(0);

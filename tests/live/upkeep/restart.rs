@@ -51,7 +51,7 @@ fn members_restart_one_at_a_time(system: &str, version: &str) {
     clients.verify();
 }
 cases!(members_restart_one_at_a_time {
-    etcd_3_6("etcd", "3.6.16"), zookeeper_3_9("zookeeper", "3.9.5"), consul_1_14("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 } matrix {
     etcd_3_4("etcd", "3.4.23"), etcd_3_5("etcd", "3.5.35"), etcd_3_7("etcd", "3.7.3"),
     zookeeper_3_8("zookeeper", "3.8.3"), consul_1_13("consul", "1.13.9"), consul_wal("consul", "1.14.11-wal")
@@ -60,7 +60,7 @@ cases!(members_restart_one_at_a_time {
 /// After an election, the leader reports the new epoch, and its followers the old one until a client writes.
 #[test]
 fn an_idle_zookeeper_ensemble_is_not_taken_for_behind() {
-    let cluster = start_cluster("zookeeper", "3.9.5");
+    let cluster = start_cluster("zookeeper", versions::zookeeper());
     for _ in 0..2 {
         let leader = cluster.with_role("leader").remove(0);
         cluster.run(&["restart", "--members", &leader, "--yes"]).exits(0);
@@ -78,8 +78,8 @@ fn a_kill_in_each_step_is_resumed(system: &str, version: &str) {
     assert_eq!(noted, list_planned(&planned));
     clients.verify();
 }
-cases!(a_kill_in_each_step_is_resumed { etcd("etcd", "3.6.16") } matrix {
-    zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+cases!(a_kill_in_each_step_is_resumed { etcd("etcd", versions::etcd()) } matrix {
+    zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 fn a_member_that_is_lost_meanwhile_stops_the_run(system: &str, version: &str) {
@@ -113,13 +113,13 @@ fn a_member_that_is_lost_meanwhile_stops_the_run(system: &str, version: &str) {
     cluster.run(&["recover", "resume", "--yes"]).exits(0);
     clients.verify();
 }
-cases!(a_member_that_is_lost_meanwhile_stops_the_run { etcd("etcd", "3.6.16") } matrix {
-    zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
+cases!(a_member_that_is_lost_meanwhile_stops_the_run { etcd("etcd", versions::etcd()) } matrix {
+    zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 #[test]
 fn a_failed_command_leaves_one_member_stopped_and_says_how_to_go_on() {
-    let cluster = start_cluster("etcd", "3.6.16");
+    let cluster = start_cluster("etcd", versions::etcd());
     let failing = ["restart", "--yes", "--members=n2,n3", "--run", "echo no such package; exit 3"];
     let stopped = cluster.run(&failing).exits(75);
     stopped.says(&["| no such package", "exited with 3", "and has not started it", "recover rollback"]);
@@ -200,7 +200,7 @@ fn what_is_not_safe_is_refused_before_the_first_stop() {
 
 #[test]
 fn the_service_of_another_member_is_not_left_stopped() {
-    let cluster = start_cluster("etcd", "3.6.16");
+    let cluster = start_cluster("etcd", versions::etcd());
     let clients = start_clients(&cluster);
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");
     let services: Vec<&str> = text.lines().filter(|line| line.starts_with("service")).collect();
@@ -229,7 +229,7 @@ fn the_service_of_another_member_is_not_left_stopped() {
 
 #[test]
 fn a_server_that_runs_and_does_not_serve_is_not_taken_for_back() {
-    let cluster = start_cluster("etcd", "3.6.16");
+    let cluster = start_cluster("etcd", versions::etcd());
     let config = config_with_command(
         &cluster,
         "paused.toml",

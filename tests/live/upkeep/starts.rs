@@ -43,12 +43,12 @@ fn a_command_that_spoils_the_start_leaves_the_member_stopped(system: &str, versi
     clients.verify_writes();
 }
 cases!(a_command_that_spoils_the_start_leaves_the_member_stopped {
-    zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11"),
+    zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul()),
 });
 
 #[test]
 fn a_flag_that_was_left_in_the_service_is_found_before_any_start() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     let start =
         format!("{} --data-dir {} --force-new-cluster", cluster.program(), data_dir(&cluster, 1).display());
@@ -74,7 +74,7 @@ fn a_flag_that_was_left_in_the_service_is_found_before_any_start() {
 
 #[test]
 fn a_member_whose_disk_is_gone_does_not_start_without_a_quorum() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     let clients = start_clients(&cluster);
     let (dir, lab) = (data_dir(&cluster, 1), cluster.lab["dir"].as_str().expect("a path"));
@@ -113,11 +113,11 @@ fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, ve
     assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");
     assert!(crate::recover::oracle::files(&data_dir(&cluster, 0).join(part)) == before);
 }
-cases!(old_data_is_not_started_beside_members_that_have_begun_again { etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5") });
+cases!(old_data_is_not_started_beside_members_that_have_begun_again { etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()) });
 
 #[test]
 fn an_empty_voter_of_etcd_is_not_started() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.lab("kill", &["n1"]);
     std::fs::remove_dir_all(data_dir(&cluster, 0)).expect("emptied");
     cluster.wait_for_quorum_state("at-risk");

@@ -52,13 +52,13 @@ fn a_baseline_names_what_has_changed(system: &str, version: &str) {
     run(&["baseline", "diff", "--timeout=1s"]).exits(3);
     run(&["baseline", "save", "--yes", "--timeout=1s"]).exits(4);
 }
-cases!(a_baseline_names_what_has_changed { etcd_3_6("etcd", "3.6.16") } matrix {
-    zookeeper_3_9("zookeeper", "3.9.5"), consul_1_14("consul", "1.14.11")
+cases!(a_baseline_names_what_has_changed { etcd("etcd", versions::etcd()) } matrix {
+    zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 #[test]
 fn an_added_member_is_critical_and_authentication_that_is_off_is_reported() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let (config, path) = save_baseline(&cluster);
     let run = |words: &[&str]| with(&cluster, &config, words);
     let learner = format!(r#"{{"peerURLs":["{}"],"isLearner":true}}"#, crate::common::url());
@@ -99,7 +99,7 @@ fn a_renewal_is_not_reported_and_a_ca_with_the_same_name_is() {
     );
     issue("a");
     let (client, peer) = (crate::common::url().replace("http", "https"), crate::common::url());
-    let mut etcd = Command::new(crate::cluster::server_dir("etcd", "3.6.16").join("etcd"));
+    let mut etcd = Command::new(crate::cluster::server_dir("etcd", versions::etcd()).join("etcd"));
     etcd.current_dir(home.path(".")).args(["--name=n1", "--cert-file=tls.crt", "--key-file=tls.key"]);
     etcd.args([
         "--listen-client-urls",

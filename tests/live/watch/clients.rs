@@ -7,7 +7,7 @@ use std::io::Write;
 
 #[test]
 fn a_hasty_probe_changes_neither_the_page_nor_another_probe() {
-    let (home, server) = (Home::new(), Server::start("3.6.16", &[]));
+    let (home, server) = (Home::new(), Server::start(versions::etcd(), &[]));
     let exporter =
         Exporter::start(&home, &home.file("fleet.toml", &list_clusters(["a"], server.endpoint())), &[]);
     exporter.wait_for_state("a", "healthy");
@@ -25,7 +25,7 @@ fn a_hasty_probe_changes_neither_the_page_nor_another_probe() {
 
 #[test]
 fn check_now_shows_a_loss_at_once() {
-    let (home, server) = (Home::new(), Server::start("3.6.16", &[]));
+    let (home, server) = (Home::new(), Server::start(versions::etcd(), &[]));
     let exporter =
         Exporter::start(&home, &home.file("fleet.toml", &list_clusters(["a"], server.endpoint())), &[]);
     wait("it is healthy", || exporter.get("/?check=now").contains("quorum healthy"));

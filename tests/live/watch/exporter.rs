@@ -42,7 +42,7 @@ fn a_probe_follows_the_cluster(system: &str, version: &str, options: &[&str]) {
     assert_eq!(exporter.process.ends().0, 0);
 }
 cases!(a_probe_follows_the_cluster {
-    etcd_3_6("etcd", "3.6.16", &["--tls"]), zookeeper_3_9("zookeeper", "3.9.5", &[]), consul_1_14("consul", "1.14.11", &["--tls"])
+    etcd("etcd", versions::etcd(), &["--tls"]), zookeeper("zookeeper", versions::zookeeper(), &[]), consul("consul", versions::consul(), &["--tls"])
 } matrix {
     etcd_3_4("etcd", "3.4.23", &[]), etcd_3_7("etcd", "3.7.3", &[]), zookeeper_tls("zookeeper", "3.8.3", &["--tls"]),
     consul_1_13("consul", "1.13.9", &[])
@@ -67,7 +67,7 @@ fn run_etcdctl(cluster: &Cluster, words: &str) {
 
 #[test]
 fn it_logs_in_once_only_reads_and_takes_a_new_password() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     for words in ["user add root:first", "user grant-role root root", "auth enable"] {
         run_etcdctl(&cluster, words);
     }
@@ -98,7 +98,7 @@ fn it_logs_in_once_only_reads_and_takes_a_new_password() {
 /// Over TLS, each new one is a handshake.
 #[test]
 fn later_probes_of_etcd_use_the_same_connections() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let exporter = Exporter::start(&cluster.home, &write_config(&cluster, ""), &[]);
     let client_port =
         cluster.endpoints()[0].rsplit(':').next().expect("a port").parse::<u16>().expect("a port");
@@ -125,7 +125,7 @@ fn later_probes_of_etcd_use_the_same_connections() {
 
 #[test]
 fn fsync_latency_is_that_since_an_earlier_probe() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     // Any fsync is too slow for this limit, so that the finding names its window.
     let config = write_config(&cluster, "policy = { fsync_p99_warn = '1us' }");
     let exporter = Exporter::start(&cluster.home, &config, &[]);
@@ -294,6 +294,6 @@ fn a_restart_is_announced_while_it_runs(system: &str, version: &str) {
     assert!(code == 0 && !text.contains("warning"), "{text}");
     wait("the mark is gone", || find_value(&exporter.wait_for_state(system, "healthy"), &UPKEEP).is_none());
 }
-cases!(a_restart_is_announced_while_it_runs { etcd_3_6("etcd", "3.6.16") } matrix {
-    zookeeper_3_9("zookeeper", "3.9.5"), consul_1_14("consul", "1.14.11")
+cases!(a_restart_is_announced_while_it_runs { etcd("etcd", versions::etcd()) } matrix {
+    zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });

@@ -10,6 +10,7 @@ mod shards;
 use crate::cluster::Cluster;
 use crate::common::{Home, wait};
 use crate::recover::helpers::Running;
+use crate::versions;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 

@@ -59,7 +59,7 @@ fn start_hostile_server() -> Server {
         format!("--initial-advertise-peer-urls={peer}"),
         format!("--initial-cluster={name}={peer}"),
     ];
-    Server::start("3.6.16", &flags.each_ref().map(String::as_str))
+    Server::start(versions::etcd(), &flags.each_ref().map(String::as_str))
 }
 
 #[test]

@@ -159,12 +159,12 @@ fn alerts_tell_a_restart_from_a_failure(system: &str, version: &str) {
     monitoring.assert_only_fired(&["QuorateUpkeepRunning", "QuorateVoterDown"]);
 }
 cases!(alerts_tell_a_restart_from_a_failure {} matrix {
-    etcd_3_6("etcd", "3.6.16"), zookeeper_3_9("zookeeper", "3.9.5"), consul_1_14("consul", "1.14.11")
+    etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
 
 #[test]
 fn a_defragmentation_raises_no_other_alert_and_a_lost_quorum_does() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     crate::upkeep::fragment(&cluster);
     let (exporter, monitoring) = start_watching(&cluster);
     cluster.run(&["defrag", "--yes"]).exits(0);

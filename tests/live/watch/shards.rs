@@ -19,7 +19,7 @@ fn merge(home: &Home, words: &str) -> CommandResult {
 
 #[test]
 fn shards_together_are_the_fleet_and_a_missing_one_is_unknown() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let cluster = Cluster::etcd(versions::etcd(), 1);
     let home = &cluster.home;
     let fleet = list_clusters((0..9).map(|at| format!("c{at}")), cluster.endpoints()[0])
         .replace("timeout", "only = ['client-tls']\ntimeout");

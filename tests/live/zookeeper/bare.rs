@@ -4,6 +4,7 @@
 use super::{failing, found, quorum, says, word};
 use crate::cluster::Cluster;
 use crate::common::Home;
+use crate::versions;
 use serde_json::Value;
 
 const NO_PAGE: &str = "--server-arg=admin.enableServer=false";
@@ -75,14 +76,14 @@ fn srvr_alone_decides_what_it_tells_and_names_the_rest(version: &str) {
 }
 
 cases!(srvr_alone_decides_what_it_tells_and_names_the_rest {
-    zookeeper_3_9("3.9.5"),
+    zookeeper(versions::zookeeper()),
 } matrix {
     zookeeper_3_8("3.8.3"),
 });
 
 #[test]
 fn a_danger_that_is_seen_counts_and_a_page_that_was_promised_and_is_silent_is_a_fault() {
-    let cluster = Cluster::zookeeper("3.9.5", 1, &[NO_PAGE, "--server-arg=skipACL=yes"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[NO_PAGE, "--server-arg=skipACL=yes"]);
     cluster.wait_until_warm();
     // Seen from its machine, without any page.
     let report = cluster.check(&[]).exits(2).json();

@@ -3,6 +3,7 @@
 use super::quorum;
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home};
+use crate::versions;
 use serde_json::Value;
 
 /// What is said of an address that did not answer.
@@ -48,7 +49,7 @@ fn a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads(version: &str
 }
 
 cases!(a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads {
-    zookeeper_3_9("3.9.5"),
+    zookeeper(versions::zookeeper()),
 } matrix {
     zookeeper_3_8("3.8.3"),
 });
@@ -57,7 +58,7 @@ cases!(a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads {
 #[test]
 fn three_refusals_are_no_lost_quorum_when_servers_run_there_as_root() {
     crate::needs::root();
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--isolated"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--isolated"]);
     cluster.wait_until_warm();
     let wrong: Vec<String> =
         cluster.endpoints().iter().map(|endpoint| endpoint.replace(":2181", ":2182")).collect();

@@ -3,6 +3,7 @@
 use super::{failing, says};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::path::Path;
 use zookeeper_client::{Acls, Client, CreateMode};
 
@@ -27,7 +28,7 @@ fn change_value(log: &Path, value: &[u8]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_digest_mismatch_is_critical_until_it_has_passed() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[]);
     let follower = cluster.with_role("follower").remove(0);
     let address = cluster.endpoint_of(&follower).replace("zk://", "");
     let client = Client::connect(&address).await.expect("connects");

@@ -4,12 +4,13 @@
 use super::{failing, quorum, says, word};
 use crate::cluster::Cluster;
 use crate::common::Home;
+use crate::versions;
 
 #[test]
 fn groups_decide_and_not_the_number_of_servers() {
     // Three groups, one of three servers and two of one: any two groups are a quorum.
     let groups = ["--server-arg=group.1=1:2:3", "--server-arg=group.2=4", "--server-arg=group.3=5"];
-    let cluster = Cluster::zookeeper("3.9.5", 5, &groups);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 5, &groups);
     let healthy = cluster.wait_until_warm().json();
     // A majority would allow two losses; here n4 and n5 are two groups of three.
     assert_eq!(

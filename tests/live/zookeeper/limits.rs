@@ -3,6 +3,7 @@
 use super::{failing, found, quorum, says};
 use crate::cluster::{BusyMachine, Cluster};
 use crate::common::{Home, free_address, wait};
+use crate::versions;
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -22,7 +23,7 @@ fn connections(endpoint: &str, count: usize) -> Vec<TcpStream> {
 #[test]
 fn a_client_that_may_open_no_further_connection_does_not_see_a_dead_ensemble() {
     let arguments = ["--server-arg=maxClientCnxns=20", "--server-arg=4lw.commands.whitelist=srvr,mntr,conf"];
-    let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &arguments);
     let healthy = cluster.wait_until_warm().json();
     assert!(!failing(&healthy, "warning").contains(&"client-connections".to_owned()));
     assert!(says(&healthy, "client-connections").contains("Can every"), "{healthy:#}");
@@ -135,7 +136,7 @@ fn a_check_needs_one_connection_for_each_client(limit: usize, page: bool) {
     // Without a page every datum takes a word.
     let page = format!("--server-arg=admin.enableServer={page}");
     let words = "--server-arg=4lw.commands.whitelist=srvr,mntr,conf";
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[&limit, &page, words]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[&limit, &page, words]);
     cluster.wait_until_warm();
     // While the servers started, questions ran into their short deadlines and left connections that were still counted.
     let before = count_refused_connections(&cluster);
@@ -181,7 +182,7 @@ fn count_refused_connections(cluster: &Cluster) -> u64 {
 /// What a server writes for itself, and what it would start from.
 #[test]
 fn snapshots_that_are_gone_and_files_that_are_another_servers() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=snapCount=20"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=snapCount=20"]);
     cluster.wait_until_warm();
     let write = |count: &str| cluster.run(&["probe", "commit", "--count", count, "--yes"]).exits(0);
     write("200");

@@ -4,6 +4,7 @@
 use super::{quorum, says};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use serde_json::Value;
 
 const FORMATS: [&str; 8] = ["table", "json", "junit", "sarif", "github", "markdown", "prometheus", "nagios"];
@@ -75,7 +76,7 @@ fn every_output_tells_the_same_of_an_ensemble() {
 fn a_leader_that_is_cut_off_gives_up_and_comes_back_as_root() {
     crate::needs::root();
     let arguments = ["--isolated", "--server-arg=tickTime=500", "--server-arg=reconfigEnabled=true"];
-    let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &arguments);
     let calm = cluster.wait_until_warm().json();
     // Each server has an address of its own, and this is none of their machines.
     let open = says(&calm, "quorum-ports");

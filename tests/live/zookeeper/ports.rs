@@ -3,6 +3,7 @@
 use super::{found, says, word};
 use crate::cluster::Cluster;
 use crate::common::{CommandResult, Home, free_address};
+use crate::versions;
 use serde_json::Value;
 
 fn port(member: &Value, role: &str) -> String {
@@ -41,11 +42,11 @@ fn ports_without_tls_are_said_to_be_so(version: &str) {
     cluster.wait_for_quorum_state("healthy");
 }
 
-cases!(ports_without_tls_are_said_to_be_so { zookeeper_3_9("3.9.5") } matrix { zookeeper_3_8("3.8.3") });
+cases!(ports_without_tls_are_said_to_be_so { zookeeper(versions::zookeeper()) } matrix { zookeeper_3_8("3.8.3") });
 
 #[test]
 fn secure_ports_of_each_kind_show_their_certificates() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &["--tls"]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--tls"]);
     let leader = member(&cluster, &cluster.with_role("leader")[0]);
     let ca = std::path::Path::new(cluster.config()).with_file_name("tls").join("ca.pem");
     for role in ["client", "quorum", "election"] {

@@ -3,6 +3,7 @@
 use super::{failing, quorum, rewrite, says};
 use crate::cluster::Cluster;
 use crate::common::Home;
+use crate::versions;
 
 const JAAS: &str = "QuorumServer {
   org.apache.zookeeper.server.auth.DigestLoginModule required user_peer=\"geheim\";
@@ -25,7 +26,7 @@ fn servers_that_authenticate_to_each_other_all_do_or_it_is_said() {
         // With it, which is the default, servers of 3.9 refuse DIGEST-MD5 and never find each other.
         "--server-arg=fips-mode=false",
     ];
-    let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &arguments);
     let whole = cluster.wait_until_warm().json();
     assert_eq!(quorum(&whole)["state"], "healthy");
     let of_it = says(&whole, "quorum-auth");

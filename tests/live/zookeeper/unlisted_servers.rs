@@ -4,6 +4,7 @@
 use super::{failing, quorum, rewrite, says, word};
 use crate::cluster::Cluster;
 use crate::common::{Home, wait};
+use crate::versions;
 use serde_json::Value;
 use std::io::Write;
 use std::path::Path;
@@ -99,7 +100,7 @@ fn serves(cluster: &Cluster, member: &str) -> bool {
 
 #[test]
 fn standalone_servers_are_no_healthy_ensemble_and_none_is_emptied() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[NO_PAGE]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[NO_PAGE]);
     cluster.lab("kill", &MEMBERS);
     for member in MEMBERS {
         let port = cluster.endpoint_of(member).rsplit(':').next().expect("a port").to_owned();
@@ -131,7 +132,7 @@ const SUPER_USER: &str =
 
 #[test]
 fn followers_in_no_list_are_shown_and_added() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[NO_PAGE, SUPER_USER]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[NO_PAGE, SUPER_USER]);
     cluster.lab("kill", &MEMBERS);
     let lines = server_lines(&cluster);
     let reconfigurable = ["standaloneEnabled=false".to_owned(), "reconfigEnabled=true".to_owned()];
@@ -164,7 +165,7 @@ fn followers_in_no_list_are_shown_and_added() {
 /// not elect each other.
 #[test]
 fn static_lists_are_corrected_and_the_only_copy_of_the_data_survives() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[NO_PAGE]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[NO_PAGE]);
     cluster.lab("kill", &MEMBERS);
     let lines = server_lines(&cluster);
     let alone = [lines[0].clone(), "standaloneEnabled=false".into()];
@@ -211,7 +212,7 @@ fn members_are_told_apart_where_their_names_cannot_be_resolved() {
     let names = Home::new();
     let hosts = names.file("hosts", "127.0.0.1 localhost zoo1 zoo2 zoo3\n");
     let resolver = format!("--server-arg=-Djdk.net.hosts.file={}", hosts.display());
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[NO_PAGE, &resolver]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[NO_PAGE, &resolver]);
     cluster.lab("kill", &MEMBERS);
     for member in MEMBERS {
         rewrite(&cluster, member, |line| {
@@ -252,7 +253,7 @@ fn members_are_told_apart_where_their_names_cannot_be_resolved() {
 
 #[test]
 fn a_wildcard_in_the_own_line_of_each_server_is_normal() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[NO_PAGE]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[NO_PAGE]);
     cluster.lab("kill", &MEMBERS);
     let lines = server_lines(&cluster);
     for (at, wildcard) in ["=0.0.0.0:", "=[::]:", "=0.0.0.0:"].into_iter().enumerate() {

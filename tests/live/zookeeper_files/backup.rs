@@ -2,6 +2,7 @@
 
 use super::{counted, directory, findings, judged, try_start};
 use crate::cluster::Cluster;
+use crate::versions;
 use crate::zookeeper_files::session::Session;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -17,7 +18,7 @@ fn save(cluster: &Cluster, to: &Path, more: &[&str]) -> (PathBuf, Value) {
 
 #[test]
 fn copied_files_of_3_9_start_a_server_and_the_command_needs_no_machine() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &OPTIONS);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &OPTIONS);
     copies_start_a_server(&cluster);
     // Without the machines in the config file, the AdminServer sends it.
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");

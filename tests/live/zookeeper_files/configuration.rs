@@ -3,6 +3,7 @@
 use super::{copy, directory, word};
 use crate::cluster::Cluster;
 use crate::common::{free_address, wait};
+use crate::versions;
 use serde_json::Value;
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -194,7 +195,7 @@ impl Server {
 
 #[test]
 fn a_server_starts_with_its_configuration_when_inspect_says_so() {
-    let cluster = Cluster::zookeeper("3.9.5", 1, &[]);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &[]);
     let data = directory(&cluster, 0);
     cluster.lab("kill", &["n1"]);
     for change in &CHANGES {

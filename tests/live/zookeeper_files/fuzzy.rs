@@ -4,6 +4,7 @@
 use super::{copy, directory, inspect, try_start};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::versions;
 use std::path::Path;
 use zookeeper_client::{Acl, Acls, AuthId, Client, CreateMode, Permission};
 
@@ -120,7 +121,7 @@ fn lose_members(cluster: &Cluster, members: &[usize]) {
 
 #[test]
 fn backups_and_recoveries_repair_a_fuzzy_snapshot() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &OPTIONS);
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &OPTIONS);
     cluster.wait_for_quorum_state("healthy");
     let home = &cluster.home;
     let changed = with_client(cluster.endpoints()[0], async |client| {

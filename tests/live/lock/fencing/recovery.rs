@@ -3,7 +3,8 @@
 use super::*;
 use crate::cluster::Cluster;
 use crate::common::wait;
-use crate::lock::{CONSUL, ETCD, ZOOKEEPER, lock_exec, read_lines};
+use crate::lock::{lock_exec, read_lines};
+use crate::versions;
 use quorate::lock::POSTGRES_FENCE;
 use std::process::Child;
 
@@ -53,12 +54,12 @@ fn loses_its_lock(cluster: &Cluster) {
 
 #[test]
 fn a_restored_lock_of_etcd_is_ended() {
-    loses_its_lock(&Cluster::etcd(ETCD, 3));
+    loses_its_lock(&Cluster::etcd(versions::etcd(), 3));
 }
 
 #[test]
 fn a_lock_of_consul_with_the_old_epoch_is_ended() {
-    loses_its_lock(&Cluster::of("consul", CONSUL, 3, &[]));
+    loses_its_lock(&Cluster::of("consul", versions::consul(), 3, &[]));
 }
 
 /// The survivor goes on with the log that it has: the lock is still held.
@@ -75,5 +76,5 @@ fn keeps_its_lock(cluster: &Cluster) {
 
 #[test]
 fn a_lock_of_zookeeper_outlives_a_recovery() {
-    keeps_its_lock(&Cluster::zookeeper(ZOOKEEPER, 3, &["--server-arg=maxSessionTimeout=300000"]));
+    keeps_its_lock(&Cluster::zookeeper(versions::zookeeper(), 3, &["--server-arg=maxSessionTimeout=300000"]));
 }

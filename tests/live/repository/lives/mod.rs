@@ -73,11 +73,11 @@ mod matrix {
     use super::{LIVES, live};
 
     fn etcd(number: u64) {
-        live("etcd", "3.6.16", number);
+        live("etcd", crate::versions::etcd(), number);
     }
 
     fn zookeeper(number: u64) {
-        live("zookeeper", "3.9.5", LIVES + number);
+        live("zookeeper", crate::versions::zookeeper(), LIVES + number);
     }
 
     cases!(etcd {
