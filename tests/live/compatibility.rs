@@ -5,4 +5,6 @@ mod clients;
 mod lab;
 mod journals;
 mod plan_versions;
+mod key_restores;
 mod repositories;
+mod vault;

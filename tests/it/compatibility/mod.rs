@@ -2,5 +2,9 @@
 //! `tests/live/compatibility/` has the files that need a server.
 
 mod command_line;
+mod diagnoses;
 mod outputs;
+mod repositories;
+mod runs;
 mod stored_files;
+mod vault;

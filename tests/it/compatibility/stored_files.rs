@@ -1,11 +1,26 @@
 //! Config files, facts, manifests and drill evidence of a release open with all their values.
 
 use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
-use crate::common::compatibility::release::{Unpacked, list_releases};
+use crate::common::compatibility::release::{Release, Unpacked, list_releases, list_releases_since};
 use quorate::facts::Facts;
 use serde_json::{Value, json};
 
 const BACKENDS: [&str; 3] = ["etcd", "zookeeper", "consul"];
+
+/// The files of each release, with the systems that they are about.
+fn open_all_files() -> impl Iterator<Item = (Release, Unpacked, &'static [&'static str])> {
+    let open = |releases: Vec<Release>, archive: &'static str, backends: &'static [&'static str]| {
+        releases.into_iter().map(move |release| {
+            let files = release.open_archive(archive);
+            (release, files, backends)
+        })
+    };
+    open(list_releases(), "files", &BACKENDS).chain(open(
+        list_releases_since("0.3.0"),
+        "files-vault",
+        &["vault"],
+    ))
+}
 
 /// Where today's JSON of these invocations differs from that of the release.
 fn find_changed_output(files: &Unpacked, command: &str, varying: &[&str]) -> Vec<String> {
@@ -19,8 +34,7 @@ fn find_changed_output(files: &Unpacked, command: &str, varying: &[&str]) -> Vec
 
 #[test]
 fn config_files_open_with_every_setting() {
-    for release in list_releases() {
-        let files = release.open_files();
+    for (release, files, _) in open_all_files() {
         let mut lost = Vec::new();
         for invocation in files.list_invocations("config show --config config/") {
             let today = files.replay(&invocation).exits(0).json();
@@ -32,6 +46,13 @@ fn config_files_open_with_every_setting() {
             lost.extend(written.filter(|setting| !is_kept(setting)).map(Value::to_string));
         }
         assert_nothing_lost(&release, &lost);
+    }
+}
+
+#[test]
+fn thresholds_and_waivers_of_a_config_file_have_their_effect() {
+    for release in list_releases() {
+        let files = release.open_files();
         let explained = files.run(&["explain", "wal-fsync", "--config=config/full.toml", "-o", "json"]);
         let explained = explained.exits(0).json();
         let limit =
@@ -47,8 +68,7 @@ fn config_files_open_with_every_setting() {
 /// A field that was renamed is dropped without an error, so the facts are also written again.
 #[test]
 fn facts_open_with_every_value() {
-    for release in list_releases() {
-        let files = release.open_files();
+    for (release, files, backends) in open_all_files() {
         let mut lost = Vec::new();
         for entry in std::fs::read_dir(files.dir.join("facts")).expect("a directory") {
             let path = entry.expect("an entry").path();
@@ -57,8 +77,9 @@ fn facts_open_with_every_value() {
             lost.extend(find_changed_values(&files.read_json(&path), &today, &name, &[]));
         }
         assert_nothing_lost(&release, &lost);
-        for backend in BACKENDS {
-            for (state, serving) in [("healthy", 3), ("degraded", 2)] {
+        for &backend in backends {
+            let degraded = if backend == "vault" { "one-sealed" } else { "degraded" };
+            for (state, serving) in [("healthy", 3), (degraded, 2)] {
                 let facts = format!("--facts=facts/{backend}-{state}.json");
                 let report =
                     files.run(&["check", &facts, "--only=quorum-lost", "-o", "json"]).exits(0).json();
@@ -73,8 +94,7 @@ fn facts_open_with_every_value() {
 
 #[test]
 fn backups_are_listed_and_match_their_manifests() {
-    for release in list_releases() {
-        let files = release.open_files();
+    for (release, files, backends) in open_all_files() {
         assert_nothing_lost(
             &release,
             &find_changed_output(&files, "snapshot list backups", &["age_seconds"]),
@@ -84,7 +104,7 @@ fn backups_are_listed_and_match_their_manifests() {
             &find_changed_output(&files, "snapshot verify", &["age_seconds", "duration_ms"]),
         );
         let verified = files.list_invocations("snapshot verify");
-        assert_eq!(verified.len(), BACKENDS.len());
+        assert_eq!(verified.len(), backends.len());
         for invocation in verified {
             let name = format!("{}.json", invocation.args[2]);
             let manifest: Value = files.read_json(&name);
@@ -100,13 +120,12 @@ fn backups_are_listed_and_match_their_manifests() {
 
 #[test]
 fn drill_evidence_is_intact_and_counts() {
-    for release in list_releases() {
-        let files = release.open_files();
+    for (release, files, backends) in open_all_files() {
         assert_nothing_lost(&release, &find_changed_output(&files, "drill show drill-", &[]));
         assert_nothing_lost(&release, &find_changed_output(&files, "drill list --evidence", &["scenarios"]));
         let verify = ["drill", "show", "--verify", "--evidence=drills"];
         files.run(&verify).exits(0);
-        for backend in BACKENDS {
+        for backend in backends {
             files
                 .run(&["drill", "due", "--evidence=drills", "--max-age=1000y", "--backend", backend])
                 .exits(0);

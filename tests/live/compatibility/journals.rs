@@ -4,7 +4,7 @@
 use super::clients::{assert_serves, read_etcd_cluster_id};
 use super::site::Site;
 use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
-use crate::common::compatibility::release::{Release, list_releases};
+use crate::common::compatibility::release::{Release, list_releases, list_releases_since};
 use crate::common::{CommandResult, wait};
 use serde_json::Value;
 
@@ -35,6 +35,20 @@ pub(super) fn read_run(site: &Site) -> Value {
     site.files.run(&["recover", "status", "--all", "-o", "json"]).exits(0).json()["runs"][0].take()
 }
 
+/// Returns the run.
+#[track_caller]
+pub(super) fn assert_finished(site: &Site) -> Value {
+    let run = read_run(site);
+    assert_eq!(run["state"], "finished");
+    assert!(items(&run["steps"]).all(|step| step["state"] == "done"), "{run}");
+    run
+}
+
+/// As on the machine of another operator.
+pub(super) fn forget_runs(site: &Site) {
+    std::fs::remove_dir_all(site.files.dir.join("state/quorate/recover")).expect("removed");
+}
+
 /// ZooKeeper has no id, and Consul keeps its own.
 #[track_caller]
 fn assert_etcd_cluster_id(site: &Site, id: &Value) {
@@ -49,9 +63,7 @@ fn resume(backend: &str) {
     for release in list_releases() {
         let site = open_killed_run(&release, backend);
         recover(&site, "resume").exits(0);
-        let run = read_run(&site);
-        assert_eq!(run["state"], "finished");
-        assert!(items(&run["steps"]).all(|step| step["state"] == "done"), "{run}");
+        let run = assert_finished(&site);
         assert_serves(&site, &site.expected.keys, &site.expected.late_keys);
         assert_etcd_cluster_id(&site, &run["new_cluster_id"]);
     }
@@ -116,8 +128,27 @@ fn markers_stop_a_second_recovery() {
     for release in list_releases() {
         let site = open_killed_run(&release, "consul");
         let run = read_run(&site);
-        std::fs::remove_dir_all(site.files.dir.join("state/quorate/recover")).expect("removed");
+        forget_runs(&site);
         let plan = ["recover", "plan", "--assume-dead=n2", "--assume-dead=n3", "--config=lab/quorate.toml"];
         site.files.run(&plan).exits(4).says(&[text(&run["run"])]);
     }
 }
+
+/// By the copy of its journal beside the data of the members.
+fn a_recovery_is_taken_over(backend: &str) {
+    for release in list_releases_since("0.3.0") {
+        let site = open_killed_run(&release, backend);
+        let released = read_run(&site);
+        forget_runs(&site);
+        let status = ["recover", "status", backend, "--config=lab/quorate.toml", "-o", "json"];
+        let found = site.files.run(&status).exits(0).json()["runs"][0].take();
+        assert_nothing_lost(&release, &find_changed_values(&released, &found, "", &["begun_by", "held_by"]));
+        assert_eq!(found["begun_by"], "uid 0@localhost");
+        site.files.run(&["recover", "resume", backend, "--yes", "--config=lab/quorate.toml"]).exits(0);
+        let run = assert_finished(&site);
+        assert_serves(&site, &site.expected.keys, &site.expected.late_keys);
+        assert_etcd_cluster_id(&site, &run["new_cluster_id"]);
+    }
+}
+
+cases!(a_recovery_is_taken_over { etcd("etcd") } matrix { zookeeper("zookeeper"), consul("consul") });

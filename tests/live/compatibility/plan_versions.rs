@@ -1,50 +1,22 @@
-//! Unfinished runs with each version of the plan. `journals.rs` resumes the plain recoveries.
+//! Unfinished runs with the plan versions 3 and 4. `journals.rs` resumes the plain recoveries.
 
 use super::clients::assert_serves;
-use super::journals::{open_killed_run, read_run, recover};
-use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
+use super::journals::{assert_finished, open_killed_run, read_run, recover};
 use crate::common::compatibility::release::{Release, list_releases_since};
 use crate::common::{free_address, wait};
 use crate::recover::helpers::Running;
-use quorate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
 use serde_json::Value;
-use std::collections::BTreeSet;
 use std::process::Command;
 
 fn list_releases() -> Vec<Release> {
     list_releases_since("0.2.0")
 }
 
-/// The hash covers the JSON that today's program makes of the plan.
-#[test]
-fn each_version_opens_has_its_hash_and_shows_its_steps() {
-    for release in list_releases() {
-        let mut schemas = BTreeSet::new();
-        for archive in ["recovery-etcd", "recovery-restart", "recovery-packed", "containers"] {
-            let files = release.open_archive(archive);
-            for status in files.list_invocations("recover status") {
-                let today = files.replay(&status).exits(status.code).json();
-                assert_nothing_lost(&release, &find_changed_values(&status.json(), &today, archive, &[]));
-                assert_eq!(today["runs"][0]["state"], "unfinished");
-                let state = status.env.get("XDG_STATE_HOME").map_or("state", |path| &path["{dir}/".len()..]);
-                let run = files.dir.join(state).join("quorate/recover").join(text(&today["runs"][0]["run"]));
-                let lines = read_journal(&run.join(JOURNAL_FILE)).expect("the journal opens");
-                let plan = recorded_plan(&lines).expect("a plan");
-                assert!(plan.is_intact(), "the plan of {} has another hash", plan.schema);
-                schemas.insert(plan.schema.clone());
-            }
-        }
-        assert!((2..=7).all(|version| schemas.contains(&format!("quorate.plan/v{version}"))), "{schemas:?}");
-    }
-}
-
 fn a_run_is_resumed(name: &str) {
     for release in list_releases() {
         let site = open_killed_run(&release, name);
         recover(&site, "resume").exits(0);
-        let run = read_run(&site);
-        assert_eq!(run["state"], "finished");
-        assert!(items(&run["steps"]).all(|step| step["state"] == "done"), "{run}");
+        assert_finished(&site);
         assert_serves(&site, &site.expected.keys, &[]);
     }
 }

@@ -2,9 +2,7 @@
 //! history twice: in `plain`, and in `encrypted`.
 
 use super::site::Site;
-use crate::common::compatibility::names::{
-    assert_nothing_lost, find_changed_values, find_lost_output, items, text,
-};
+use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
 use crate::common::compatibility::release::{Release, Unpacked, list_releases_since};
 use crate::common::{pause_since, wait};
 use crate::keys::{BackupLoader, Entry, Keys, Writer, describe_difference};
@@ -135,34 +133,6 @@ cases!(each_moment_is_rebuilt_and_the_last_one_also_after_pruning {
     zookeeper("zookeeper"),
     consul("consul"),
 });
-
-#[test]
-fn snapshots_are_listed_and_commands_keep_their_keys() {
-    for release in list_releases() {
-        for backend in ["etcd", "zookeeper", "consul"] {
-            let files = release.open_archive(&format!("repository-{backend}"));
-            for invocation in files.list_invocations("snapshot list") {
-                let (released, today) = (invocation.json(), files.replay(&invocation).exits(0).json());
-                let changed = find_changed_values(
-                    &released["snapshots"],
-                    &today["snapshots"],
-                    backend,
-                    &["age_seconds"],
-                );
-                assert_nothing_lost(&release, &changed);
-                let find_end = |listing: &Value| {
-                    items(&listing["spans"]).last().map(|span| span["to"]["revision"].clone())
-                };
-                assert_eq!(find_end(&today), find_end(&released), "{today:#}");
-            }
-            for invocation in files.list_invocations("snapshot") {
-                assert_nothing_lost(&release, &find_lost_output(&files, &[invocation]));
-                let _ = std::fs::remove_dir_all(files.dir.join("new"));
-                ["new", "new.json"].iter().for_each(|name| drop(std::fs::remove_file(files.dir.join(name))));
-            }
-        }
-    }
-}
 
 /// Under the host name of the recording: an address on loopback names the same cluster only on the same machine.
 fn start_shipper(site: &Site, place: &str) -> Running {

@@ -9,6 +9,7 @@ use quorate::lab::servers::ServerSearch;
 use quorate::transport::Deadline;
 use serde::Deserialize;
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::fs::DirBuilder;
 use std::os::fd::OwnedFd;
 use std::os::linux::net::SocketAddrExt;
@@ -43,6 +44,9 @@ pub(super) struct Expected {
     /// Members that were running when the recovery was killed.
     #[serde(default)]
     pub(super) running: Vec<String>,
+    /// The keys that existed before a key restore, with their values.
+    #[serde(default)]
+    pub(super) replaced: BTreeMap<String, String>,
 }
 
 pub(super) struct Site {
@@ -67,7 +71,7 @@ impl Site {
         Site::open(release, &name, &name)
     }
 
-    fn open(release: &Release, archive: &str, name: &str) -> Site {
+    pub(super) fn open(release: &Release, archive: &str, name: &str) -> Site {
         let name = format!("quorate-release-{name}");
         let dir = Path::new("/tmp").join(&name);
         let lock = wait_for_lock(&name);

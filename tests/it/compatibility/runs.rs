@@ -1,0 +1,106 @@
+//! Unfinished runs with each version of the plan, the copies of their journals, and their upkeep locks.
+
+use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
+use crate::common::compatibility::release::{Release, list_releases_since};
+use quorate::backend::upkeep_mark::UpkeepMark;
+use quorate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
+use quorate::plan::shared::{Entry, StoredRun};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// The first release that has the archive, its name, and the versions of its plans.
+const ARCHIVES: [(&str, &str, &[u32]); 10] = [
+    ("0.2.0", "recovery-etcd", &[2]),
+    ("0.2.0", "recovery-restart", &[3]),
+    ("0.2.0", "recovery-packed", &[4]),
+    ("0.2.0", "containers", &[5, 6, 7]),
+    ("0.3.0", "sudo", &[8]),
+    ("0.3.0", "pods", &[9]),
+    ("0.3.0", "recovery-keys-etcd", &[10]),
+    ("0.3.0", "recovery-keys-zookeeper", &[10]),
+    ("0.3.0", "recovery-keys-consul", &[10]),
+    ("0.3.0", "recovery-vault", &[11]),
+];
+
+/// Returns the schema of each run. The hash covers the JSON that today's program makes of the plan.
+fn open_runs(release: &Release, archive: &str) -> Vec<String> {
+    let files = release.open_archive(archive);
+    let mut schemas = Vec::new();
+    for status in files.list_invocations("recover status") {
+        let today = files.replay(&status).exits(status.code).json();
+        assert_nothing_lost(release, &find_changed_values(&status.json(), &today, archive, &[]));
+        let shown = &today["runs"][0];
+        assert_eq!(shown["state"], "unfinished");
+        let state = status.env.get("XDG_STATE_HOME").map_or("state", |path| &path["{dir}/".len()..]);
+        let run = files.dir.join(state).join("quorate/recover").join(text(&shown["run"]));
+        let lines = read_journal(&run.join(JOURNAL_FILE)).expect("the journal opens");
+        let plan = recorded_plan(&lines).expect("a plan");
+        assert!(plan.is_intact(), "the plan of {} has another hash", plan.schema);
+        assert_eq!(items(&shown["steps"]).count(), plan.steps.len());
+        schemas.push(plan.schema.clone());
+    }
+    schemas
+}
+
+#[test]
+fn each_version_opens_has_its_hash_and_shows_its_steps() {
+    for (first, archive, versions) in ARCHIVES {
+        let schemas: Vec<String> =
+            versions.iter().map(|version| format!("quorate.plan/v{version}")).collect();
+        for release in list_releases_since(first) {
+            assert_eq!(open_runs(&release, archive), schemas, "{archive} of {}", release.version);
+        }
+    }
+}
+
+fn list_paths(dir: &Path) -> Vec<PathBuf> {
+    std::fs::read_dir(dir).expect("a directory").map(|entry| entry.expect("an entry").path()).collect()
+}
+
+fn find_journal_copies(dir: &Path) -> Vec<PathBuf> {
+    if dir.extension().is_some_and(|ending| ending == "journal") {
+        return vec![dir.to_owned()];
+    }
+    list_paths(dir).iter().filter(|path| path.is_dir()).flat_map(|path| find_journal_copies(path)).collect()
+}
+
+#[test]
+fn copies_of_journals_open_with_every_value() {
+    for release in list_releases_since("0.3.0") {
+        for name in ["etcd", "zookeeper", "consul", "vault", "restart", "packed"] {
+            let files = release.open_archive(&format!("recovery-{name}"));
+            let copies = find_journal_copies(&files.dir.join("lab"));
+            assert!(!copies.is_empty(), "recovery-{name} has no copy of its journal");
+            for dir in copies {
+                let is_entry = |path: &PathBuf| {
+                    path.file_stem().is_some_and(|stem| !stem.as_encoded_bytes().starts_with(b"plan-"))
+                };
+                let last = list_paths(&dir).into_iter().filter(is_entry).max().expect("an entry");
+                let entry: Entry = files.read_json(&last);
+                let lost = find_changed_values(&files.read_json(&last), &json!(entry), name, &["format"]);
+                assert_nothing_lost(&release, &lost);
+                let path = dir.join(format!("plan-{}.json", entry.plan));
+                let run = StoredRun { entry, unread: Vec::new(), is_marked_over: false };
+                assert!(!run.is_over(), "{}", dir.display());
+                let plan = run.parse_plan(&std::fs::read(&path).expect("its plan")).expect("the plan opens");
+                assert_nothing_lost(
+                    &release,
+                    &find_changed_values(&files.read_json(&path), &json!(plan), name, &[]),
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn upkeep_locks_open_with_every_value() {
+    for (first, archive, format) in [("0.2.0", "recovery-restart", 1), ("0.3.0", "recovery-keys-etcd", 2)] {
+        for release in list_releases_since(first) {
+            let stored: Value = release.open_archive(archive).read_json("mark.json");
+            assert_eq!(stored["format"], format);
+            let mark = UpkeepMark::parse(stored.to_string().as_bytes()).expect("the lock opens");
+            let today = serde_json::from_slice(&mark.to_bytes()).expect("JSON");
+            assert_nothing_lost(&release, &find_changed_values(&stored, &today, "mark.json ", &[]));
+        }
+    }
+}
