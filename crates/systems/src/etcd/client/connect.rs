@@ -191,6 +191,8 @@ pub(super) fn classify_client_error(error: &Error) -> Trouble {
         // hyper cancels a request if its connection breaks: the caller diagnoses the port.
         Code::Cancelled if message.contains("operation was canceled") => TroubleKind::Garbage,
         Code::Cancelled | Code::DeadlineExceeded => TroubleKind::NoAnswer,
+        // 3.4 passes on the error of its own timeout, without a code.
+        Code::Unknown if message == "context deadline exceeded" => TroubleKind::NoAnswer,
         _ if message.contains("etcdserver:") => TroubleKind::ServerError,
         // The answer is not gRPC: the caller diagnoses the port.
         _ => TroubleKind::Garbage,
@@ -208,4 +210,17 @@ pub(super) fn is_login_error(message: &str) -> bool {
     message.contains("user name is empty")
         || message.contains("authentication failed")
         || message.contains("invalid auth token")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_timeout_in_the_server_is_no_answer_with_or_without_its_code() {
+        for code in [Code::DeadlineExceeded, Code::Unknown] {
+            let error = Error::GRpcStatus(tonic::Status::new(code, "context deadline exceeded"));
+            assert_eq!(classify_client_error(&error).kind, TroubleKind::NoAnswer, "{code:?}");
+        }
+    }
 }
