@@ -2,6 +2,7 @@
 
 use super::{copy_snapshot, find_recording, run};
 use crate::common::Home;
+use jiff::fmt::rfc2822::DateTimePrinter;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,14 +126,17 @@ fn answer(mut stream: TcpStream, host: &str, shared: &Mutex<Shared>) -> Option<(
     let Page { status, location, body } =
         page.unwrap_or(Page { status: 404, location: None, body: Vec::new() });
     let location = location.map(|url| format!("Location: {url}\r\n")).unwrap_or_default();
-    let head = format!("HTTP/1.0 {status} Recorded\r\n{location}Content-Length: {}\r\n\r\n", body.len());
+    let date = DateTimePrinter::new().timestamp_to_rfc9110_string(&jiff::Timestamp::now()).ok()?;
+    let headers = format!("{location}Date: {date}\r\nContent-Length: {}", body.len());
+    let head = format!("HTTP/1.0 {status} Recorded\r\n{headers}\r\n\r\n");
     stream.write_all(&[head.as_bytes(), &body].concat()).ok()
 }
 
 #[track_caller]
 fn check(home: &Home, options: &str, variables: &[(&str, &str)]) -> Value {
     let ran = run(home, format!("check -o json --timeout=8s {options}").trim(), variables);
-    assert!((0..=3).contains(&ran.code) && !ran.describe().contains(TOKEN), "{}", ran.describe());
+    assert!((0..=3).contains(&ran.code), "{}", ran.describe());
+    assert!(!ran.stdout.contains(TOKEN) && !ran.stderr.contains(TOKEN), "{}", ran.describe());
     ran.json()["clusters"][0].take()
 }
 
