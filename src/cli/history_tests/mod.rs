@@ -395,6 +395,7 @@ fn no_history_with_people_does_harm() {
     BackendKind::ALL.into_iter().for_each(|backend| assert_all_end_whole(backend, 200));
 }
 
+#[cfg(feature = "slow")]
 mod matrix {
     use super::{BackendKind, assert_all_end_whole};
 

@@ -1,8 +1,8 @@
-//! A thousand mutations of each kind of a real Consul snapshot, packed and not: each is refused, reported with its place, or changes
+//! Mutations of each kind of a real Consul snapshot, packed and not: each is refused, reported with its place, or changes
 //! nothing that was saved. And what is no snapshot of Consul.
 
 use crate::common::{CommandResult, Home};
-use crate::readers::mutations::{Kind, Watched, each_mutation, watched};
+use crate::readers::mutations::{KINDS, Kind, Watched, count_rounds, each_mutation, watched};
 use quorate::format::consul::{Crc64, SnapshotContents, parse_meta, read_archive, read_snapshot_files};
 use std::fs;
 use std::io::{Read, Write};
@@ -84,7 +84,11 @@ fn every_mutation_of_an_archive_is_seen() {
         }
     });
     // those whose first block is gone are no gzip file any more: a page of zeros is that block half of the time
-    assert!(refused < 600 && harmless < 20, "{refused} refused, {harmless} without effect");
+    let rounds = count_rounds();
+    assert!(
+        refused < rounds * 6 / 10 && harmless < rounds / 50,
+        "{refused} refused, {harmless} without effect"
+    );
 }
 
 /// The same without gzip, whose checksum would see everything.
@@ -119,7 +123,8 @@ fn every_mutation_of_a_state_is_seen() {
         alone.damages.first.iter().for_each(|damage| placed(kind, round, &damage.to_string()));
         by_its_form += u64::from(!alone.damages.is_empty());
     });
-    assert!(by_its_form > 2000, "only {by_its_form} of 5000 are seen without a checksum");
+    let all = count_rounds() * KINDS.len() as u64;
+    assert!(by_its_form > all * 2 / 5, "only {by_its_form} of {all} are seen without a checksum");
 }
 
 #[track_caller]

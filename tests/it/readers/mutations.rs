@@ -1,6 +1,7 @@
-//! A thousand mutations of a real database and a real log, of each kind: every change of what a checksum or the structure
+//! Mutations of a real database and a real log, of each kind: every change of what a checksum or the structure
 //! covers is refused or told with its place, nothing panics, nothing is read in larger pieces than the readers promise.
 
+use crate::common::variable;
 use quorate::format::bbolt::Database;
 use quorate::format::etcd::wal::{LogReplay, LogSegment, WalEnding, scan_segments};
 use quorate::format::etcd::{
@@ -12,7 +13,11 @@ use std::cell::Cell;
 const SAVED: &[u8] = include_bytes!("../../data/etcd/saved.db");
 const LOG: &[u8] = include_bytes!("../../data/etcd/0000000000000000-0000000000000000.wal");
 const PAGE: usize = 4096;
-pub(super) const ROUNDS: u64 = 1000;
+
+/// Mutations of each kind. `make test-all` asks for a thousand.
+pub(super) fn count_rounds() -> u64 {
+    variable("QUORATE_MUTATIONS").map_or(100, |rounds| rounds.parse().expect("QUORATE_MUTATIONS is a number"))
+}
 
 /// Notes the largest piece that is asked for: no reader makes a buffer that it does not read into.
 pub(super) struct Watched {
@@ -113,7 +118,7 @@ fn judge_database(source: &Watched) -> Result<u32, String> {
 
 pub(super) fn each_mutation(original: &[u8], mut check: impl FnMut(Kind, u64, &Watched)) {
     for kind in KINDS {
-        for round in 0..ROUNDS {
+        for round in 0..count_rounds() {
             let mut random = Random(round * 31 + kind as u64);
             let source = watched(mutate(original, kind, &mut random));
             if source.bytes == original {
@@ -163,7 +168,8 @@ fn a_database_without_digest_is_never_read_otherwise_unless_only_a_value_changed
             assert_eq!(hash, sound, "{kind:?} {round}: read as something else from byte {first:?} on");
         }
     });
-    assert!(told > 2500, "only {told} of 5000 mutations were told");
+    let all = count_rounds() * KINDS.len() as u64;
+    assert!(told > all / 2, "only {told} of {all} mutations were told");
 }
 
 fn touched<'a>(a: &'a [u8], b: &'a [u8]) -> impl Iterator<Item = usize> + 'a {

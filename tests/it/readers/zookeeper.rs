@@ -1,7 +1,7 @@
 //! A thousand mutations of each kind of a real snapshot and a real log: each is refused or told with its place, or what is
 //! left is what was written; nothing panics, and nothing is read in larger pieces than the readers promise.
 
-use super::mutations::{KINDS, Kind, ROUNDS, Random, Watched, each_mutation, mutate, watched};
+use super::mutations::{KINDS, Kind, Random, Watched, count_rounds, each_mutation, mutate, watched};
 use quorate::facts::ZookeeperCompression;
 use quorate::format::source::Source;
 use quorate::format::zookeeper::{LogReader, TreeSummary, Zxid, summarize_snapshot};
@@ -53,7 +53,7 @@ fn every_mutation_of_a_packed_snapshot_is_seen() {
     let packed = packer.finish().expect("packed");
     let original = summarize_snapshot(&packed, ZookeeperCompression::Gz);
     assert!(original.damage.is_none(), "{original:?}");
-    for round in 0..ROUNDS {
+    for round in 0..count_rounds() {
         let kind = KINDS[round as usize % 4];
         let source = watched(mutate(&packed, kind, &mut Random(round)));
         let found = summarize_snapshot(&source, ZookeeperCompression::Gz);

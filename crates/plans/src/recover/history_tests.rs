@@ -346,6 +346,7 @@ fn no_history_loses_a_write() {
     }
 }
 
+#[cfg(feature = "slow")]
 mod matrix {
     use super::{BackendKind, assert_no_write_is_lost};
 

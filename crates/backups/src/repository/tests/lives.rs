@@ -426,6 +426,7 @@ fn a_sample_of_lives_is_exact_or_says_that_it_is_not() {
     run_lives(0..60);
 }
 
+#[cfg(feature = "slow")]
 mod matrix {
     /// In parts, which the runner spreads over the processors.
     macro_rules! thousands {

@@ -1,4 +1,4 @@
-//! The real helpers, on a directory of this machine. That of the other architecture runs under qemu-user.
+//! The real helpers, on a directory of this machine. That of the other architecture runs under qemu-user, with the feature `slow`.
 
 use super::*;
 use crate::consent::ConsentRequest;
@@ -151,11 +151,13 @@ async fn a_program_gets_all_its_arguments_or_does_not_run(helper: LocalHelper) {
 macro_rules! test_both_helpers {
     ($($test:ident,)*) => {$(
         mod $test {
+            #[cfg(any(target_arch = "x86_64", feature = "slow"))]
             #[tokio::test]
             async fn amd64() {
                 super::$test(super::LocalHelper { architecture: "amd64", machine: "x86_64" }).await;
             }
 
+            #[cfg(any(target_arch = "aarch64", feature = "slow"))]
             #[tokio::test]
             async fn arm64() {
                 super::$test(super::LocalHelper { architecture: "arm64", machine: "aarch64" }).await;
