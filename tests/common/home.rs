@@ -121,11 +121,14 @@ impl Home {
         let members = status["labs"].as_array()?.iter().filter_map(|lab| lab["members"].as_array()).flatten();
         for member in members.filter(|member| member["state"] == "dead") {
             let log = std::fs::read(member["log"].as_str()?).ok()?;
-            eprintln!(
-                "--- {} is dead; from its log:\n{}",
-                member["name"],
-                log_end(&String::from_utf8_lossy(&log))
-            );
+            let end = log_end(&String::from_utf8_lossy(&log));
+            eprintln!("--- {} is dead; from its log:\n{end}", member["name"]);
+            if end.contains("ddress already in use") {
+                let (first, count) = (self.ports.first, self.ports.count);
+                let filter = format!("sport >= :{first} and sport < :{}", first + count);
+                let sockets = Command::new("ss").args(["-tanp", &filter]).output().ok()?;
+                eprintln!("--- on the ports of this test:\n{}", String::from_utf8_lossy(&sockets.stdout));
+            }
         }
         Some(())
     }

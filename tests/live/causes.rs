@@ -2,7 +2,7 @@
 
 use crate::cluster::{Cluster, server_dir};
 use crate::common::{CommandResult, Home, variable, wait};
-use crate::needs;
+use crate::{needs, versions};
 use quorate::causes::catalogue;
 use quorate::facts::BackendKind;
 use serde_json::Value;
@@ -122,7 +122,7 @@ fn inspect_stdin(home: &Home, log: &[u8]) -> CommandResult {
 
 #[test]
 fn a_port_in_use_is_named_on_the_machine_and_in_the_log() {
-    let cluster = Cluster::etcd("3.6.16", 3);
+    let cluster = Cluster::etcd(versions::etcd(), 3);
     let log = cluster.lab["members"][1]["log"].as_str().expect("a log");
     cluster.lab("kill", &["n2"]);
     let stopped = cluster.wait_for_quorum_state("at-risk").json();

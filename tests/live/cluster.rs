@@ -42,6 +42,7 @@ impl Cluster {
 
     /// Servers of any system, of exactly this version, with more options of `lab up`.
     pub(crate) fn of(backend: &str, version: &str, nodes: usize, options: &[&str]) -> Cluster {
+        needs::server(backend, version);
         if backend == "zookeeper" {
             needs::group(&["zookeeper", "alone"]);
         }

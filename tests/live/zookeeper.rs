@@ -84,8 +84,11 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(healthy["clusters"][0]["members"][0]["version"], versions::zookeeper());
     assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
-    assert_eq!(beyond_plain(&healthy), ["version-known-bug"], "{healthy:#}");
-    assert!(says(&healthy, "version-known-bug").contains("fixed in 3.9.7"), "{healthy:#}");
+    if versions::zookeeper() == "3.9.5" {
+        assert_eq!(beyond_plain(&healthy), ["version-known-bug"], "{healthy:#}");
+        assert!(says(&healthy, "version-known-bug").contains("fixed in 3.9.7"), "{healthy:#}");
+    }
+    assert!(beyond_plain(&healthy).iter().all(|check| check.starts_with("version-")), "{healthy:#}");
     assert_eq!(found(&healthy, "unknown", "critical"), [""; 0], "{healthy:#}");
 
     let leader = cluster.with_role("leader").remove(0);

@@ -33,12 +33,13 @@ fn falsifying(cluster: &Cluster, from: &str, to: &str) -> std::path::PathBuf {
     let bin = cluster.home.path("bin");
     std::fs::create_dir(&bin).expect("a directory");
     std::os::unix::fs::symlink(real, bin.join("etcd")).expect("a link");
+    let name = if versions::etcd().starts_with("3.4.") { "etcdctl" } else { "etcdutl" };
     let tool = format!(
         "#!/bin/sh\n{real} \"$@\" || exit\nfor word; do case $word in --data-dir=*) \
          LC_ALL=C sed -i 's/{from}/{to}/g' \"${{word#--data-dir=}}/member/snap/db\";; esac; done\n",
-        real = real.with_file_name("etcdutl").display()
+        real = real.with_file_name(name).display()
     );
-    let path = cluster.home.file("bin/etcdutl", &tool);
+    let path = cluster.home.file(&format!("bin/{name}"), &tool);
     std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).expect("executable");
     bin.join("etcd")
 }

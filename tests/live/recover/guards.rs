@@ -48,7 +48,7 @@ fn of_two_runs_at_once_the_second_is_refused_and_told_of_the_first() {
 
 #[test]
 fn what_is_typed_right_is_consent() {
-    let cluster = stuck("3.5.35", &[]);
+    let cluster = stuck(versions::etcd(), &[]);
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
     let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", cluster.config()]);
     run.says(&format!("Type `{old}` to continue: "));
