@@ -33,3 +33,30 @@ class Cache(unittest.TestCase):
         self.assertEqual([obtain("--list"), obtain(), obtain()], ["missing", "built", "cached"])
         (top / "cache/consul/1.14.11-wal/sources").unlink()
         self.assertEqual(obtain(), "built")
+
+
+class Newest(unittest.TestCase):
+    def test_the_newest_release_that_is_installed_is_taken(self):
+        top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def install(directory, version):
+            (top / directory).mkdir(parents=True)
+            (top / directory / "consul").write_text(f"#!/bin/sh\necho Consul v{version}\n")
+            (top / directory / "consul").chmod(0o755)
+
+        def choose(**variables):
+            variables |= {"PATH": f"{top}/bin:{top}/base", "QUORATE_SERVERS": top / "cache", "HOME": top}
+            fields = subprocess.check_output([SCRIPTS / "servers", "--newest", "consul"], env=variables, text=True).split()
+            return fields[1], fields[3]
+
+        # Without a Consul of this machine.
+        (top / "base").mkdir()
+        for name in "awk", "bash", "cat", "dirname", "find", "sed", "sha256sum", "sort":
+            (top / "base" / name).symlink_to(shutil.which(name))
+        self.assertEqual(choose(), ("-", "missing"))
+        install("bin", "1.9.17")
+        self.assertEqual(choose(), ("1.9.17", "PATH"))
+        install("cache/consul/1.13.9", "1.13.9")
+        install("cache/consul/1.20.0-patched", "1.20.0")
+        self.assertEqual(choose(), ("1.13.9", "cached"))
+        self.assertEqual(choose(QUORATE_CONSUL=top / "bin/consul"), ("1.9.17", "environment"))
