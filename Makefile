@@ -5,28 +5,24 @@ host = $(shell rustc -vV | sed -n 's/^host: //p')
 
 # three real etcd members: two are permanently lost, and the cluster is recovered with every key
 demo:
-	@scripts/setup build
 	@scripts/demo
 
-# lints, unit tests, and every behaviour on one version of each system
+# `cargo test`, and a short list of tests on real servers. Needs only Rust and the packages of the distribution.
 test:
-	@scripts/setup all
 	@scripts/test
 
-# also the benches, and a share of the slow tests, other versions and histories that the commit chooses. Needs root.
+# the linters, most tests on real servers, a share of the others that the commit chooses, and the benches. Needs root.
 test-all:
-	@scripts/setup slow
-	@scripts/test all
+	@scripts/test-all
 
 # every test, in parts; it goes on where it stopped. Needs root. ARGS: names of parts, --failed, --fresh or --status.
 test-release:
-	@command -v python3 >/dev/null || scripts/setup all
+	@command -v python3 >/dev/null || scripts/setup test
 	@scripts/test-release $(ARGS)
 
 # recoveries that are killed at every system call that writes. Needs root and over an hour.
 test-sweep:
-	@scripts/setup all
-	@scripts/test sweep
+	@scripts/test-all sweep
 
 # `cargo install` from a git URL and from the packages
 test-install:
@@ -40,19 +36,19 @@ test-dist: dist
 # recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 45 minutes.
 test-kubernetes:
 	@scripts/setup all
-	bash -c '. scripts/build-settings.sh && cargo build'
+	cargo build --features live
 	@scripts/test-kubernetes
 
 # clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and about three hours.
 test-pods:
 	@scripts/setup all
-	bash -c '. scripts/build-settings.sh && cargo build'
+	cargo build --features live
 	@scripts/test-pods
 
 # recoveries under Kafka, BookKeeper, Patroni, Vault and an API server. Needs root and micromamba. ARGS: such as kafka.
 test-applications:
 	@scripts/setup applications
-	bash -c '. scripts/build-settings.sh && cargo build'
+	cargo build --features live
 	@scripts/test-applications $(ARGS)
 
 # the numbers against etcdctl and fio, side by side. AGAINST=FILE adds another quorate to the cases of repositories.
@@ -82,10 +78,10 @@ site:
 	@scripts/site
 	@echo "open target/site/index.html"
 
+# the linters, the type checker, and the tests of the scripts. Needs Go.
 lint:
-	@scripts/setup all
+	@scripts/setup lint
 	@scripts/lint
-	cargo clippy --workspace --all-targets -- -D warnings
 
 # regenerate what a test holds fresh
 completions:

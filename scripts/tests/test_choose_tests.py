@@ -1,8 +1,11 @@
+import re
 import runpy
+import subprocess
 import unittest
 from pathlib import Path
 
-script = runpy.run_path(str(Path(__file__).parents[1] / "choose-tests"))
+PROGRAM = Path(__file__).parents[1] / "choose-tests"
+script = runpy.run_path(str(PROGRAM))
 choose = script["choose_from_matrix"]
 
 ALWAYS = ["truth::holds_as_root::matrix::etcd_plain", "causes::provoked_as_root::matrix::etcd_0"]
@@ -29,3 +32,9 @@ class Share(unittest.TestCase):
         shares = [script["choose_from_slow"](names, "lab::|snapshot::", seed) for seed in range(30)]
         self.assertEqual({len(share) for share in shares}, {1})
         self.assertEqual({share[0] for share in shares}, set(slow))
+
+    def test_the_tests_of_make_test_always_run(self):
+        listed = script["read_names"](script["LIVE_TESTS"])
+        filterset = subprocess.check_output([PROGRAM, "1"], input="\n".join(MATRIX + listed), text=True)
+        chosen = filterset.rpartition(" | test(/")[2].removesuffix("/)\n")
+        self.assertEqual([name for name in listed if not re.match(chosen, name)], [])
