@@ -25,10 +25,8 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache: false
-      - name: Install the compilers
+      - name: Install Rust
         run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends protobuf-compiler libprotobuf-dev
           rustup toolchain install 1.95.0 --profile minimal
           rustup default 1.95.0
       - run: make dist
@@ -60,9 +58,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: Install the compilers and etcd
+      - name: Install Rust and etcd
         run: |
-          brew install protobuf etcd
+          brew install etcd
           rustup toolchain install 1.95.0 --profile minimal
           rustup default 1.95.0
       - run: cargo build --locked --profile dist
