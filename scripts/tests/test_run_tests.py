@@ -41,12 +41,19 @@ class Order(unittest.TestCase):
 
 class Summary(unittest.TestCase):
     def test_it_says_what_was_left_out_and_what_ran_on_recordings(self):
-        names = ["a::etcd", "a::consul", "b_as_root"]
+        jobs = script["read_list"]("a::etcd\nrecorded::consul no-server\na::consul\nb_as_root", "program")
         versions = {"QUORATE_TEST_ETCD": "3.5.16", "QUORATE_TEST_ZOOKEEPER": "3.9.3"}
         with mock.patch.dict(os.environ, versions, clear=True), contextlib.redirect_stdout(io.StringIO()) as output:
-            lacks = [script["find_lack"](Job(name, []), False) for name in names]
-            script["print_summary"]([script["Result"](Job(names[0], []), 1, 0, "")], lacks[1:], 900, 3)
-        self.assertIsNone(lacks[0])
-        for part in "etcd 3.5.16, ZooKeeper 3.9.3", "recordings: Consul, Vault", "1 that need Consul", "1 that need root", "make test-all":
+            lacks = [script["find_lack"](job, False) for job in jobs]
+            ran = [*jobs[:2], Job("cargo test", [], is_live=False, has_server=False)]
+            script["print_summary"]([script["Result"](job, 1, 0, "") for job in ran], lacks[2:], 900, 3)
+        self.assertEqual(lacks[:2], [None, None])
+        for part in [
+            ": 1 on etcd 3.5.16, 2 without a server.",
+            "recordings: ZooKeeper, Consul, Vault",
+            "1 that need Consul",
+            "1 that need root",
+            "make test-all",
+        ]:
             self.assertIn(part, output.getvalue())
-        self.assertTrue(output.getvalue().endswith("\n1 passed, 0 failed\n"))
+        self.assertTrue(output.getvalue().endswith("\n3 passed, 0 failed\n"))
