@@ -26,7 +26,7 @@ test-sweep:
 
 # `cargo install` from a git URL and from the packages
 test-install:
-	@scripts/setup all
+	@scripts/setup bench
 	@scripts/test-install
 
 # the files of `make dist`, installed and used on a clean Debian machine. Needs root and Debian 12.
@@ -53,7 +53,7 @@ test-applications:
 
 # the numbers against etcdctl and fio, side by side. AGAINST=FILE adds another quorate to the cases of repositories.
 bench:
-	@scripts/setup all
+	@scripts/setup bench
 	@scripts/bench $(if $(AGAINST),--against "$(AGAINST)")
 
 # the same against kubectl, and the recoveries by hand. Needs root.
