@@ -40,23 +40,28 @@ class Newest(unittest.TestCase):
         top = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
         def install(directory, version):
-            (top / directory).mkdir(parents=True)
+            (top / directory).mkdir(mode=0o755, parents=True, exist_ok=True)
             (top / directory / "consul").write_text(f"#!/bin/sh\necho Consul v{version}\n")
             (top / directory / "consul").chmod(0o755)
 
         def choose(**variables):
             variables |= {"PATH": f"{top}/bin:{top}/base", "QUORATE_SERVERS": top / "cache", "HOME": top}
-            fields = subprocess.check_output([SCRIPTS / "servers", "--newest", "consul"], env=variables, text=True).split()
+            fields = subprocess.check_output([SCRIPTS / "servers", "--newest", "--quiet", "consul"], env=variables, text=True).split()
             return fields[1], fields[3]
 
         # Without a Consul of this machine.
         (top / "base").mkdir()
-        for name in "awk", "bash", "cat", "dirname", "find", "sed", "sha256sum", "sort":
+        for name in "bash", "cat", "dirname", "find", "head", "sed", "sha256sum", "sort", "tr":
             (top / "base" / name).symlink_to(shutil.which(name))
         self.assertEqual(choose(), ("-", "missing"))
         install("bin", "1.9.17")
-        self.assertEqual(choose(), ("1.9.17", "PATH"))
-        install("cache/consul/1.13.9", "1.13.9")
+        self.assertEqual(choose(), ("-", "missing"), "older than any that is supported")
+        install("bin", "1.13.9")
+        self.assertEqual(choose(), ("1.13.9", "PATH"))
+        (top / "bin").chmod(0o777)
+        self.assertEqual(choose(), ("-", "missing"), "quorate would not run it")
+        (top / "bin").chmod(0o755)
+        install("cache/consul/1.13.10", "1.13.10")
         install("cache/consul/1.20.0-patched", "1.20.0")
-        self.assertEqual(choose(), ("1.13.9", "cached"))
-        self.assertEqual(choose(QUORATE_CONSUL=top / "bin/consul"), ("1.9.17", "environment"))
+        self.assertEqual(choose(), ("1.13.10", "cached"))
+        self.assertEqual(choose(QUORATE_CONSUL=top / "bin/consul"), ("1.13.9", "environment"))
