@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What scripts/test and scripts/test-all share. Sourced at the top of the checkout.
+# What scripts/demo, scripts/test and scripts/test-all share. Sourced at the top of the checkout.
 
 step() { # TITLE COMMAND ...
     echo "==> $1"
@@ -20,6 +20,7 @@ clean_up() {
 }
 
 prepare_environment() {
+    quorate=$(find_program)
     # A short path: it has sockets. Other users enter it in some tests.
     TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/q.XXXX")
     chmod 1777 "$TMPDIR"
@@ -33,4 +34,7 @@ prepare_environment() {
     export RUST_BACKTRACE=0
 }
 
-quorate=${CARGO_TARGET_DIR:-target}/debug/quorate
+# Cargo's own settings can move its directory too.
+find_program() {
+    cargo metadata --no-deps --format-version 1 | sed 's|.*"target_directory":"\([^"]*\)".*|\1/debug/quorate|'
+}
