@@ -229,7 +229,10 @@ fn with_tls_tokens_and_a_gossip_key() {
 
     let healthy = all_told(cluster);
     assert_eq!(quorum(&healthy)["state"], "healthy");
-    assert_eq!(loud(&healthy), ["version-unsupported", "version-known-bug"], "{healthy:#}");
+    if versions::consul() == "1.14.11" {
+        assert_eq!(loud(&healthy), ["version-unsupported", "version-known-bug"], "{healthy:#}");
+    }
+    assert!(loud(&healthy).iter().all(|check| check.starts_with("version-")), "{healthy:#}");
     let passed: Vec<&str> = findings(&healthy, "pass").filter_map(|f| f["check"].as_str()).collect();
     for check in
         ["auth", "open-acls", "gossip-encryption", "peer-verification", "peer-cert-auth", "client-cert-auth"]

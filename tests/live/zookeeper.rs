@@ -72,10 +72,22 @@ fn beyond_plain(report: &Value) -> Vec<String> {
     failing(report, "warning").into_iter().filter(|check| !PLAIN.contains(&check.as_str())).collect()
 }
 
+/// Options for `check` without a config file, and the same in that of the lab. Debian 13's 3.9.3 has a bug that is critical.
+fn skip_version_unless_pinned(cluster: &Cluster) -> &'static [&'static str] {
+    if versions::zookeeper() == "3.9.5" {
+        return &[];
+    }
+    let config = std::fs::read_to_string(cluster.config()).expect("a config file");
+    let skip = "\nskip = ['version-known-bug', 'version-unsupported']\nbackend =";
+    std::fs::write(cluster.config(), config.replacen("\nbackend =", skip, 1)).expect("written");
+    &["--skip=version-known-bug,version-unsupported"]
+}
+
 #[test]
 fn an_ensemble_declines_and_ruok_does_not_notice() {
     let words = "--server-arg=4lw.commands.whitelist=srvr,ruok,mntr";
     let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[words]);
+    let skip = skip_version_unless_pinned(&cluster);
     // The speed of this machine is not the subject.
     let policy = "[policy]\nlinearizable_read_warn = \"20s\"\nlinearizable_read_critical = \"30s\"\n";
     let config = std::fs::read_to_string(cluster.config()).expect("a config file");
@@ -84,11 +96,12 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(healthy["clusters"][0]["members"][0]["version"], versions::zookeeper());
     assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
-    if versions::zookeeper() == "3.9.5" {
+    if skip.is_empty() {
         assert_eq!(beyond_plain(&healthy), ["version-known-bug"], "{healthy:#}");
         assert!(says(&healthy, "version-known-bug").contains("fixed in 3.9.7"), "{healthy:#}");
+    } else {
+        assert_eq!(beyond_plain(&healthy), [""; 0], "{healthy:#}");
     }
-    assert!(beyond_plain(&healthy).iter().all(|check| check.starts_with("version-")), "{healthy:#}");
     assert_eq!(found(&healthy, "unknown", "critical"), [""; 0], "{healthy:#}");
 
     let leader = cluster.with_role("leader").remove(0);
@@ -101,7 +114,10 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
 
     // Nothing but the addresses and `srvr`: the verdict stands, and what is not seen is said.
     let target = cluster.endpoints().join(",");
-    let bare = Home::new().run(&["check", &target, "-o", "json", "--timeout", "5s"]).exits(0).json();
+    let bare = Home::new()
+        .run(&[&["check", &target, "-o", "json", "--timeout", "5s"], skip].concat())
+        .exits(0)
+        .json();
     assert_eq!(quorum(&bare)["state"], "healthy");
     assert!(says(&bare, "unsafe-flags").contains("admin.enableServer=true"), "{bare:#}");
 
@@ -155,6 +171,7 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
 #[test]
 fn an_ensemble_with_tls_everywhere() {
     let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &["--tls"]);
+    skip_version_unless_pinned(&cluster);
     let healthy = cluster.wait_until_warm().json();
     assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
     for check in

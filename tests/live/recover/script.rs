@@ -28,7 +28,7 @@ fn plan() -> Plan {
 
 fn shellcheck(script: &Path) {
     let output = Command::new("shellcheck").arg(script).output();
-    let output = output.expect("shellcheck is there: `make test` installs it");
+    let output = output.expect("shellcheck is there: `make test-all` installs it");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
 }
 

@@ -23,12 +23,17 @@ fn recover_under_a_holder(cluster: &Cluster) -> (Child, String) {
     (holder, token().expect("its token"))
 }
 
-/// The next holder writes to the database, then the first one tries.
-fn only_the_next_one_writes(cluster: &Cluster, first: &str) {
+/// The epoch and the token of the next holder.
+fn take_next_token(cluster: &Cluster) -> String {
     let script = "echo $FENCE_EPOCH $FENCE_TOKEN > next";
     let next = lock_exec(cluster, &["--wait", "120s", "job"], &["sh", "-c", script]).output().expect("runs");
     assert!(next.status.success(), "{}", String::from_utf8_lossy(&next.stderr));
-    let next = read_lines(&cluster.home.path("next")).pop().expect("its token");
+    read_lines(&cluster.home.path("next")).pop().expect("its token")
+}
+
+/// The next holder writes to the database, then the first one tries.
+fn only_the_next_one_writes(cluster: &Cluster, first: &str) {
+    let next = take_next_token(cluster);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let codes = runtime.block_on(async {
         let postgres = PostgresServer::start(None).await.expect("it starts");
@@ -55,6 +60,18 @@ fn loses_its_lock(cluster: &Cluster) {
 #[test]
 fn a_restored_lock_of_etcd_is_ended() {
     loses_its_lock(&Cluster::etcd(versions::etcd(), 3));
+}
+
+/// For `make test`, which has no PostgreSQL.
+#[test]
+fn the_next_token_of_etcd_is_larger() {
+    let cluster = Cluster::etcd(versions::etcd(), 3);
+    let (mut holder, first) = recover_under_a_holder(&cluster);
+    assert_eq!(holder.wait().expect("it ends").code(), Some(123));
+    let parse =
+        |text: &str| -> Vec<u64> { text.split(' ').map(|word| word.parse().expect("a number")).collect() };
+    let next = take_next_token(&cluster);
+    assert!(parse(&next) > parse(&first), "{next} after {first}");
 }
 
 #[test]
