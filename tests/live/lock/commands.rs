@@ -82,7 +82,9 @@ fn no_secret_leaves_quorate() {
 fn a_lock_is_shown_and_taken_from_its_holder() {
     let cluster = Cluster::etcd(versions::etcd(), 1);
     let script = "echo $FENCE_TOKEN > token; while :; do sleep 0.05; done";
-    let holder = lock_exec(&cluster, &["deploy"], &["sh", "-c", script]).spawn().expect("quorate starts");
+    // Far longer than the test waits: the loss of the lock has to end the command, not the end of its time.
+    let holder = lock_exec(&cluster, &["--ttl", "1h", "deploy"], &["sh", "-c", script]).spawn();
+    let mut holder = holder.expect("quorate starts");
     wait("it runs", || !read_lines(&cluster.home.path("token")).is_empty());
     let token = read_lines(&cluster.home.path("token")).remove(0);
     let waiting =
@@ -106,6 +108,7 @@ fn a_lock_is_shown_and_taken_from_its_holder() {
     assert!(rehearsed.stdout.contains("nothing was changed"), "{}", rehearsed.stdout);
     assert_eq!(show()["locks"][0]["holder"]["token"], token.as_str());
     cluster.run(&["lock", "release", "--force", "deploy", "--yes"]).exits(0);
+    wait("the former holder has ended", || holder.try_wait().expect("a child").is_some());
     let ended = holder.wait_with_output().expect("it ends");
     assert!(
         ended.status.code() == Some(123) && text(&ended.stderr).contains("was deleted"),

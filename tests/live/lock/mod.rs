@@ -96,6 +96,7 @@ fn clients_of_etcd_exclude_each_other() {
     exclude_each_other(&cluster, &[]);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(hold_after_compaction(&cluster));
+    runtime.block_on(keep_waiting_when_another_gives_up(&cluster, BackendKind::Etcd));
     runtime.block_on(wake_one_of_many(&cluster, BackendKind::Etcd));
 }
 
@@ -117,6 +118,31 @@ async fn hold_after_compaction(cluster: &Cluster) {
     let reads = count_reads(cluster).await - before;
     assert!(reads < 5, "{reads} reads");
     session.abandon(deadline).await;
+}
+
+/// A client that gives up, as after `--wait`, wakes the one behind it. That one must find the holder still there.
+async fn keep_waiting_when_another_gives_up(cluster: &Cluster, backend: BackendKind) {
+    let locks = open_first_member(cluster, backend);
+    let requests = ["holder", "impatient", "last"].map(|holder| LockRequest {
+        name: "queue".parse().expect("a name"),
+        holder: holder.into(),
+        ttl: Duration::from_secs(60),
+    });
+    let deadline = Deadline::after(PATIENCE);
+    let mut sessions = Vec::new();
+    for request in &requests {
+        let (session, _) = locks.open_session(request, deadline).await.expect("a session");
+        assert_eq!(session.join(deadline).await.expect("an answer").is_some(), sessions.is_empty());
+        sessions.push(session);
+    }
+    let last = sessions.pop().expect("the last one");
+    let mut turn = last.wait_for_turn();
+    for before in sessions.into_iter().rev() {
+        assert!(tokio::time::timeout(Duration::from_secs(1), &mut turn).await.is_err(), "the lock is held");
+        before.release(deadline).await.expect("released");
+    }
+    turn.await.expect("its turn");
+    last.release(deadline).await.expect("released");
 }
 
 /// Each client watches the one before it: the others do not ask anything when the lock is given back.
@@ -212,6 +238,7 @@ fn clients_of_consul_exclude_each_other() {
         .exits(125)
         .says(&["at least 10 s"]);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    runtime.block_on(keep_waiting_when_another_gives_up(&cluster, BackendKind::Consul));
     runtime.block_on(wake_one_of_many(&cluster, BackendKind::Consul));
 }
 
@@ -226,6 +253,7 @@ fn clients_of_zookeeper_exclude_each_other() {
         .says(&["at least 9 s"]);
     outlast_frozen_follower(&cluster);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    runtime.block_on(keep_waiting_when_another_gives_up(&cluster, BackendKind::Zookeeper));
     runtime.block_on(wake_one_of_many(&cluster, BackendKind::Zookeeper));
 }
 

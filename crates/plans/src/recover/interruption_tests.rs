@@ -207,6 +207,28 @@ fn there_is_no_way_back_once_a_client_has_written() {
 }
 
 #[test]
+fn a_write_during_the_rollback_stops_it() {
+    let layout = SampleLayout::Whole;
+    let (plan, (recovered, storage, _)) = (layout.plan(), run_undisturbed(layout));
+    let model = ModelDriver::new(recovered.clone(), None);
+    let mut journal = Journal::open_for_plan(&plan, Box::new(storage), Timestamp::UNIX_EPOCH).expect("opens");
+    let mut executor = Executor {
+        plan: &plan,
+        driver: &model,
+        journal: &mut journal,
+        clock: &|| Timestamp::UNIX_EPOCH,
+        // The first event comes after the rollback has found that no client has written.
+        emit: &mut |_| model.state.borrow_mut().client_writes = 1,
+        cancelled: &|| false,
+        gates: &[],
+    };
+    let back = block_on(executor.rollback(&test_consent()));
+    assert!(model.action_count() > 0 && matches!(back, Err(ExecutionError::NoReturn { .. })), "{back:?}");
+    let seed = Path::new("/data/n1");
+    assert_eq!(model.state.borrow().paths[seed], recovered.paths[seed], "the new data stays in its place");
+}
+
+#[test]
 fn a_step_without_return_can_be_left_if_it_failed() {
     let mut plan = SampleLayout::Whole.plan();
     plan.steps.truncate(1);

@@ -76,6 +76,23 @@ impl Followed {
 }
 
 #[test]
+fn a_time_is_exact_to_the_millisecond() {
+    let mut own = Followed::start();
+    own.cluster.pass(2);
+    let second = own.cluster.now();
+    let at = |millis| second + SignedDuration::from_millis(millis);
+    let first = own.cluster.state().position + 1;
+    for millis in [100, 600] {
+        own.store.content().now = at(millis);
+        own.cluster.write(1);
+    }
+    own.write(2);
+    for (millis, revision) in [(99, first - 1), (100, first), (599, first), (600, first + 1)] {
+        own.assert_exact(Moment::Time(at(millis)), revision);
+    }
+}
+
+#[test]
 fn a_missing_segment_costs_the_moments_up_to_the_next_snapshot() {
     let mut own = Followed::start();
     let (before, inside) = (own.write(2), own.write(3));

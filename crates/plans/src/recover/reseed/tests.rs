@@ -157,6 +157,30 @@ fn what_only_an_observer_has_is_kept() {
 }
 
 #[test]
+fn the_newest_data_is_copied_also_if_its_server_is_stopped() {
+    let find_source = |zxid_of_stopped: &str| {
+        let plan = plan(|situation| {
+            for (id, name) in [("4", "n4"), ("5", "n5")] {
+                let lost = situation.facts.common.members[2].clone();
+                situation.facts.common.members.push(Member { id: id.into(), name: name.into(), ..lost });
+                let site = Site { data_dir: format!("/data/{name}").into(), ..situation.sites["n3"].clone() };
+                situation.sites.insert(name.into(), site);
+            }
+            let disk = situation.sites["n1"].disk.clone();
+            situation.sites.get_mut("n2").expect("a site").disk = disk;
+            // It cannot start, as with a full disk.
+            situation.assumed_dead = vec!["n2".into()];
+            let mut files = situation.zookeeper.server_files["n1"].known().expect("it was read").clone();
+            files.start.as_mut().expect("a data directory").last_zxid = zxid_of_stopped.into();
+            situation.zookeeper.server_files.insert("n2".into(), Observed::Known(files));
+        });
+        let steps = plan.expect("a plan").steps;
+        steps.iter().find_map(|step| Some(step.id.split_once("-copy-")?.1.to_owned())).expect("a copy")
+    };
+    assert_eq!(["0x500000008", "0x500000009", "0x50000000a"].map(find_source), ["n1", "n1", "n2"]);
+}
+
+#[test]
 fn a_silent_server_with_data_is_not_stopped() {
     let refused = |change: &dyn Fn(&mut Site)| {
         plan(|situation: &mut Situation| {
@@ -221,6 +245,8 @@ fn keep_only_backup(situation: &mut Situation, files: FileFacts) {
 fn a_backup_of_zookeeper_needs_the_options_that_it_was_written_with() {
     let plan_with = |settings: &str, longest_bytes| {
         plan(|situation| {
+            // It cannot start, as with a full disk.
+            situation.assumed_dead = vec!["n2".into()];
             let mut files = situation.zookeeper.server_files["n1"].known().expect("it was read").clone();
             let (has_digest, has_last_zxid) = (Some(false), Some(true));
             files.snapshots = vec![ZookeeperSnapshotFile { has_digest, has_last_zxid, ..Default::default() }];

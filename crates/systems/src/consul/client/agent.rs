@@ -297,6 +297,23 @@ fn strip_tcp_scheme(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    /// Older versions have them outside `TLS.InternalRPC`.
+    #[test]
+    fn each_tls_setting_is_read_from_its_own_key() {
+        let keys = ["VerifyIncoming", "VerifyOutgoing", "VerifyServerHostname"];
+        for set in keys {
+            let flags = BTreeMap::from(keys.map(|key| (key, key == set)));
+            for debug in [json!(flags), json!({ "TLS": { "InternalRPC": flags } })] {
+                let config = json!({ "Datacenter": "dc1", "NodeName": "n1", "NodeID": "", "Version": "", "Server": true });
+                let agent = json!({ "Config": config, "DebugConfig": debug });
+                let read = serde_json::from_value::<Agent>(agent).expect("an agent").settings();
+                let read = [read.verify_incoming, read.verify_outgoing, read.verify_server_hostname];
+                assert_eq!(read, keys.map(|key| Some(key == set)), "{debug}");
+            }
+        }
+    }
 
     #[test]
     fn reads_the_configuration_in_stats() {
