@@ -62,7 +62,11 @@ fn a_backup_of_etcd() {
         home.path("backups").display()
     );
     let config = home.file("quorate.toml", &text).display().to_string();
-    let newest = ["drill", "run", "restore", "--cluster", "prod", "--config", &config, "-o", "json"];
+    let mut newest = vec!["drill", "run", "restore", "--cluster", "prod", "--config", &config, "-o", "json"];
+    // The cluster does not answer, so the drill would take the default version, if that is installed too.
+    if versions::etcd() != "3.6.16" {
+        newest.extend(["--server-version", versions::etcd()]);
+    }
     let record = home.run(&newest).exits(0).says(&["is known to be of prod"]).json();
     assert_eq!(record["verdict"], "pass", "{record:#}");
     // A file that changed since it was saved has the same length, but not the same content.
