@@ -144,6 +144,12 @@ fn log_end(log: &str) -> String {
     lines[first..lines.len().min(first + LINES)].join("\n")
 }
 
+impl Default for Home {
+    fn default() -> Home {
+        Home::new()
+    }
+}
+
 impl Drop for Home {
     fn drop(&mut self) {
         if self.has_no_lab() {

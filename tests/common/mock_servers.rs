@@ -59,6 +59,12 @@ pub struct Ca {
     der: CertificateDer<'static>,
 }
 
+impl Default for Ca {
+    fn default() -> Ca {
+        Ca::new()
+    }
+}
+
 impl Ca {
     pub fn new() -> Ca {
         let mut params = CertificateParams::new(vec![]).expect("no names");

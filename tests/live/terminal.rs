@@ -19,8 +19,8 @@ fn on_a_terminal(variables: &[(&str, &str)], words: &str) -> Vec<u8> {
 fn terminals_that_want_no_escapes_get_none() {
     let check = format!("check --facts {LOST}");
     let lab = "lab kill";
-    let watch = format!("status etcd://127.0.0.1:1 --watch=100ms --count 2");
-    for words in [check.as_str(), watch.as_str(), "--help", "explain quorum-lost", lab, "size 3"] {
+    let watch = "status etcd://127.0.0.1:1 --watch=100ms --count 2";
+    for words in [check.as_str(), watch, "--help", "explain quorum-lost", lab, "size 3"] {
         let drawn = on_a_terminal(&[("TERM", "dumb")], words);
         assert!(!drawn.is_empty() && !drawn.contains(&0x1b), "{words}: {}", String::from_utf8_lossy(&drawn));
     }
