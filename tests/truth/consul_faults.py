@@ -24,15 +24,21 @@ def fall_behind(victim, system):
     write_through(system.list_peers(victim)[0], system)
 
 
+def fall_far_behind(victim, system):
+    """Beyond autopilot's max_trailing_logs of 250. Otherwise autopilot notices a failed RPC only if the victim was the leader."""
+    victim.stop()
+    write_through(system.list_peers(victim)[0], system, 251)
+
+
 def lacks_gossip(line, changes=None, files=None, **options):
     """It still takes entries from the leader, but cannot find the leader for its own clients."""
     return runs(line, changes, files, prepare=fall_behind, **options)
 
 
-def only_gossips(line, changes=None, **options):
+def only_gossips(line, changes=None, prepare=fall_behind, **options):
     """Its RPC fails. Autopilot keeps the last statistics that it got, and may go on calling the server healthy."""
     has_tried = rf"(?s)\A(?=.*{line})(?=.*agent running)(.*?entering candidate state){{2}}"
-    return runs(has_tried, changes, prepare=fall_behind, never_settles=True, **options)
+    return runs(has_tried, changes, prepare=prepare, never_settles=True, **options)
 
 
 def use_certificate(name, *also):
@@ -88,7 +94,7 @@ FAULTS = {
     # It is also a renamed server: a peer that gossips its old name makes it log the conflict of ids.
     "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}, also=("duplicate-identity", "node-id-duplicate")),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
-    "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
+    "peer-unreachable": only_gossips(NO_VOTE, prepare=fall_far_behind, machine=block_ports(8300)),
     "connection-limit": Fault(1, use_up_connections, outlasts_start=True, never_settles=True),
     "certificate-untrusted": only_gossips("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
     # It also dials itself, and does not trust its own certificate.
