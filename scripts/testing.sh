@@ -19,8 +19,14 @@ clean_up() {
     rm -rf "$TMPDIR"
 }
 
+# They are meant for the user's own clusters, and etcdctl refuses a flag beside its variable.
+unset_client_variables() {
+    unset "${!ETCDCTL_@}" "${!CONSUL_@}" "${!VAULT_@}" "${!BAO_@}" QUORATE_CONFIG
+}
+
 prepare_environment() {
     quorate=$(find_program)
+    unset_client_variables
     # A short path: it has sockets. Other users enter it in some tests.
     TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/q.XXXX")
     chmod 1777 "$TMPDIR"

@@ -51,8 +51,8 @@ class Summary(unittest.TestCase):
         for part in [
             ": 1 on etcd 3.5.16, 2 without a server.",
             "recordings: ZooKeeper, Consul, Vault",
-            "1 that need Consul",
-            "1 that need root",
+            "1, for lack of Consul",
+            "1, for lack of root",
             "make test-all",
         ]:
             self.assertIn(part, output.getvalue())
