@@ -7,6 +7,7 @@ pub mod common;
 
 mod catalogue;
 mod cli;
+mod client_certificates;
 mod compatibility;
 mod consul_answers;
 mod file_verdicts;

@@ -2,11 +2,12 @@
 
 use super::Deadline;
 use super::address::Address;
-use super::trouble::classify_error;
+use super::tls::CertificateRequest;
+use super::trouble::{classify_error, from_tls_error};
 use crate::diagnostic::{self, Activity};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
-use rustls::ClientConfig;
+use rustls::{AlertDescription, ClientConfig, Error as TlsError};
 use std::io;
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -77,18 +78,31 @@ pub async fn await_connection<T>(
 
 /// `host` is the name to request and to verify.
 pub async fn connect_tls(
-    config: Arc<ClientConfig>,
+    mut config: Arc<ClientConfig>,
     host: &str,
     stream: TcpStream,
     deadline: Deadline,
 ) -> Result<TlsStream<TcpStream>, Trouble> {
     let name = super::tls::parse_server_name(host)?;
+    let unanswered = CertificateRequest::default();
+    if !config.client_auth_cert_resolver.has_certs() {
+        Arc::make_mut(&mut config).client_auth_cert_resolver = Arc::new(unanswered.clone());
+    }
     match deadline.run(TlsConnector::from(config).connect(name, stream)).await {
         None => Err(Trouble::new(TroubleKind::NoAnswer, "connected, but the TLS handshake got no answer")),
+        // TLS 1.2 has no alert for a missing client certificate (RFC 5246, 7.4.6). Current Java sends this general one.
+        Some(Err(error)) if unanswered.was_received() && is_handshake_failure(&error) => {
+            Err(from_tls_error(&TlsError::AlertReceived(AlertDescription::CertificateRequired)))
+        }
         Some(Err(error)) => Err(classify_error(&error)
             .unwrap_or_else(|| Trouble::new(TroubleKind::TlsFailure, error.to_string()))),
         Some(Ok(stream)) => Ok(stream),
     }
+}
+
+fn is_handshake_failure(error: &io::Error) -> bool {
+    let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+    matches!(cause, Some(TlsError::AlertReceived(AlertDescription::HandshakeFailure)))
 }
 
 /// Sends `GET path` and reads the start of the answer.
