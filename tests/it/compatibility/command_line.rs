@@ -64,13 +64,15 @@ fn a_lost_command_flag_or_value_is_named() {
     assert_eq!(find_lost_names(&released.collect(), &list_accepted_words()), made_up);
 }
 
-/// Those of the clients of etcd and Consul need a server: see `lab.rs`.
+/// Those of the clients of etcd and Consul, and those of `lab up`, need a server: see `tests/live/compatibility/lab.rs`.
 #[test]
 fn variables_still_have_their_effect() {
     for release in list_releases() {
         let files = release.open_files();
         let mut invocations = files.list_invocations("");
-        invocations.retain(|invocation| !invocation.env.is_empty());
+        invocations.retain(|invocation| {
+            !invocation.env.is_empty() && !invocation.args.join(" ").starts_with("lab up")
+        });
         assert!(!invocations.is_empty());
         assert_nothing_lost(&release, &find_lost_output(&files, &invocations));
     }

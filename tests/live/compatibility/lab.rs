@@ -30,3 +30,14 @@ fn commands_on_a_server_keep_their_keys_variables_and_exit_codes() {
         assert_nothing_lost(&release, &find_lost_output(&site.files, &site.files.list_invocations("")));
     }
 }
+
+#[test]
+fn variables_of_lab_up_still_have_their_effect() {
+    for release in list_releases() {
+        let files = release.open_files();
+        let mut invocations = files.list_invocations("lab up");
+        invocations.retain(|invocation| !invocation.env.is_empty());
+        assert!(!invocations.is_empty());
+        assert_nothing_lost(&release, &find_lost_output(&files, &invocations));
+    }
+}
