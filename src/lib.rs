@@ -9,7 +9,8 @@ pub use quorate_backups::{repository, snapshot};
 pub use quorate_checks::{baseline, causes, checks, finding, logs, runbook};
 pub use quorate_files::{files, format, input, offline, os, private, trust};
 pub use quorate_model::{
-    address, consent, facts, failure, membership, policy, profile, quorum, quote, start, stored, text, value,
+    address, advice, consent, facts, failure, membership, policy, profile, quorum, quote, start, stored,
+    text, value,
 };
 pub use quorate_plans::{maintain, plan, recover, site};
 pub use quorate_reach::{

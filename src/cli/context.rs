@@ -12,6 +12,8 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 /// Environment, options, clock and output of one run.
 #[derive(Clone)]
@@ -20,6 +22,12 @@ pub struct Context {
     pub options: GlobalArgs,
     /// Set if it runs as a plugin of kubectl.
     pub kubectl: Option<super::plugin::PluginOptions>,
+    /// The command line after the name of the program, without the options of kubectl.
+    pub arguments: Vec<String>,
+    /// The cluster that the command changes, once it is known. The advice of a failure is about it.
+    pub(super) subject: Arc<OnceLock<Target>>,
+    /// Whether stdout has something.
+    pub(super) has_printed: Arc<AtomicBool>,
     /// Environment variables that are valid UTF-8.
     pub env: BTreeMap<String, String>,
     pub cwd: PathBuf,
@@ -41,6 +49,9 @@ impl Context {
         Context {
             options: GlobalArgs::default(),
             kubectl: None,
+            arguments: Vec::new(),
+            subject: Arc::default(),
+            has_printed: Arc::default(),
             env: std::env::vars_os()
                 .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
                 .collect(),
@@ -151,6 +162,7 @@ impl Context {
 
     /// Writes data to stdout in one go. A reader that went away is not an error.
     pub fn print(&self, data: &[u8]) -> io::Result<()> {
+        self.has_printed.store(true, Ordering::Relaxed);
         match self.print_part(data) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
             other => other,

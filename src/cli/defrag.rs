@@ -71,7 +71,7 @@ pub(super) fn run(args: &DefragArgs, context: &Context) -> Result<u8, Failure> {
     let run = UpkeepRun::begin(&subject, Purpose::Defrag, args.how.is_dry_run(), limits, context)?;
     let options =
         DefragOptions { compact: args.compact, min_free_percent: args.min_free, skipped: args.skip.clone() };
-    let defrag = Defrag::choose(&run.upkeep, &options).map_err(|refusal| run.refuse(&refusal))?;
+    let defrag = Defrag::choose(&run.upkeep, &options)?;
     // Under NOSPACE no write succeeds anyway.
     if !defrag.is_rescue() {
         subject.refuse_stop_obstacle()?;
@@ -87,7 +87,7 @@ pub(super) fn run(args: &DefragArgs, context: &Context) -> Result<u8, Failure> {
             limits.idle,
         ))??);
     }
-    let plan = defrag.plan(full.as_ref()).map_err(|refusal| run.refuse(&refusal))?;
+    let plan = defrag.plan(full.as_ref())?;
     let drops_history =
         if defrag.is_rescue() || args.compact { "drops the history of all keys, and " } else { "" };
     let takes_writes = if defrag.is_rescue() { ", and takes writes again" } else { "" };

@@ -127,6 +127,7 @@ fn receive_all<T>(
                 return Err(Failure {
                     kind: FailureKind::Undecided,
                     message: format!("the answers of the servers could not be read within {limit}"),
+                    advice: Vec::new(),
                     hints: vec![
                         "query fewer servers at once: give the endpoint of one that you trust".to_owned(),
                     ],

@@ -328,6 +328,7 @@ fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
             let copy = reader.open(path)?;
             copy.read_as_etcd().map_err(|error| match offline::detect_backend(copy.path()) {
                 Some(_) => Failure {
+                    advice: Vec::new(),
                     hints: vec![
                         "--survivors is for etcd. Inspect each copy alone, and compare where their logs end"
                             .to_owned(),

@@ -11,6 +11,7 @@ mod doctor;
 mod drill;
 mod elect;
 mod explain;
+mod failure;
 
 mod fence;
 mod files;
@@ -53,6 +54,7 @@ use crate::address::{redact_argument, redact_credentials, redact_urls};
 use crate::failure::{Failure, FailureKind};
 use clap::error::{ContextKind, ContextValue};
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
+use failure::report_failure;
 use fleet::observe_each_cluster;
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -202,7 +204,8 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
             };
         }
     };
-    let context = &Context { options: app.global, kubectl, ..context.clone() };
+    let arguments = args.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    let context = &Context { options: app.global, kubectl, arguments, ..context.clone() };
     match dispatch(&app.command, context) {
         Ok(code) => code,
         Err(failure) if plugin => print_plugin_unknown(&failure.message, context),
@@ -338,16 +341,6 @@ fn report_clap_error(error: &clap::Error, context: &Context) -> u8 {
         let text = if context.style().color { text.ansi().to_string() } else { text.to_string() };
         context.print(text.as_bytes()).map_or_else(|error| report_failure(&error.into(), context), |()| 0)
     }
-}
-
-fn report_failure(failure: &Failure, context: &Context) -> u8 {
-    if failure.kind != FailureKind::BrokenPipe {
-        context.notify(&format!("error: {}", crate::render::escape(&failure.message)));
-        for hint in &failure.hints {
-            context.notify(&format!("hint: {}", crate::render::escape(hint)));
-        }
-    }
-    failure.kind.exit_code()
 }
 
 /// A runtime for one command: one thread is enough for a cluster, and starts fastest.

@@ -50,6 +50,7 @@ impl ObservedCluster {
         context: &Context,
     ) -> Result<ObservedCluster, Failure> {
         let subject = ObservedCluster::observe(args, context)?;
+        context.subject.get_or_init(|| subject.target.clone());
         let common = &subject.facts.common;
         // An address that only the member list has may by now belong to another cluster: that one is not meant.
         let given = common.endpoints.iter().filter(|endpoint| endpoint.origin == EndpointOrigin::Given);

@@ -94,7 +94,7 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
     };
     let limits = args.machines.timeouts(args.how.timeout);
     let run = UpkeepRun::begin(&subject, Purpose::Restart, args.how.is_dry_run(), limits, context)?;
-    let members = choose_members(&run.upkeep, &options).map_err(|refusal| run.refuse(&refusal))?;
+    let members = choose_members(&run.upkeep, &options)?;
     let plan = match &subject.target.containers {
         Some(_) if args.run.is_some() => {
             return Err(Failure::usage("--run: a pod or a container has no machine on which it could run")
@@ -110,7 +110,7 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
             ))?;
             let plan =
                 found.and_then(|found| restart_containers::plan_restart(&run.upkeep, &options, &found));
-            plan.map_err(|refusal| run.refuse(&refusal))?
+            plan?
         }
         None => plan_on_machines(args, &options, &members, &subject, &run, context)?,
     };
@@ -147,7 +147,7 @@ fn plan_on_machines(
         compare_histories(&mut sites, &subject.target, &subject.facts, &hosts).await;
         sites
     })?;
-    let plan = plan_restart(&run.upkeep, options, &sites).map_err(|refusal| run.refuse(&refusal))?;
+    let plan = plan_restart(&run.upkeep, options, &sites)?;
     if args.run.is_some() && !args.without_quorum && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
         let needs_gate = |member: &&&Member| {
             member.version.known().is_some_and(|v| version_numbers(v).starts_with(&[3, 5]))

@@ -48,6 +48,11 @@ const SCHEMAS: &[KnownSchema] = &[
         about: "quorate check, diagnose -o json",
         make: || schema_for!(CheckReport),
     },
+    KnownSchema {
+        name: "failure",
+        about: "quorate recover plan, member, restart -o json, if it is refused",
+        make: || schema_for!(super::failure::FailureReport),
+    },
     KnownSchema { name: "status", about: "quorate status -o json", make: || schema_for!(StatusReport) },
     KnownSchema {
         name: "member-list",

@@ -1,16 +1,144 @@
 //! Commands that quorate suggests: whole, so that they can be typed as they stand. Checks and guards are pure and know
 //! neither how the user names the cluster nor the config file: both are added here, by what the command line takes.
 
+use super::Context;
 use super::check::CheckArgs;
 use super::check::diagnose::DiagnoseArgs;
 use super::command_tree;
 use super::member::MemberCommand;
+use crate::address::redact_user;
+use crate::advice::{Advice, QuorateCommand, Repeat, SuggestedStep};
 use crate::quote;
-use crate::suggest::name_target;
+use crate::suggest::{name_target, suggest_command};
 use crate::target::Target;
 use clap::{Args, Command, Subcommand};
 use std::path::Path;
 use std::sync::LazyLock;
+
+/// A run stores no login, so the commands that continue or end it need those of this command line.
+const LOGIN_OPTIONS: [&str; 11] = [
+    "--user",
+    "--password-file",
+    "--token-file",
+    "--jaas-file",
+    "--cacert",
+    "--cert",
+    "--key",
+    "--server-name",
+    "--backup-user",
+    "--backup-password-file",
+    "--backup-token-file",
+];
+
+impl Context {
+    /// The one place where advice becomes text and JSON.
+    pub(super) fn render_advice(
+        &self,
+        advice: &Advice,
+        target: Option<&Target>,
+    ) -> (String, Vec<SuggestedStep>) {
+        let (text, steps) = advice.render(
+            |command| self.spell_command(command, target),
+            |repeat| self.spell_repeat(repeat, target),
+        );
+        if advice.steps().next().is_some() {
+            return (text, steps);
+        }
+        // Words alone can still name a command.
+        let text = complete_commands(&text, target, self.options.config.as_deref());
+        (text.clone(), vec![SuggestedStep::Person { text }])
+    }
+
+    /// Only its text.
+    pub(super) fn phrase_advice(&self, advice: &Advice, target: &Target) -> String {
+        self.render_advice(advice, Some(target)).0
+    }
+
+    fn spell_command(&self, command: &QuorateCommand, target: Option<&Target>) -> String {
+        let mut line = command.to_line();
+        if command.options().iter().any(|option| option.name == "--run") {
+            if let Some(target) = target.filter(|_| command.operands().is_empty()) {
+                line = suggest_command(&line["quorate ".len()..], target, &[]);
+            }
+            let verb = format!("quorate {} ", command.verb());
+            let logins =
+                self.list_logins(command.verb()).filter(|(name, _)| !line.contains(&format!("{name}=")));
+            let logins: String =
+                logins.map(|(name, value)| quote::shell_join(&[format!("{name}={value}")]) + " ").collect();
+            line = line.replacen(&verb, &format!("{verb}{logins}"), 1);
+        }
+        complete_command(&line, target, self.options.config.as_deref())
+    }
+
+    /// Those of this command line that the verb takes.
+    fn list_logins(&self, verb: &str) -> impl Iterator<Item = (&'static str, String)> {
+        let given = group_arguments(&self.arguments).1;
+        let next = find_command(verb.split(' ')).0;
+        LOGIN_OPTIONS.into_iter().filter(move |name| takes_value(next, &name[2..])).filter_map(move |name| {
+            let words = given.iter().find(|words| name_option(words) == Some(name))?;
+            Some((name, words.get(1).cloned().or_else(|| Some(words[0].split_once('=')?.1.to_owned()))?))
+        })
+    }
+
+    fn spell_repeat(&self, repeat: &Repeat, target: Option<&Target>) -> String {
+        if !matches!(group_arguments(&self.arguments).0[..], ["recover", "plan" | "run"]) {
+            return self.spell_command(&repeat.to_command(), target);
+        }
+        let line = format!("quorate {}", quote::shell_join(&change_arguments(&self.arguments, repeat)));
+        // The options of kubectl are not among the arguments.
+        complete_command(&line, target.filter(|_| self.kubectl.is_some()), None)
+    }
+}
+
+/// The command line with other options, and without a password.
+pub(super) fn change_arguments(arguments: &[String], repeat: &Repeat) -> Vec<String> {
+    let (verbs, mut groups) = group_arguments(arguments);
+    let is_changed =
+        |name: &str| repeat.unset.contains(&name) || repeat.set.iter().any(|option| option.name == name);
+    groups.retain(|words| !name_option(words).is_some_and(is_changed));
+    let end = groups.iter().position(|words| words[0] == "--").unwrap_or(groups.len());
+    groups.splice(end..end, repeat.set.iter().map(|option| vec![option.to_word()]));
+    verbs.into_iter().map(str::to_owned).chain(groups.concat()).collect()
+}
+
+fn name_option(words: &[String]) -> Option<&str> {
+    words[0].split('=').next().filter(|name| name.starts_with("--"))
+}
+
+/// The command that these words name, and the verbs among them. Options of all commands can stand before a verb.
+fn find_command<'a>(words: impl Iterator<Item = &'a str>) -> (&'static Command, Vec<(usize, &'a str)>) {
+    let (mut command, mut verbs, mut is_value) = (&*ALL_COMMANDS, Vec::new(), false);
+    for (at, word) in words.enumerate() {
+        if let Some(verb) = command.find_subcommand(word).filter(|_| !is_value) {
+            command = verb;
+            verbs.push((at, word));
+        }
+        is_value = word.strip_prefix("--").is_some_and(|option| takes_value(&ALL_COMMANDS, option));
+    }
+    (command, verbs)
+}
+
+/// The verbs, and each option with its value, each operand, and all from `--` on. A user comes without a password.
+fn group_arguments(arguments: &[String]) -> (Vec<&str>, Vec<Vec<String>>) {
+    let (command, verbs) = find_command(arguments.iter().map(String::as_str));
+    let others = arguments.iter().enumerate().filter(|(at, _)| verbs.iter().all(|(verb, _)| verb != at));
+    let (mut words, mut groups) = (others.map(|(_, word)| word.clone()), Vec::new());
+    while let Some(word) = words.next() {
+        let more = match word.strip_prefix("--") {
+            Some("") => usize::MAX,
+            Some(option) => usize::from(takes_value(command, option) || takes_value(&ALL_COMMANDS, option)),
+            None => 0,
+        };
+        let mut group: Vec<String> = std::iter::once(word).chain(words.by_ref().take(more)).collect();
+        if matches!(name_option(&group), Some("--user" | "--backup-user")) {
+            group.iter_mut().for_each(|word| *word = redact_user(word).into_owned());
+        }
+        groups.push(group);
+    }
+    (verbs.into_iter().map(|(_, verb)| verb).collect(), groups)
+}
+
+static ALL_COMMANDS: LazyLock<Command> = LazyLock::new(command_tree);
 
 /// The text with every command between backticks completed: the cluster where a command takes one and names none, and the
 /// config file that was given.
@@ -103,13 +231,12 @@ fn choose_tree(verb: &str) -> Option<&'static Command> {
     static MEMBER: LazyLock<Command> = LazyLock::new(|| {
         Command::default().subcommand(MemberCommand::augment_subcommands(Command::new("member")))
     });
-    static ALL: LazyLock<Command> = LazyLock::new(command_tree);
     match verb {
         "runbook" | "explain" => None,
         "check" => Some(&CHECK),
         "diagnose" => Some(&DIAGNOSE),
         "member" => Some(&MEMBER),
-        _ => Some(&ALL),
+        _ => Some(&ALL_COMMANDS),
     }
 }
 
@@ -130,7 +257,8 @@ fn count_operands(command: &Command, rest: &str) -> usize {
 /// Whether the next word belongs to this option; `--option=value` is complete.
 fn takes_value(command: &Command, option: &str) -> bool {
     let definition = command.get_arguments().find(|argument| argument.get_long() == Some(option));
-    definition.is_some_and(|argument| argument.get_action().takes_values())
+    definition
+        .is_some_and(|argument| argument.get_action().takes_values() && !argument.is_require_equals_set())
 }
 
 #[cfg(test)]
@@ -142,6 +270,37 @@ mod tests {
     fn make_target(name: &str) -> Target {
         let endpoints = vec!["https://10.0.0.1:2379".to_owned()];
         Target::new(name.to_owned(), BackendKind::Etcd, endpoints)
+    }
+
+    fn render(line: &str, advice: &Advice) -> String {
+        let arguments = line.split(' ').map(str::to_owned).collect();
+        Context { arguments, ..Context::from_process() }.phrase_advice(advice, &make_target("prod"))
+    }
+
+    #[test]
+    fn a_repeated_command_keeps_the_other_options_and_no_password() {
+        let advice = Advice::offer("", Repeat::with("--assume-dead", ["n2", "n3"]).and_without("--snapshot"));
+        assert_eq!(
+            render(
+                "--config run recover plan --assume-dead n2 --snapshot f --user root:secret --restart-survivor -- -prod",
+                &advice
+            ),
+            "`quorate recover plan --config run --user 'root:…' --restart-survivor --assume-dead=n2,n3 -- -prod`"
+        );
+        assert_eq!(
+            render("drill run readiness prod", &advice),
+            "`quorate recover run prod --assume-dead=n2,n3`"
+        );
+    }
+
+    #[test]
+    fn the_commands_that_end_a_run_get_the_logins_that_they_take() {
+        let given = "recover run prod --token-file t --backup-token-file=old --yes";
+        let end = |verb| render(given, &Advice::offer("", QuorateCommand::on_run(verb, "r1")));
+        assert_eq!(
+            end("resume"),
+            "`quorate recover resume --token-file=t --backup-token-file=old --run=r1 prod`"
+        );
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! How a command fails: a kind (which is the exit code), what happened, why, and what to type next.
 
+use crate::advice::Advice;
 use std::{fmt, io};
 
 /// Decides the exit code.
@@ -40,22 +41,28 @@ pub struct Failure {
     pub message: String,
     /// What to do or type next, one sentence each.
     pub hints: Vec<String>,
+    /// The values from which some of the hints were made. The command line completes those hints.
+    pub advice: Vec<Advice>,
 }
 
 impl Failure {
+    pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
+        Failure { kind, message: message.into(), hints: Vec::new(), advice: Vec::new() }
+    }
+
     /// Wrong arguments or configuration.
     pub fn usage(message: impl Into<String>) -> Self {
-        Failure { kind: FailureKind::Usage, message: message.into(), hints: Vec::new() }
+        Failure::new(FailureKind::Usage, message)
     }
 
     /// The operation failed.
     pub fn failed(message: impl Into<String>) -> Self {
-        Failure { kind: FailureKind::Failed, message: message.into(), hints: Vec::new() }
+        Failure::new(FailureKind::Failed, message)
     }
 
     /// A guard said no.
     pub fn refused(message: impl Into<String>) -> Self {
-        Failure { kind: FailureKind::Refused, message: message.into(), hints: Vec::new() }
+        Failure::new(FailureKind::Refused, message)
     }
 
     /// Adds what to do next.
@@ -63,6 +70,23 @@ impl Failure {
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
         self
+    }
+
+    /// The same with typed steps.
+    #[must_use]
+    pub fn advise(mut self, advice: impl Into<Advice>) -> Self {
+        let advice = advice.into();
+        self.hints.push(advice.to_string());
+        self.advice.push(advice);
+        self
+    }
+
+    /// Each hint as a value.
+    pub fn list_advice(&self) -> impl Iterator<Item = Advice> {
+        self.hints.iter().map(|hint| {
+            let typed = self.advice.iter().find(|advice| advice.to_string() == *hint);
+            typed.cloned().unwrap_or_else(|| hint.clone().into())
+        })
     }
 }
 
@@ -79,6 +103,6 @@ impl From<io::Error> for Failure {
         } else {
             FailureKind::Failed
         };
-        Failure { kind, message: error.to_string(), hints: Vec::new() }
+        Failure::new(kind, error.to_string())
     }
 }

@@ -6,6 +6,7 @@
 
 pub mod address;
 pub mod quote;
+pub mod advice;
 pub mod text;
 pub mod profile;
 pub mod facts;

@@ -6,7 +6,6 @@ use super::machines::{
 use super::toml_text::{quote_key, quote_path, quote_string};
 use crate::address::redact_user;
 use crate::cli::files::check_destination;
-use crate::cli::runs::explain_refusal;
 use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::config::parse_config;
@@ -84,8 +83,7 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
     }
     replace_loopback_endpoints(target, &mut facts.common.members)?;
     let hosts = choose_hosts(target, &facts, args);
-    block_on(async { check_sudo(&Hosts::new(HOST_TIMEOUT), hosts.values()).await })?
-        .map_err(|refusal| explain_refusal(&refusal, target, context))?;
+    block_on(async { check_sudo(&Hosts::new(HOST_TIMEOUT), hosts.values()).await })??;
     let machines = inspect_machines(target, &hosts)?;
     let name = args.name.clone().unwrap_or_else(|| target.backend.name().to_owned());
     let text = draw_config(

@@ -172,7 +172,7 @@ fn run_list_changes(
     let session =
         RunSession { plan, driver, target, way: RunMode::Run, yes, shows_steps: false, shared: None };
     let ended = session.execute(&mut journal, consent, context, async {});
-    let failure = record_results(subject, report, driver.take_change_results(), context)?;
+    let failure = record_results(subject, report, driver.take_change_results())?;
     let Err(stop) = ended else { return Ok(()) };
     // The message says how to go on. Only a process that is killed leaves its run unfinished.
     if !journal::is_over(journal.lines()) {
@@ -190,7 +190,6 @@ pub(super) fn record_results(
     subject: &ObservedCluster,
     report: &mut ChangeReport,
     results: Vec<ChangeResult>,
-    context: &Context,
 ) -> Result<Option<Failure>, Failure> {
     let mut failure = None;
     for ChangeResult { change, took_ms, end } in results {
@@ -204,10 +203,9 @@ pub(super) fn record_results(
                     report.start = start_instructions(find_api(subject)?, &[change], &made.members);
                 }
             }
-            Err(mut stop) => {
+            Err(stop) => {
                 step.outcome = stop.outcome;
                 step.why = Some(stop.failure.message.clone());
-                stop.failure.hints.iter_mut().for_each(|hint| context.complete_advice(hint, &subject.target));
                 failure = Some(stop.failure);
             }
         }
@@ -226,8 +224,7 @@ fn explain_incomplete_replacement(target: &Target, report: &ChangeReport, failur
     let urls = quote::shell_join(&[format!("--peer-urls={}", peer_urls.join(","))]);
     let add = suggest_command(&format!("member add {urls}"), target, &[name]);
     let message = format!("removed, but its replacement is not added: {}", failure.message);
-    Failure { kind: FailureKind::Resumable, message, hints: failure.hints }
-        .hint(format!("continue with `{add}`"))
+    Failure { kind: FailureKind::Resumable, message, ..failure }.hint(format!("continue with `{add}`"))
 }
 
 fn is_addition(step: &ChangeStepReport) -> bool {

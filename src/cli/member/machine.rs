@@ -121,9 +121,7 @@ pub(super) fn change_with_machine(
     let machines = match found.transpose() {
         Ok(Some(machines)) => machines,
         Err(NoMachines::Refused(refusal)) => {
-            return Err(
-                crate::cli::runs::explain_refusal(&refusal, &subject.target, context).hint(LIST_ONLY_HINT)
-            );
+            return Err(Failure::from(refusal).hint(LIST_ONLY_HINT));
         }
         other => {
             let order = ChangeRequest { changes: &new.list_changes(new.listed_name), word: &word, how };
@@ -180,7 +178,7 @@ pub(super) fn change_with_machine(
         hold: hold.as_ref(),
     };
     let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining)
-        .map_err(|refusal| run.refuse(&refusal).hint(LIST_ONLY_HINT))?;
+        .map_err(|refusal| Failure::from(refusal).hint(LIST_ONLY_HINT))?;
     let progress = RunProgress::new(&plan, &[]);
     if how.output == OutputFormat::Table {
         context.print_page(|page| {
@@ -336,7 +334,7 @@ impl MachineWork<'_> {
         };
         let (journal, ended) = self.run.execute(&session, &consent)?;
         report.machine = Some(RunProgress::new(plan, journal.lines()));
-        let refused = record_results(subject, report, driver.take_change_results(), context)?;
+        let refused = record_results(subject, report, driver.take_change_results())?;
         let left = ended.map_err(|stop| {
             let hints = refused.into_iter().flat_map(|refused| refused.hints).chain(stop.hints).collect();
             Failure { hints, ..stop }

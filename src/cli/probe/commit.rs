@@ -111,16 +111,14 @@ fn choose_member<'f>(
             return Err(Failure {
                 kind: FailureKind::Undecided,
                 message: format!("the quorum state is unknown: {}", quorum.why),
+                advice: Vec::new(),
                 hints: vec![check_hint(target)],
             });
         }
         QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => {}
     }
-    choose_voter(backend, facts, false).ok_or_else(|| Failure {
-        kind: FailureKind::Undecided,
-        message: "no voter can be reached from this machine".into(),
-        hints: Vec::new(),
-    })
+    choose_voter(backend, facts, false)
+        .ok_or_else(|| Failure::new(FailureKind::Undecided, "no voter can be reached from this machine"))
 }
 
 fn describe_writes(target: &Target, api: &dyn CommitProbe, through: &Member, plan: CommitPlan) -> String {

@@ -7,7 +7,7 @@ use super::{AbandonArgs, ResumeArgs, RunArgs};
 use crate::cli::Context;
 use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
 use crate::cli::runs::{
-    HelperGuard, RunMode, RunSession, begin_journal, journal_failure, name_consent, next_command, open_driver,
+    HelperGuard, RunMode, RunSession, begin_journal, journal_failure, name_consent, offer_on_run, open_driver,
 };
 use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::failure::Failure;
@@ -25,7 +25,6 @@ use crate::site::gather::check_sudo;
 use crate::site::takeover::{find_missing_input, is_missing_file};
 use crate::snapshot::OpenedBackup;
 use crate::suggest::suggest_command;
-use crate::target::Target;
 
 /// An empty line, what is confirmed, and the question.
 const PROMPT_ROWS: usize = 4;
@@ -82,9 +81,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         }
     }
     if way == RunMode::Resume {
-        check_inputs(&found, args, &target, &run_dirs)?;
+        check_inputs(&found, args, &run_dirs)?;
     }
-    check_sudo_of_steps(&found, way, &copies, context)?;
+    check_sudo_of_steps(&found, way, &copies)?;
     let backup_login = args.backup_login.read_login(&target)?;
     if backup_login.is_none() && needs_backup_login(&plan) {
         context.notify("warning: this run began with --backup-password-file or --backup-token-file: add it, if a login is refused");
@@ -96,9 +95,11 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         false => ask_consent_to_upkeep(&found, way, (&takeover, args.yes), context)?,
     };
     if way == RunMode::Resume {
-        let abandon = next_command("abandon", &target, &plan.run_id);
         crate::cli::runs::recheck_key_restore(&plan, &target, context).map_err(|failure| {
-            failure.hint(format!("to make a new plan, end this run with {abandon}, and restore again"))
+            failure.advise(
+                offer_on_run("to make a new plan, end this run with ", "abandon", &plan.run_id)
+                    .say(", and restore again"),
+            )
         })?;
     }
     let (journal, shared) = found.take(&run_dirs, context)?;
@@ -116,16 +117,11 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     };
     let ended = work.run_to_end(journal, &consent, &run_dirs, context);
     remove_unused_copies(&target, context);
-    ended.map_err(|failure| args.backup_login.add_logins_to_hints(&args.target, failure))
+    ended
 }
 
 /// Only the hosts with work to do: a broken sudo elsewhere must not keep a member stopped.
-fn check_sudo_of_steps(
-    found: &FoundRun,
-    way: RunMode,
-    copies: &SharedRuns<'_>,
-    context: &Context,
-) -> Result<(), Failure> {
+fn check_sudo_of_steps(found: &FoundRun, way: RunMode, copies: &SharedRuns<'_>) -> Result<(), Failure> {
     let steps =
         found.plan.steps.iter().filter(|step| match journal::step_progress(found.lines(), &step.id) {
             StepProgress::NotStarted | StepProgress::Undone => way != RunMode::Rollback,
@@ -135,19 +131,14 @@ fn check_sudo_of_steps(
         });
     let specs = steps.filter_map(|step| found.plan.hosts.get(&step.host));
     crate::cli::block_on(async { check_sudo(&Hosts::new(copies.host_timeout), specs).await })?
-        .map_err(|refusal| crate::cli::runs::explain_refusal(&refusal, copies.target, context))
+        .map_err(Failure::from)
 }
 
 /// A run that was taken over lacks the commands and the files of its first operator. That must show before a member is stopped.
-fn check_inputs(
-    found: &FoundRun,
-    args: &ResumeArgs,
-    target: &Target,
-    run_dirs: &RunDirs,
-) -> Result<(), Failure> {
+fn check_inputs(found: &FoundRun, args: &ResumeArgs, run_dirs: &RunDirs) -> Result<(), Failure> {
     let (plan, lines) = (&found.plan, found.lines());
     let run = &plan.run_id;
-    let roll_back = format!("roll it back, and begin again: {}", next_command("rollback", target, run));
+    let roll_back = |or: &str| offer_on_run(&format!("{or}roll it back, and begin again: "), "rollback", run);
     let lacks_command = plan.steps.iter().any(|step| {
         matches!(&step.action, AnyOperation::RunCommand(command) if command.line.is_empty())
             && journal::step_progress(lines, &step.id) != StepProgress::Done
@@ -157,8 +148,8 @@ fn check_inputs(
             return Err(Failure::refused(format!(
                 "run {run} was begun with --run, and a command is never taken from another machine"
             ))
-            .hint(format!("give it again: {}", next_command("resume --command=COMMAND", target, run)))
-            .hint(format!("or {roll_back}")));
+            .advise(offer_on_run("give it again: ", "resume --command=COMMAND", run))
+            .advise(roll_back("or ")));
         }
         (false, Some(_)) => return Err(Failure::usage(format!("--command: run {run} lacks no command"))),
         _ => {}
@@ -173,10 +164,10 @@ fn check_inputs(
         step.id
     ));
     Err(match is_missing_file(&path) {
-        true => failure
-            .hint(format!("copy it to {}, and resume again", path.display()))
-            .hint(format!("or {roll_back}")),
-        false => failure.hint(roll_back),
+        true => {
+            failure.hint(format!("copy it to {}, and resume again", path.display())).advise(roll_back("or "))
+        }
+        false => failure.advise(roll_back("")),
     })
 }
 
@@ -196,8 +187,8 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         return Err(Failure::refused(format!(
             "run {run} is a recovery: it would leave the cluster half changed"
         ))
-        .hint(format!("continue it: {}", next_command("resume", &target, run)))
-        .hint(format!("or roll it back: {}", next_command("rollback", &target, run))));
+        .advise(offer_on_run("continue it: ", "resume", run))
+        .advise(offer_on_run("or roll it back: ", "rollback", run)));
     }
     let takeover = found.announce_takeover(args.yes, context);
     let what = format!(

@@ -16,7 +16,6 @@ mod trial;
 use super::runs::{RunMode, open_driver, refuse_unfinished_recovery, warn_about_open_upkeep};
 use crate::cli::runs::takeover::SharedRuns;
 use crate::plan::runs::RunDirs;
-pub(super) use trial::add_logins;
 
 use super::settings::hide_argument;
 use super::{Context, TargetArgs, block_on};
@@ -334,8 +333,7 @@ enum StatusFormat {
 pub(super) fn run(verb: &RecoverCommand, context: &Context) -> Result<u8, Failure> {
     match verb {
         RecoverCommand::Plan(args) => show_plan(args, context),
-        RecoverCommand::Run(args) => start_recovery(args, context)
-            .map_err(|failure| args.what.backup_login.add_logins_to_hints(&args.what.target, failure)),
+        RecoverCommand::Run(args) => start_recovery(args, context),
         RecoverCommand::Resume(args) => execute::continue_run(args, RunMode::Resume, context),
         RecoverCommand::Rollback(args) => execute::continue_run(args, RunMode::Rollback, context),
         RecoverCommand::Abandon(args) => execute::abandon_run(args, context),

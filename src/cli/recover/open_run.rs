@@ -2,7 +2,7 @@
 
 use crate::cli::Context;
 use crate::cli::runs::takeover::{SharedRuns, describe_takeover, is_held_elsewhere, write_adopted_run};
-use crate::cli::runs::{journal_failure, next_command};
+use crate::cli::runs::{journal_failure, offer_on_run};
 use crate::failure::{Failure, FailureKind};
 use crate::plan::Plan;
 use crate::plan::journal::{
@@ -32,7 +32,7 @@ pub(super) fn find_run(
     copies: &SharedRuns<'_>,
     run_dirs: &RunDirs,
     run: Option<&str>,
-    verb: &str,
+    verb: &'static str,
     context: &Context,
 ) -> Result<FoundRun, Failure> {
     let stored = match open_run(run_dirs, run, copies.target, verb) {
@@ -119,7 +119,7 @@ fn open_run(
     run_dirs: &RunDirs,
     run: Option<&str>,
     target: &Target,
-    verb: &str,
+    verb: &'static str,
 ) -> Result<(Journal, Plan), Failure> {
     let run = run.map_or_else(|| find_unfinished_run(run_dirs, target, verb), |run| Ok(run.to_owned()))?;
     let dir = run_dirs.run_dir(&run);
@@ -156,7 +156,7 @@ fn open_run(
 }
 
 /// The one run of this cluster that is not at its end.
-fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &str) -> Result<String, Failure> {
+fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &'static str) -> Result<String, Failure> {
     let unfinished = run_dirs.find_unfinished()?;
     let mut runs: Vec<&(String, Plan)> =
         unfinished.intact.iter().filter(|(_, plan)| plan.is_of(target)).collect();
@@ -179,9 +179,10 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &str) -> Resul
         [] if verb == "rollback"
             && let Some(run) = find_finished_recovery(run_dirs, target)? =>
         {
-            Err(Failure::usage("no run is unfinished").hint(format!(
-                "the last recovery can be undone by its name, until a client writes: {}",
-                next_command(verb, target, &run)
+            Err(Failure::usage("no run is unfinished").advise(offer_on_run(
+                "the last recovery can be undone by its name, until a client writes: ",
+                verb,
+                &run,
             )))
         }
         [] if target.containers.is_some() => Err(Failure::usage("no run is unfinished on this machine")

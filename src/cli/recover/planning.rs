@@ -6,7 +6,6 @@ use super::trial::try_backup;
 use super::{PlanningArgs, commands};
 use crate::backend::{ObserveOptions, last_run};
 use crate::cli::observed::add_local_members;
-use crate::cli::runs::explain_refusal;
 use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::BackendKind;
@@ -41,6 +40,7 @@ pub(super) fn resolve_target(args: &TargetArgs, context: &Context) -> Result<Tar
     }
     let mut target = targets.pop().ok_or_else(|| Failure::usage("no target"))?;
     add_local_members(&mut target)?;
+    context.subject.get_or_init(|| target.clone());
     Ok(target)
 }
 
@@ -170,7 +170,7 @@ impl Planner<'_> {
                         quote::shell_join(&[place.display().to_string()])
                     )
                 };
-                place.map(hint).into_iter().fold(explain_refusal(&refusal, target, context), Failure::hint)
+                place.map(hint).into_iter().fold(Failure::from(refusal), Failure::hint)
             }
         };
         Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))

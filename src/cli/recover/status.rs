@@ -2,7 +2,7 @@
 
 use super::{StatusArgs, StatusFormat, planning};
 use crate::cli::runs::takeover::{SharedRuns, declare_volumes, is_held_elsewhere};
-use crate::cli::runs::{HelperGuard, next_command};
+use crate::cli::runs::{HelperGuard, offer_on_run};
 use crate::cli::suggest::complete_commands;
 use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::failure::Failure;
@@ -211,7 +211,7 @@ fn describe_holder(stored: &StoredRun, target: &Target, context: &Context) -> St
         format!("  Begun by {}. Last step by {} at {time}.\n", entry.begun_by, entry.holder.operator);
     let verb =
         if journal::is_rolled_back(&entry.list_lines()) && !stored.is_over() { "rollback" } else { "resume" };
-    let command = next_command(verb, target, &entry.run);
+    let command = context.phrase_advice(&offer_on_run("", verb, &entry.run), target);
     let is_open_here = RunDirs::in_state_dir(context.state_dir())
         .is_ok_and(|dirs| dirs.run_dir(&entry.run).exists() && !dirs.is_run_over(&entry.run));
     match stored.is_over() {

@@ -2,9 +2,8 @@
 
 use super::PlanningArgs;
 use super::fetched::{find_copies_dir, has_unfinished_run};
-use crate::address::redact_user;
 use crate::checks::{self, Selection};
-use crate::cli::settings::{TargetArgs, load_config, read_secret, token_auth};
+use crate::cli::settings::{load_config, read_secret, token_auth};
 use crate::cli::{Context, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::Facts;
@@ -14,7 +13,6 @@ use crate::input::InputPurpose;
 use crate::lab::servers::ServerSearch;
 use crate::private;
 use crate::profile::Login;
-use crate::quote::shell_join;
 use crate::recover::situation::Situation;
 use crate::recover::trial::{Trial, TrialReport};
 use crate::target::{Auth, Target};
@@ -39,43 +37,7 @@ pub(super) struct BackupLoginArgs {
     backup_token_file: Option<PathBuf>,
 }
 
-/// Adds the logins of the command line to the commands in the hint that continue or undo a run.
-pub(in crate::cli) fn add_logins(hint: &mut String, given: &TargetArgs) {
-    BackupLoginArgs::default().add_logins(given, hint);
-}
-
 impl BackupLoginArgs {
-    /// A run stores no login, so the commands that continue or undo it need those of this command line.
-    pub(super) fn add_logins_to_hints(&self, usual: &TargetArgs, mut failure: Failure) -> Failure {
-        failure.hints.iter_mut().for_each(|hint| self.add_logins(usual, hint));
-        failure
-    }
-
-    fn add_logins(&self, usual: &TargetArgs, hint: &mut String) {
-        let path = |file: &Option<PathBuf>| Some(file.as_ref()?.display().to_string());
-        let name = |user: &Option<String>| Some(redact_user(user.as_ref()?).into_owned());
-        let options = [
-            ("--user=", name(&usual.user)),
-            ("--password-file=", path(&usual.password_file)),
-            ("--token-file=", path(&usual.token_file)),
-            ("--jaas-file=", path(&usual.jaas_file)),
-            ("--cacert=", path(&usual.cacert)),
-            ("--cert=", path(&usual.cert)),
-            ("--key=", path(&usual.key)),
-            ("--backup-user=", name(&self.backup_user)),
-            ("--backup-password-file=", path(&self.backup_password_file)),
-            ("--backup-token-file=", path(&self.backup_token_file)),
-        ];
-
-        // A cluster that is named by its URL has the usual login already.
-        let missing = options.iter().filter(|(flag, _)| !hint.contains(flag));
-        let words = missing.filter_map(|(flag, value)| Some(format!("{flag}{}", value.as_ref()?)));
-        let words: String = words.map(|word| shell_join(&[word]) + " ").collect();
-        for verb in ["`quorate recover resume ", "`quorate recover rollback "] {
-            *hint = hint.replace(verb, &format!("{verb}{words}"));
-        }
-    }
-
     pub(super) fn read_login(&self, target: &Target) -> Result<Option<Auth>, Failure> {
         let profile = target.backend.profile();
         match (&self.backup_password_file, &self.backup_token_file, &target.auth) {

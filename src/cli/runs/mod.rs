@@ -11,17 +11,15 @@ pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
 use super::observed::observe_options;
 use super::{Context, block_on};
+use crate::advice::{Advice, QuorateCommand};
 use crate::failure::Failure;
 use crate::maintain::keys::{LiveCluster, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
 use crate::plan::list_held_members;
-use crate::plan::refusal::Refusal;
 use crate::plan::runs::RunDirs;
 use crate::plan::{Plan, Purpose, Undo};
-use crate::quote;
 use crate::recover::planning;
-use crate::suggest::suggest_command;
 use crate::target::{Containers, Target};
 use crate::transport::Deadline;
 use std::rc::Rc;
@@ -79,10 +77,9 @@ pub(super) fn recheck_key_restore(plan: &Plan, target: &Target, context: &Contex
     block_on(recheck_objects(plan, &LiveCluster { backend: backend.as_ref(), facts: &facts }))?
 }
 
-/// What to type to continue a run, or to undo it, between backticks.
-pub(super) fn next_command(verb: &str, target: &Target, run: &str) -> String {
-    let run = quote::shell_join(&[format!("--run={run}")]);
-    format!("`{}`", suggest_command(&format!("recover {verb} {run}"), target, &[]))
+/// Words, and the command that continues or ends a run.
+pub(super) fn offer_on_run(words: &str, verb: &'static str, run: &str) -> Advice {
+    Advice::offer(words, QuorateCommand::on_run(verb, run))
 }
 
 /// Refuses while a recovery of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged
@@ -100,8 +97,8 @@ pub(super) fn refuse_unfinished_recovery(
     {
         return Err(run_dirs.find_busy_process(run, plan, &target.name).unwrap_or_else(|| {
             Failure::refused(format!("run {run} of this cluster is not finished"))
-                .hint(format!("to continue it: {}", next_command("resume", target, run)))
-                .hint(format!("or roll it back: {}", next_command("rollback", target, run)))
+                .advise(offer_on_run("to continue it: ", "resume", run))
+                .advise(offer_on_run("or roll it back: ", "rollback", run))
         }));
     }
     match unfinished.find_unreadable(&target.name, cluster_id) {
@@ -111,30 +108,30 @@ pub(super) fn refuse_unfinished_recovery(
 }
 
 /// What an unfinished run of upkeep has left, and what to type.
-fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_rollback: bool) -> Vec<String> {
-    let command = |verb: &str| next_command(verb, target, &plan.run_id);
+fn list_ways_on(plan: &Plan, lines: &[JournalLine], offers_rollback: bool) -> Vec<Advice> {
+    let offer = |words, verb| offer_on_run(words, verb, &plan.run_id);
     let held = list_held_members(plan, lines);
-    let mut ways: Vec<String> = held
+    let mut ways: Vec<Advice> = held
         .iter()
-        .map(|name| format!("this run has stopped {name}, or begun to, and has not started it"))
+        .map(|name| format!("this run has stopped {name}, or begun to, and has not started it").into())
         .collect();
     let is_final = |step: &crate::plan::Step| {
         matches!(step.undo, Undo::Impossible(_))
             && journal::step_progress(lines, &step.id) == StepProgress::Done
     };
     if journal::is_rolled_back(lines) {
-        ways.push(format!("after the repair: {}", command("rollback")));
+        ways.push(offer("after the repair: ", "rollback"));
     } else {
-        ways.push(format!("to continue: {}", command("resume")));
+        ways.push(offer("to continue: ", "resume"));
         if offers_rollback && !held.is_empty() && !plan.steps.iter().any(is_final) {
-            ways.push(format!("or start it again as it is now, and end the run: {}", command("rollback")));
+            ways.push(offer("or start it again as it is now, and end the run: ", "rollback"));
             return ways;
         }
         if offers_rollback && plan.can_undo_keys() {
-            ways.push(format!("or take back what it has written: {}", command("rollback")));
+            ways.push(offer("or take back what it has written: ", "rollback"));
         }
     }
-    ways.push(format!("or end the run, and leave everything as it is: {}", command("abandon")));
+    ways.push(offer("or end the run, and leave everything as it is: ", "abandon"));
     ways
 }
 
@@ -142,7 +139,7 @@ fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_roll
 pub(super) struct OpenRun {
     pub(super) plan: Plan,
     pub(super) state: String,
-    pub(super) ways_on: Vec<String>,
+    pub(super) ways_on: Vec<Advice>,
 }
 
 /// Those of this cluster on which no process works. None if they cannot be read.
@@ -156,7 +153,7 @@ pub(super) fn find_open_upkeep(run_dirs: &RunDirs, target: &Target) -> Vec<OpenR
     let describe = |(run, plan): (String, Plan)| {
         let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).unwrap_or_default();
         let state = format!("the {} {run} is not finished", plan.purpose.noun());
-        OpenRun { ways_on: list_ways_on(&plan, &lines, target, true), state, plan }
+        OpenRun { ways_on: list_ways_on(&plan, &lines, true), state, plan }
     };
     own.map(describe).collect()
 }
@@ -166,24 +163,8 @@ pub(super) fn warn_about_open_upkeep(target: &Target, context: &Context) {
     let Ok(run_dirs) = RunDirs::in_state_dir(context.state_dir()) else { return };
     for open in find_open_upkeep(&run_dirs, target) {
         context.notify(&format!("warning: {}", open.state));
-        open.ways_on.iter().for_each(|way| context.notify(&format!("  hint: {way}")));
+        open.ways_on
+            .iter()
+            .for_each(|way| context.notify(&format!("  hint: {}", context.phrase_advice(way, target))));
     }
-}
-
-/// Several reasons are numbered, and so is what to do about each.
-pub(super) fn explain_refusal(refusal: &Refusal, target: &Target, context: &Context) -> Failure {
-    let advise = |reason: &Refusal| {
-        let mut instead = reason.instead.clone();
-        context.complete_advice(&mut instead, target);
-        instead
-    };
-    if refusal.others.is_empty() {
-        return Failure::refused(&refusal.why).hint(advise(refusal));
-    }
-    let numbered = || (1..).zip(refusal.list_reasons());
-    let reasons: Vec<String> =
-        numbered().map(|(number, reason)| format!("({number}) {}", reason.why)).collect();
-    let failure = Failure::refused(reasons.join("; "));
-    numbered()
-        .fold(failure, |failure, (number, reason)| failure.hint(format!("({number}) {}", advise(reason))))
 }

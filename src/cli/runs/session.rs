@@ -1,6 +1,7 @@
 //! One process at work on a plan: the journal, the progress, and what to type when it stops.
 
-use super::{list_ways_on, next_command};
+use super::{list_ways_on, offer_on_run};
+use crate::advice::{Advice, HostCommand};
 use crate::backend::last_run::forget_last_run;
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::cli::{Context, block_on};
@@ -194,28 +195,28 @@ impl RunSession<'_> {
 
     fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
         let may_start = self.way != RunMode::Rollback && !matches!(stop, ExecutionError::HarmfulStart { .. });
-        let hints = list_ways_on(self.plan, journal.lines(), self.target, may_start);
-        match stop {
-            ExecutionError::NoReturn { .. } => {
-                Failure { kind: FailureKind::Refused, message: stop.to_string(), hints }
-            }
-            _ => Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints },
-        }
+        let kind = match stop {
+            ExecutionError::NoReturn { .. } => FailureKind::Refused,
+            _ => FailureKind::Resumable,
+        };
+        let ways = list_ways_on(self.plan, journal.lines(), may_start);
+        ways.into_iter().fold(Failure::new(kind, stop.to_string()), Failure::advise)
     }
 
-    /// The command and the host of a step that renames old data while the new cluster serves.
-    fn find_command_after_start(&self, id: &str) -> Option<String> {
+    /// That of a step that renames old data while the new cluster serves.
+    fn find_command_after_start(&self, id: &str) -> Option<HostCommand> {
         let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
         let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
-        Some(format!("`{}` on {}", self.plan.format_commands(step).first()?, step.host))
+        let line = self.plan.format_commands(step).into_iter().next()?;
+        Some(HostCommand { host: step.host.clone(), as_root: false, line })
     }
 
-    /// The command and the host of a step that stops a server.
-    fn find_stop_command(&self, id: &str) -> Option<String> {
+    /// That of a step that stops a server.
+    fn find_stop_command(&self, id: &str) -> Option<HostCommand> {
         let step = self.plan.find_step(id)?;
         let crate::plan::AnyOperation::StopService(stop) = &step.action else { return None };
-        let user = if self.plan.uses_sudo_on(&step.host) { " as root" } else { "" };
-        Some(format!("`{}` on {}{user}", stop.service.stop_command(), step.host))
+        let as_root = self.plan.uses_sudo_on(&step.host);
+        Some(HostCommand { host: step.host.clone(), as_root, line: stop.service.stop_command() })
     }
 
     /// Nothing is done of which there would be no record.
@@ -223,11 +224,11 @@ impl RunSession<'_> {
         if !matches!(error, JournalError::Io { .. }) {
             return journal_failure(error);
         }
-        let on = |verb: &str| next_command(verb, self.target, &self.plan.run_id);
+        let offer = |words: &str, verb| offer_on_run(words, verb, &self.plan.run_id);
         let message = format!("{error}; quorate stops, because it cannot record the next step");
-        Failure { kind: FailureKind::Resumable, message, hints: vec![] }
-            .hint(format!("free disk space, or repair the disk, then continue: {}", on("resume")))
-            .hint(format!("or roll back: {}", on("rollback")))
+        Failure::new(FailureKind::Resumable, message)
+            .advise(offer("free disk space, or repair the disk, then continue: ", "resume"))
+            .advise(offer("or roll back: ", "rollback"))
     }
 
     fn execution_failure(&self, stop: ExecutionError, journal: &mut Journal, context: &Context) -> Failure {
@@ -261,7 +262,7 @@ impl RunSession<'_> {
         {
             return self.upkeep_failure(&stop, journal);
         }
-        let on = |verb: &str| next_command(verb, self.target, &self.plan.run_id);
+        let offer = |words: &str, verb| offer_on_run(words, verb, &self.plan.run_id);
         match stop {
             ExecutionError::Journal(error) => self.journal_write_failure(error),
             ExecutionError::WentBack => Failure::refused(stop.to_string()),
@@ -269,59 +270,49 @@ impl RunSession<'_> {
                 Failure::refused(stop.to_string()).hint("the run is finished, and stays so")
             }
             ExecutionError::NoReturn { .. } => {
-                Failure::refused(stop.to_string()).hint(format!("continue instead: {}", on("resume")))
+                Failure::refused(stop.to_string()).advise(offer("continue instead: ", "resume"))
             }
             ExecutionError::Outdated { ref step, .. } => {
-                let failure =
-                    Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }.hint(
-                        format!(
-                            "roll back, which keeps the new data, and make a new plan: {}",
-                            on("rollback")
-                        ),
-                    );
+                let failure = Failure::new(FailureKind::Resumable, stop.to_string())
+                    .advise(offer("roll back, which keeps the new data, and make a new plan: ", "rollback"));
                 match self.find_command_after_start(step) {
-                    Some(command) => failure.hint(format!(
-                        "if clients have written to the new cluster too, copy what you need from the old data, run {command}, \
-                         and continue: {}",
-                        on("resume")
-                    )),
+                    Some(command) => failure.advise(Advice::offer("if clients have written to the new cluster too, copy what you need from the old data, run ", command).say(",").and(offer("and continue: ", "resume"))),
                     None => failure,
                 }
             }
             ExecutionError::Regressed { ref step, .. }
                 if let Some(command) = self.find_stop_command(step) =>
             {
-                Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }
+                Failure::new(FailureKind::Resumable, stop.to_string())
                     .hint(
                         "an old server runs again: what clients write to it is not in the recovered cluster",
                     )
-                    .hint(format!(
-                        "stop it with {command}, and continue: {}; its data is kept aside",
-                        on("resume")
-                    ))
-                    .hint(format!(
-                        "or roll back, if no client has written to the recovered cluster: {}",
-                        on("rollback")
+                    .advise(
+                        Advice::offer("stop it with ", command)
+                            .say(",")
+                            .and(offer("and continue: ", "resume"))
+                            .say("; its data is kept aside"),
+                    )
+                    .advise(offer(
+                        "or roll back, if no client has written to the recovered cluster: ",
+                        "rollback",
                     ))
             }
-            ExecutionError::UndoFailed { .. } => {
-                Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }
-                    .hint(format!("after the repair: {}", on("rollback")))
-            }
+            ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop.to_string())
+                .advise(offer("after the repair: ", "rollback")),
             other => {
                 let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
-                let next = if is_cancelled { "continue" } else { "after the repair" };
-                let failure =
-                    Failure { kind: FailureKind::Resumable, message: other.to_string(), hints: vec![] };
+                let next = if is_cancelled { "continue: " } else { "after the repair: " };
+                let failure = Failure::new(FailureKind::Resumable, other.to_string());
                 if self.way == RunMode::Rollback {
-                    return failure.hint(format!("{next}: {}", on("rollback")));
+                    return failure.advise(offer(next, "rollback"));
                 }
-                let failure = failure.hint(format!("{next}: {}", on("resume")));
+                let failure = failure.advise(offer(next, "resume"));
                 let is_final = self.plan.steps.iter().any(|step| {
                     matches!(step.undo, crate::plan::Undo::Impossible(_))
                         && journal.step_progress(&step.id) == crate::plan::journal::StepProgress::Done
                 });
-                if is_final { failure } else { failure.hint(format!("or roll back: {}", on("rollback"))) }
+                if is_final { failure } else { failure.advise(offer("or roll back: ", "rollback")) }
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Runs of other machines: finds the copies of their journals, and makes one the run of this machine.
 
-use super::{journal_failure, next_command};
+use super::{journal_failure, offer_on_run};
 use crate::backend::upkeep_mark::MarkHolder;
 use crate::cli::{Context, block_on};
 use crate::consent::Consent;
@@ -62,7 +62,8 @@ impl<'a> SharedRuns<'a> {
         for reason in refusal.list_reasons() {
             let warning = format!(
                 "warning: runs of other operators may be missing: {}. {}",
-                reason.why, reason.instead
+                reason.why,
+                context.phrase_advice(&reason.instead, self.target)
             );
             context.notify(&crate::render::escape(&warning));
         }
@@ -159,15 +160,15 @@ impl<'a> SharedRuns<'a> {
         };
         let entry = &open.entry;
         let (work, run, operator) = (entry.purpose.noun(), &entry.run, &entry.holder.operator);
-        let command = |verb| next_command(verb, self.target, run);
+        let offer = |words, verb| offer_on_run(words, verb, run);
         Err(Failure::refused(format!(
             "the {work} {run} of {operator} is not finished, and has stopped {}",
             entry.stopped.join(", ")
         ))
         .hint("wait for its end, or ask that operator")
-        .hint(format!("to take it over and continue it: {}", command("resume")))
-        .hint(format!("or roll it back: {}", command("rollback")))
-        .hint(format!("or end it, and leave everything as it is: {}", command("abandon"))))
+        .advise(offer("to take it over and continue it: ", "resume"))
+        .advise(offer("or roll it back: ", "rollback"))
+        .advise(offer("or end it, and leave everything as it is: ", "abandon")))
     }
 
     /// Refuses while the copy of a journal says that a recovery is not at its end.
@@ -177,8 +178,8 @@ impl<'a> SharedRuns<'a> {
         };
         let (run, operator) = (&open.entry.run, &open.entry.holder.operator);
         Err(Failure::refused(format!("the recovery {run} of {operator} is not finished"))
-            .hint(format!("to take it over and continue it: {}", next_command("resume", self.target, run)))
-            .hint(format!("or roll it back: {}", next_command("rollback", self.target, run))))
+            .advise(offer_on_run("to take it over and continue it: ", "resume", run))
+            .advise(offer_on_run("or roll it back: ", "rollback", run)))
     }
 }
 

@@ -3,9 +3,10 @@
 use super::supervisor::Checks;
 use super::takeover::SharedRuns;
 use super::{
-    RunMode, RunSession, begin_journal, explain_refusal, find_open_upkeep, journal_failure, name_consent,
-    open_driver, refuse_unfinished_recovery, warn_about_open_upkeep,
+    RunMode, RunSession, begin_journal, find_open_upkeep, journal_failure, name_consent, open_driver,
+    refuse_unfinished_recovery, warn_about_open_upkeep,
 };
+use crate::advice::Advice;
 use crate::cli::observed::{ObservedCluster, observe_options};
 use crate::cli::recover::build_etcdctl_call;
 use crate::cli::{Context, OutputFormat, block_on};
@@ -17,7 +18,6 @@ use crate::guards::RestartObstacle;
 use crate::maintain::Upkeep;
 use crate::plan::driver::Timeouts;
 use crate::plan::journal::{Journal, JournalFile};
-use crate::plan::refusal::Refusal;
 use crate::plan::rehearse::{RehearsalResult, rehearse};
 use crate::plan::runs::RunDirs;
 use crate::plan::upkeep_lock::require_lock;
@@ -139,7 +139,7 @@ impl<'a> UpkeepRun<'a> {
             |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().completes_earlier_step());
         let open = find_open_upkeep(&run_dirs, target);
         if let Some(open) = open.iter().find(|open| open.plan.purpose == purpose && must_end(&open.plan)) {
-            return Err(Failure { hints: open.ways_on.clone(), ..Failure::refused(&open.state) });
+            return Err(open.ways_on.iter().cloned().fold(Failure::refused(&open.state), Failure::advise));
         }
         if open.iter().any(|open| open.plan.purpose != purpose || purpose == Purpose::Keys) {
             warn_about_open_upkeep(target, context);
@@ -151,10 +151,6 @@ impl<'a> UpkeepRun<'a> {
         let run_id = new_run_id(context.now())?;
         let upkeep = Upkeep { target, facts, run_dir: run_dirs.run_dir(&run_id), run_id };
         Ok(UpkeepRun { upkeep, run_dirs, subject, limits, context, _lock: lock })
-    }
-
-    pub(in crate::cli) fn refuse(&self, refusal: &Refusal) -> Failure {
-        explain_refusal(refusal, &self.subject.target, self.context)
     }
 
     /// What the gate of a restart says now.
@@ -206,9 +202,8 @@ impl<'a> UpkeepRun<'a> {
                 }
             };
             let hint = step.find_obstacle(plan).and_then(&advise);
-            let mut hint = hint.unwrap_or_else(|| "find the problem: `quorate check`".to_owned());
-            self.context.complete_advice(&mut hint, &self.subject.target);
-            return Err(Failure::refused(message).hint(hint));
+            return Err(Failure::refused(message)
+                .advise(hint.map_or("find the problem: `quorate check`".into(), Advice::from)));
         }
         Ok(())
     }

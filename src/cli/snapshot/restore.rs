@@ -3,8 +3,7 @@
 use super::key_args::KeyArgs;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
 use crate::cli::observed::ObservedCluster;
-use crate::cli::recover::add_logins;
-use crate::cli::runs::{UpkeepArgs, UpkeepRun, journal_failure, next_command, recheck_key_restore};
+use crate::cli::runs::{UpkeepArgs, UpkeepRun, journal_failure, offer_on_run, recheck_key_restore};
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::failure::{Failure, FailureKind};
@@ -106,11 +105,7 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     let subject = ObservedCluster::observe_for_change(&named, context)?;
     let limits = Timeouts { ready: args.how.timeout, ..Timeouts::default() };
     let run = UpkeepRun::begin(&subject, Purpose::Keys, args.how.is_dry_run(), limits, context)?;
-    let (planned, moments) =
-        make_plan(args, (&place, selectors), (&subject, &run), context).map_err(|mut failure| {
-            failure.hints.iter_mut().for_each(|hint| context.complete_advice(hint, &subject.target));
-            failure
-        })?;
+    let (planned, moments) = make_plan(args, (&place, selectors), (&subject, &run), context)?;
     let mut report =
         RestoreReport::new(&place.path.display().to_string(), moments, &planned, args.how.is_dry_run());
     if format == OutputFormat::Table {
@@ -118,14 +113,12 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
             render::keys::write_preview(&report, !args.overwrite && args.keys.namespaces.is_empty(), page)
         })?;
     }
-    let mut ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
+    let ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
         true => Ok(()),
         false => confirm_and_run(&run, (&planned.plan, planned.file), args, &mut report, context),
     };
-    let mut rollback = next_command("rollback", &subject.target, &planned.plan.run_id);
-    context.complete_advice(&mut rollback, &subject.target);
-    let hints = ended.as_mut().err().into_iter().flat_map(|failure| &mut failure.hints);
-    hints.chain([&mut rollback]).for_each(|hint| add_logins(hint, &named));
+    let rollback =
+        context.phrase_advice(&offer_on_run("", "rollback", &planned.plan.run_id), &subject.target);
     let rollback = Some(rollback.as_str()).filter(|_| planned.plan.can_undo_keys());
     context.answer(format, &report, |page| {
         ended.iter().for_each(|()| render::keys::write_result(&report, rollback, page))

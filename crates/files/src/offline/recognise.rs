@@ -46,8 +46,7 @@ impl From<Unrecognised> for Failure {
         match &error {
             Unrecognised::Absent(_) => Failure::usage(error.to_string()),
             Unrecognised::Unreadable { error: cause, .. } => {
-                let failure =
-                    Failure { kind: FailureKind::Undecided, message: error.to_string(), hints: Vec::new() };
+                let failure = Failure::new(FailureKind::Undecided, error.to_string());
                 match cause.kind() {
                     io::ErrorKind::PermissionDenied => {
                         failure.hint("run it as root, or as the user that the server runs as")

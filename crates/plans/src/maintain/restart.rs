@@ -112,10 +112,9 @@ fn check_start(
     };
     let mut refusal = site.refuse_start(member, &problem);
     if matches!(problem.fault, StartFault::Untrusted | StartFault::SettingsRejected) {
-        refusal.instead += &format!(
-            " If you know that it will come back, add --skip {}.",
-            problem.fault.check(common.backend)
-        );
+        let skip = problem.fault.check(common.backend);
+        refusal.instead =
+            refusal.instead.and(format!("If you know that it will come back, add --skip {skip}."));
     }
     if forbids { Err(refusal) } else { Ok(()) }
 }
@@ -151,7 +150,8 @@ fn find_turns<'a>(
     crate::site::check_logins(turns.iter().map(|(_, site)| *site))?;
     for (at, (member, site)) in turns.iter().enumerate() {
         let name = member.label();
-        let refuse = |why: String, instead: &str| Err(Refusal::new(RefusalRule::NoSite, why, instead));
+        let refuse =
+            |why: String, instead: &str| Err(Refusal::new(RefusalRule::NoSite, why, instead.to_owned()));
         let correct =
             "Solve this problem, or correct `host` and `service` of that member in the config file.";
         match &site.running {

@@ -29,7 +29,7 @@ pub async fn find_containers(
     let mut found = BTreeMap::<String, RestartableContainer>::new();
     for member in members {
         let label = member.label();
-        let refuse = |why: String, instead: &str| Refusal::new(RefusalRule::NoSite, why, instead);
+        let refuse = |why: String, instead: &str| Refusal::new(RefusalRule::NoSite, why, instead.to_owned());
         let own = workload
             .find_container(member)
             .filter(|own| found.values().all(|(other, _)| other.name != own.name));

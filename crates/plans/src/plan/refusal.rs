@@ -1,13 +1,15 @@
 //! Why no plan is made. Nothing was changed, and each says what to do instead.
 
+use crate::advice::Advice;
+use crate::failure::Failure;
+
 /// Why.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{why}")]
 pub struct Refusal {
     pub rule: RefusalRule,
     pub why: String,
-    /// What to do instead, as a sentence.
-    pub instead: String,
+    pub instead: Advice,
     /// Members that only the operator can say to be dead. With that, there may be a plan.
     pub unproven: Vec<String>,
     /// What else stands in the way. These have no further ones.
@@ -74,13 +76,27 @@ impl Refusal {
         ))
     }
 
-    pub fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<String>) -> Refusal {
+    pub fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<Advice>) -> Refusal {
         Refusal { rule, why: why.into(), instead: instead.into(), unproven: Vec::new(), others: Vec::new() }
     }
 
     /// This one, and the others.
     pub fn list_reasons(&self) -> impl Iterator<Item = &Refusal> {
         std::iter::once(self).chain(&self.others)
+    }
+
+    /// The advice of each reason. A command that it repeats has the options that the other reasons ask for, so one more try is
+    /// enough.
+    pub fn list_advice(&self) -> Vec<Advice> {
+        let complete = |(at, reason): (usize, &Refusal)| {
+            let mut advice = reason.instead.clone();
+            let others = self.list_reasons().enumerate().filter(|(other, _)| *other != at);
+            others
+                .filter_map(|(_, other)| other.instead.find_repeat())
+                .for_each(|repeat| advice.add_to_repeats(repeat));
+            advice
+        };
+        self.list_reasons().enumerate().map(complete).collect()
     }
 
     pub(crate) fn add(&mut self, mut next: Refusal) {
@@ -102,5 +118,23 @@ impl Refusal {
 
     pub(crate) fn unsupported(why: impl Into<String>) -> Refusal {
         Refusal::new(RefusalRule::Unsupported, why, "Recover by hand: see the etcd runbook.")
+    }
+}
+
+/// Several reasons are numbered, and so is what to do about each.
+impl From<Refusal> for Failure {
+    fn from(refusal: Refusal) -> Failure {
+        if refusal.others.is_empty() {
+            return Failure::refused(refusal.why).advise(refusal.instead);
+        }
+        let reasons: Vec<String> = (1..)
+            .zip(refusal.list_reasons())
+            .map(|(number, reason)| format!("({number}) {}", reason.why))
+            .collect();
+        (1..)
+            .zip(refusal.list_advice())
+            .fold(Failure::refused(reasons.join("; ")), |failure, (number, advice)| {
+                failure.advise(Advice::from(format!("({number})")).and(advice))
+            })
     }
 }

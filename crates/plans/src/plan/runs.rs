@@ -3,6 +3,7 @@
 use super::Plan;
 use super::journal::{self, JOURNAL_FILE, JournalError, recorded_plan};
 use super::outline::RunOutline;
+use crate::advice::{Advice, QuorateCommand};
 use crate::failure::Failure;
 
 use crate::{private, quote, trust};
@@ -136,13 +137,11 @@ impl RunDirs {
             return Some(newer.to_failure());
         }
         let (_, plan) = unfinished.intact.iter().find(|(other, _)| other == run)?;
-        let run_option = quote::shell_join(&[format!("--run={run}")]);
-        let command =
-            |verb| quote::command_line(&format!("quorate recover {verb} {run_option}"), &[&plan.cluster]);
+        let command = |verb| QuorateCommand::on_run(verb, run).operand(&plan.cluster);
         Some(
             Failure::refused(format!("run {run} is not finished; it knows this cluster as {}", plan.cluster))
-                .hint(format!("to continue it under that name: `{}`", command("resume")))
-                .hint(format!("or roll it back: `{}`", command("rollback"))),
+                .advise(Advice::offer("to continue it under that name: ", command("resume")))
+                .advise(Advice::offer("or roll it back: ", command("rollback"))),
         )
     }
 

@@ -225,7 +225,7 @@ fn data_dir_line(dir: &Path) -> String {
     format!("data_dir = {:?}", dir.display().to_string())
 }
 
-fn refuse(why: String, instead: impl Into<String>) -> Refusal {
+fn refuse(why: String, instead: impl Into<crate::advice::Advice>) -> Refusal {
     Refusal::new(RefusalRule::NoSite, why, instead)
 }
 

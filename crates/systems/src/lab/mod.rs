@@ -138,7 +138,7 @@ impl From<LabError> for Failure {
             | LabError::Io { .. } => FailureKind::Failed,
         };
         let hint = lab_hint(&error);
-        let failure = Failure { kind, message: error.to_string(), hints: Vec::new() };
+        let failure = Failure::new(kind, error.to_string());
         hint.into_iter().fold(failure, Failure::hint)
     }
 }

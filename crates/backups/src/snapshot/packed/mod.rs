@@ -51,10 +51,9 @@ impl From<OpenError> for Failure {
             OpenError::Refused { .. } => {
                 Failure::usage(message).hint("if you trust it, unpack it yourself, and give the backup in it")
             }
-            OpenError::Scratch { .. } => Failure { kind: FailureKind::Undecided, message, hints: Vec::new() }
-                .hint(
-                    "set TMPDIR to a directory that you can write and that has room for the unpacked backup",
-                ),
+            OpenError::Scratch { .. } => Failure::new(FailureKind::Undecided, message).hint(
+                "set TMPDIR to a directory that you can write and that has room for the unpacked backup",
+            ),
         }
     }
 }

@@ -158,7 +158,7 @@ impl<'a> KeyRestore<'a> {
         cluster: &'a LiveCluster<'a>,
         options: &'a KeyOptions,
     ) -> Result<KeyRestore<'a>, Failure> {
-        upkeep.require_quorum().map_err(|refusal| Failure::refused(refusal.why).hint(refusal.instead))?;
+        upkeep.require_quorum()?;
         if super::defrag::has_nospace_alarm(upkeep.facts) {
             return Err(Failure::refused("the alarm NOSPACE is raised: the database is at its quota")
                 .hint("run `quorate defrag` first"));

@@ -23,7 +23,7 @@ impl Machine {
     }
 }
 
-fn refuse(why: String, instead: impl Into<String>) -> Result<(), Refusal> {
+fn refuse(why: String, instead: impl Into<crate::advice::Advice>) -> Result<(), Refusal> {
     Err(Refusal::new(RefusalRule::NoSite, why, instead))
 }
 

@@ -169,7 +169,7 @@ pub(super) fn to_refusal(obstacle: &HoldObstacle) -> Refusal {
     } else {
         RefusalRule::CannotStart
     };
-    Refusal::new(rule, &obstacle.why, &obstacle.instead)
+    Refusal::new(rule, &obstacle.why, obstacle.instead.clone())
 }
 
 /// No container is left out: its platform would start it with old data, or with none.
@@ -189,7 +189,11 @@ pub(super) fn check_site(name: &str, sites: &BTreeMap<String, Site>) -> Result<(
             "Set `data_dir` of that member in the config file, to the path in its container.",
         ),
     };
-    Err(Refusal::new(RefusalRule::NoSite, format!("the data of {name} cannot be read: {why}"), instead))
+    Err(Refusal::new(
+        RefusalRule::NoSite,
+        format!("the data of {name} cannot be read: {why}"),
+        instead.to_owned(),
+    ))
 }
 
 /// A ZooKeeper server that refuses the leader of empty members answers nothing, and its files tell all.

@@ -38,7 +38,7 @@ pub(in crate::recover) fn check_replay(
             program.reason().unwrap_or_default()
         );
         let instead = match site.is_over_ssh() {
-            true => "Put etcd of the members' minor version on the PATH of this machine.".to_owned(),
+            true => "Put etcd of the members' minor version on the PATH of this machine.".into(),
             false => refusal.instead,
         };
         Refusal::new(refusal.rule, why, instead)

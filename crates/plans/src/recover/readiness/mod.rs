@@ -45,7 +45,7 @@ impl Obstacle {
 
     fn list(refusal: &Refusal) -> Vec<Obstacle> {
         let convert = |one: &Refusal| {
-            let obstacle = Obstacle { why: one.why.clone(), fix: one.instead.clone() };
+            let obstacle = Obstacle { why: one.why.clone(), fix: one.instead.to_string() };
             match one.rule {
                 RefusalRule::UnfitSnapshot | RefusalRule::OtherCluster => obstacle.of_backup(),
                 _ => obstacle,
@@ -122,11 +122,11 @@ pub struct ReadinessRequest<'a> {
 /// Fails if the cluster does not serve, or if only its distribution can recover it.
 pub async fn assess_readiness(request: &ReadinessRequest<'_>) -> Result<Readiness, Failure> {
     if let Some(refusal) = refuse_distribution(request.target) {
-        return Err(Failure::refused(refusal.why).hint(refusal.instead));
+        return Err(refusal.into());
     }
     let survey = survey_cluster(request.target, request.run_dirs, request.here).await?;
     let facts = &survey.situation.facts;
-    Refusal::refuse_keeper(facts).map_err(|refusal| Failure::refused(refusal.why).hint(refusal.instead))?;
+    Refusal::refuse_keeper(facts).map_err(Failure::from)?;
     let mut recoveries = Vec::new();
     // A voter that is a quorum by itself needs no recovery.
     for survivor in facts.common.voters().filter(|voter| !have_quorum(&facts.common, [*voter].into_iter())) {

@@ -64,7 +64,7 @@ pub(super) fn choose_survivor<'a>(
     member: &'a Member,
 ) -> Result<StoppedSurvivor<'a>, Refusal> {
     let name = member.label();
-    let refuse = |why: String, instead: &str| Refusal::new(RefusalRule::NoSite, why, instead);
+    let refuse = |why: String, instead: &str| Refusal::new(RefusalRule::NoSite, why, instead.to_owned());
     if !member.voter {
         return Err(refuse(
             format!("{name} has the newest data, and no vote"),
