@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 9);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 10);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -368,7 +368,13 @@ impl ConfigSource<'_> {
                 .hint("give the member's `endpoint` too"));
         }
         let admin = self.parse_member_url((cluster, name, "admin"), ClientProtocol::Http, raw.admin)?;
+        let peer_url = raw.peer_url;
+        if let Some(Err(why)) = peer_url.as_ref().map(|text| crate::site::parse_peer_urls(backend, text)) {
+            let key = format!("clusters.{cluster}.members.{name}.peer_url");
+            return Err(Failure::usage(format!("{}: {key}: {why}", self.path.display())));
+        }
         Ok(DeclaredMember {
+            peer_url,
             zone: raw.zone,
             endpoint,
             metrics,

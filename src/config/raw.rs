@@ -150,6 +150,9 @@ pub(super) struct RawMember {
     /// Client URL
     #[schemars(with = "Option<String>")]
     pub(super) endpoint: Option<Spanned<String>>,
+    /// Where other members reach it, for a recovery onto a host whose settings quorate cannot read. etcd: a URL; ZooKeeper:
+    /// `HOST:2888:3888`; Consul, Vault: `HOST:PORT`
+    pub(super) peer_url: Option<String>,
     /// URL of its metrics, where they are not at the client URL; needs `endpoint`
     #[schemars(with = "Option<String>")]
     pub(super) metrics: Option<Spanned<String>>,

@@ -348,6 +348,8 @@ pub struct DeclaredMember {
     pub zone: Option<String>,
     /// Client URL.
     pub endpoint: Option<String>,
+    /// Where other members reach it. It outranks the server's settings.
+    pub peer_url: Option<String>,
     /// URL of its HTTP pages, if not `endpoint`: for etcd with `--listen-client-http-urls` or `--listen-metrics-urls`, and for
     /// ZooKeeper's Prometheus provider if not on port 7000.
     pub metrics: Option<String>,

@@ -11,6 +11,7 @@ use crate::host::launch::LaunchCommand;
 use crate::target::{DeclaredMember, KnownPeers, Secret, TlsFiles};
 use crate::transport::Deadline;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 const DEFAULT_HTTP_PORT: i64 = 8500;
@@ -38,6 +39,19 @@ pub struct ConsulSetup {
     pub initial_token: Option<Secret>,
     /// Whether another datacenter is the primary one.
     pub is_secondary: bool,
+    pub address: ConsulAddress,
+    /// Its `retry_join`.
+    pub joins: BTreeSet<String>,
+}
+
+/// Where other servers reach it.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ConsulAddress {
+    /// `None` if the server chooses among the addresses of its host.
+    pub ip: Option<IpAddr>,
+    /// `None` for the defaults.
+    pub server_port: Option<u16>,
+    pub gossip_port: Option<u16>,
 }
 
 pub(super) fn is_server(command: &LaunchCommand) -> bool {
@@ -172,7 +186,16 @@ fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {
     let datacenter = value("datacenter", "datacenter").unwrap_or_else(|| "dc1".to_owned()).to_lowercase();
     let find = |keys: &[&str]| keys.iter().find_map(|key| settings.text(key));
     let primary = find(&["primary_datacenter", "acl_datacenter"]);
+    let port = |flag, key| value(flag, key)?.parse().ok();
+    let advertised = value("advertise", "advertise_addr").or_else(|| value("bind", "bind_addr"));
+    let ip = advertised.and_then(|text| text.trim_matches(['[', ']']).parse::<IpAddr>().ok());
     ConsulSetup {
+        address: ConsulAddress {
+            ip: ip.filter(|ip| !ip.is_unspecified()),
+            server_port: port("server-port", "ports.server"),
+            gossip_port: port("serf-lan-port", "ports.serf_lan"),
+        },
+        joins: retry_join(&server.command, settings),
         // The second is the older way to turn them on.
         has_acls: settings.is_true("acl.enabled") || settings.text("acl_datacenter").is_some(),
         initial_token: find(&["acl.tokens.initial_management", "acl.tokens.master", "acl_master_token"])

@@ -26,6 +26,8 @@ pub struct VaultSetup {
     pub log_store: ConsulLogStore,
     /// The service that unseals it; `None` if key holders do.
     pub seal: Option<String>,
+    /// The API addresses of its `retry_join`.
+    pub joins: Vec<String>,
 }
 
 impl VaultSetup {
@@ -37,6 +39,7 @@ impl VaultSetup {
             cluster_address: address.map(|address| address.authority()),
             log_store: if settings.uses_wal { ConsulLogStore::Wal } else { ConsulLogStore::BoltDb },
             seal: settings.seal.clone(),
+            joins: list_joins(settings).map(|address| address.url()).collect(),
         }
     }
 }
