@@ -85,7 +85,8 @@ pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
     /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
     /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
-    /// `quorate.plan/v10` for a key restore, `quorate.plan/v11` for Vault. Each has all fields of the versions before it.
+    /// `quorate.plan/v10` for a key restore, `quorate.plan/v11` for Vault, `quorate.plan/v12` if it takes the files of Consul or Vault
+    /// to another host. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
@@ -138,9 +139,13 @@ impl Plan {
     /// Fills in the hash, and raises the schema if its system, a host or a rollback needs that.
     #[must_use]
     pub fn with_hash(mut self) -> Plan {
-        if BackendKind::from_name(&self.backend)
-            .is_some_and(|backend| backend.profile().members.starts_sealed)
-        {
+        let is_sealed = match BackendKind::from_name(&self.backend) {
+            Some(BackendKind::Vault) => true,
+            Some(BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) | None => false,
+        };
+        if self.steps.iter().any(|step| matches!(step.action, AnyOperation::SendTree(_))) {
+            TRANSFER_SCHEMA.clone_into(&mut self.schema);
+        } else if is_sealed {
             SEALED_SCHEMA.clone_into(&mut self.schema);
         } else if self.keeps_gate() {
             KEPT_GATE_SCHEMA.clone_into(&mut self.schema);

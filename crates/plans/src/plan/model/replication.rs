@@ -25,6 +25,8 @@ pub(crate) struct Replica {
     pub(crate) term: u64,
     /// Whether it is in the cluster that began with one voter.
     pub(crate) is_alone: bool,
+    /// The peer addresses of the voters, if a recovery has given it a new list.
+    pub(crate) voters: Option<Vec<String>>,
     /// Vault: it talks to no other server. Old disks are not sealed, as with auto-unseal.
     pub(crate) is_sealed: bool,
     /// Whether it is a disk from before the recovery, and no copy.

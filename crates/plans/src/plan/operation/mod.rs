@@ -9,6 +9,7 @@ mod copy_raft_dir;
 mod copy_tree;
 mod etcd;
 mod extract_backup;
+mod fetch_file;
 mod fetch_tree;
 mod hold_containers;
 mod join_gossip;
@@ -28,6 +29,7 @@ mod run_command;
 mod save_backup;
 mod seed_server;
 mod send_file;
+mod send_tree;
 mod start_alone;
 mod start_service;
 mod stop_member;
@@ -45,6 +47,7 @@ pub use self::{
     copy_raft_dir::CopyRaftDir,
     copy_tree::CopyTree,
     extract_backup::ExtractBackup,
+    fetch_file::FetchFile,
     fetch_tree::FetchTree,
     hold_containers::HoldContainers,
     join_gossip::JoinGossip,
@@ -63,6 +66,7 @@ pub use self::{
     save_backup::SaveBackup,
     seed_server::{SeedServer, SeededFiles},
     send_file::SendFile,
+    send_tree::SendTree,
     start_alone::StartAlone,
     start_service::StartService,
     stop_member::StopMember,
@@ -120,6 +124,10 @@ variants! {
         MakeVaultLog(MakeVaultLog),
         RestoreVaultDatabase(RestoreVaultDatabase),
         AwaitUnseal(AwaitUnseal),
+        /// Copies one file to this machine.
+        FetchFile(FetchFile),
+        /// Copies a file or a directory to a host.
+        SendTree(SendTree),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }
