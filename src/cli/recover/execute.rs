@@ -244,6 +244,12 @@ fn ask_consent(
                 plan.cluster
             )
         }
+        RunMode::Run
+            if plan.keeps_cluster()
+                && plan.members.iter().any(|member| member.becomes == MemberOutcome::Seed) =>
+        {
+            format!("This stops all servers of {}, and starts them with a new member list.", plan.cluster)
+        }
         RunMode::Run if plan.members.iter().any(|member| member.becomes == MemberOutcome::Reseeded) => {
             let restarted = plan.members.iter().find(|member| member.becomes == MemberOutcome::Restarts);
             let restart =

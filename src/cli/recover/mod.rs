@@ -7,7 +7,6 @@ mod fetched;
 mod newer_backup;
 mod open_run;
 mod planning;
-mod replacement;
 
 mod scripts;
 mod status;
@@ -16,6 +15,7 @@ mod trial;
 use super::runs::{RunMode, open_driver, refuse_unfinished_recovery, warn_about_open_upkeep};
 use crate::cli::runs::takeover::SharedRuns;
 use crate::plan::runs::RunDirs;
+use crate::recover::replacement::{GivenReplacement, parse_replacement};
 
 use super::settings::hide_argument;
 use super::{Context, TargetArgs, block_on};
@@ -72,9 +72,11 @@ struct PlanningArgs {
     assume_paused: bool,
     /// New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo]
     ///
-    /// OLD is then taken for dead. On the new machine, etcd must be installed with a unit that starts it as NAME.
-    #[arg(long, value_name = "OLD=NAME,URL", value_parser = replacement::parse_replacement)]
-    replace: Vec<replacement::Replacement>,
+    /// OLD is then taken for dead. On the new machine, the server must be installed with a unit that starts it as NAME. PEER_URL
+    /// is HOST:PORT for Consul and Vault, and HOST:QUORUM_PORT:ELECTION_PORT for ZooKeeper. A new machine that is in the config file
+    /// is used without this option.
+    #[arg(long, value_name = "OLD=NAME,URL", value_parser = parse_replacement)]
+    replace: Vec<GivenReplacement>,
     /// Recover from this snapshot, or from a repository
     ///
     /// Use it if no disk has newer data. Of a repository, the newest moment is rebuilt, or that of --to-time.
@@ -103,8 +105,7 @@ struct PlanningArgs {
     ignore_repository: bool,
     /// Accept a snapshot that was saved from another cluster
     ///
-    /// Also needed if all members have moved to other addresses. Without --replace-data, a snapshot of etcd must still list
-    /// the members of this cluster. The plan records this as your statement.
+    /// Use it to make a copy of a cluster that still serves, such as for staging. The plan records this as your statement.
     #[arg(long, requires = "snapshot", hide_short_help = true)]
     allow_foreign_snapshot: bool,
     /// Do not try the backup first
@@ -117,7 +118,7 @@ struct PlanningArgs {
     backup_login: trial::BackupLoginArgs,
     /// Except for etcd: make the server that is left the only voter
     ///
-    /// Use it if new servers get other addresses. Add them afterwards with `quorate member add`. The old data of lost
+    /// Add other servers afterwards with `quorate member add`. The old data of lost
     /// members is set aside where their hosts are known.
     #[arg(long, conflicts_with = "snapshot", hide_short_help = true)]
     alone: bool,

@@ -4,6 +4,7 @@ use super::fetched::find_unlisted_backup;
 use super::newer_backup::find_newer_backup;
 use super::trial::try_backup;
 use super::{PlanningArgs, commands};
+use crate::advice::{Advice, Repeat};
 use crate::backend::{ObserveOptions, last_run};
 use crate::cli::observed::add_local_members;
 use crate::cli::settings::{Settings, load_settings};
@@ -17,6 +18,7 @@ use crate::profile::RecoveryMethod;
 use crate::recover::planning::{
     self, OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution, plan_recovery,
 };
+use crate::recover::situation::Replacement;
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::{offline, quote};
 
@@ -69,9 +71,8 @@ pub(super) fn make_plan(
             Failure::usage("--replace-data is not supported for scripts").hint("use `quorate recover run`")
         );
     }
-    for replacement in &args.replace {
-        block_on(replacement.declare(&mut target))??;
-    }
+    let replacements =
+        args.replace.iter().map(|given| block_on(given.declare(&mut target))?).collect::<Result<_, _>>()?;
     let replaced = args.replace.iter().map(|new| new.old.clone());
     let dead = args.assume_dead.iter().cloned().chain(replaced).collect();
     let backup_login = args.backup_login.read_login(&target)?;
@@ -88,6 +89,7 @@ pub(super) fn make_plan(
         run_dirs: &run_dirs,
         context,
         dead,
+        replacements,
         refusal: None,
     };
     let (RecoveryPlan { mut plan, situation }, mut fetched) = planner.plan_with(args.snapshot.as_deref())?;
@@ -128,6 +130,7 @@ struct Planner<'a> {
     context: &'a Context,
     /// Also those that the operator has confirmed at the prompt.
     dead: Vec<String>,
+    replacements: Vec<Replacement>,
     /// Why the last plan was refused.
     refusal: Option<Refusal>,
 }
@@ -164,13 +167,13 @@ impl Planner<'_> {
                 let place = (backup.is_none() && refusal.rule == RefusalRule::NoSurvivor)
                     .then(|| find_unlisted_backup(target, context).or(target.snapshots.clone()))
                     .flatten();
-                let hint = |place: PathBuf| {
-                    format!(
-                        "to use the backups of this cluster, add `--snapshot {}`",
-                        quote::shell_join(&[place.display().to_string()])
+                let offer = |place: PathBuf| {
+                    Advice::offer(
+                        "to use the backups of this cluster: ",
+                        Repeat::with("--snapshot", [place.display().to_string()]),
                     )
                 };
-                place.map(hint).into_iter().fold(Failure::from(refusal), Failure::hint)
+                place.map(offer).into_iter().fold(Failure::from(refusal), Failure::advise)
             }
         };
         Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))
@@ -199,7 +202,6 @@ impl Planner<'_> {
         compacted: Option<&offline::EtcdFiles>,
     ) -> Result<Result<RecoveryPlan, PlanningError>, Failure> {
         let Planner { target, args, .. } = *self;
-        let replacements: Vec<_> = args.replace.iter().map(|new| new.to_plan(target)).collect();
         let operator = OperatorInput {
             dead: &self.dead,
             assume_no_jobs: args.assume_no_jobs,
@@ -208,7 +210,8 @@ impl Planner<'_> {
             compacted,
             allow_foreign_snapshot: args.allow_foreign_snapshot,
             replaces_data: args.replace_data,
-            replacements: &replacements,
+            replacements: &self.replacements,
+            replaces_run: false,
             alone: args.alone,
             restart_survivor: args.restart_survivor,
             is_preview: self.purpose == PlanPurpose::Preview,
@@ -247,20 +250,17 @@ fn refuse_newer_files(target: &Target, snapshot: Option<&Path>, context: &Contex
 
 /// Refuses options that the recovery of this system does not have.
 fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failure> {
-    match backend.profile().recovery.method {
-        RecoveryMethod::NewCluster if args.alone => Err(Failure::usage("--alone is not supported for etcd")
+    let restart = Failure::usage("--restart-survivor is only for Consul")
+        .hint("leave it out: fencing tokens of this system grow without it");
+    match backend {
+        BackendKind::Etcd if args.alone => Err(Failure::usage("--alone is not supported for etcd")
             .hint("its recovery always begins with one member, and leaves out members without a `host`")),
-        RecoveryMethod::Reseed if !args.replace.is_empty() => {
-            Err(Failure::usage(format!("--replace is not supported for {}", backend.name())).hint(
-                "give the new machine the address and the configuration of the lost one, and declare its `host`, \
-                 `data_dir` and `service` in the config file; or recover with --alone, then use `quorate member add`",
-            ))
+        BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault
+            if args.restart_survivor.is_some() =>
+        {
+            Err(restart)
         }
-        _ if args.restart_survivor.is_some() && !backend.profile().recovery.can_repeat_tokens => {
-            Err(Failure::usage("--restart-survivor is only for Consul")
-                .hint("leave it out: fencing tokens of this system grow without it"))
-        }
-        RecoveryMethod::NewCluster | RecoveryMethod::Reseed => Ok(()),
+        BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => Ok(()),
     }
 }
 

@@ -138,13 +138,16 @@ fn the_forecast_counts_voters() {
 fn a_refusal_says_what_to_do_instead() {
     let (why, instead) = expect_refused(&with_dead_voters(3, 1), &add_member(true));
     assert!(why.contains("n3 is not serving") && why.contains("3 of 4"), "{why}");
-    assert!(instead.contains("quorate member remove n3"), "{instead}");
+    assert!(instead.to_string().contains("quorate member remove n3"), "{instead}");
     let (why, instead) = expect_refused(&with_dead_voters(3, 1), &remove_member("2"));
-    assert!(why.contains("2 of 2") && instead.contains("Remove n3 first"), "{why} {instead}");
+    assert!(why.contains("2 of 2") && instead.to_string().contains("Remove n3 first"), "{why} {instead}");
     let (why, instead) = expect_refused(&with_dead_voters(3, 2), &remove_member("3"));
-    assert!(why.contains("quorum is lost") && instead.contains("recover"), "{why} {instead}");
+    assert!(why.contains("quorum is lost") && instead.to_string().contains("recover"), "{why} {instead}");
     let (why, instead) = expect_refused(&etcd_cluster(1), &add_member(false));
-    assert!(why.contains("every write would stop") && instead.contains("learner"), "{why} {instead}");
+    assert!(
+        why.contains("every write would stop") && instead.to_string().contains("learner"),
+        "{why} {instead}"
+    );
     let (why, _) = expect_refused(&etcd_cluster(1), &remove_member("1"));
     assert!(why.contains("last voter"), "{why}");
 }
@@ -169,7 +172,10 @@ fn members_are_added_one_at_a_time() {
             ..Member::default()
         };
         let (why, instead) = expect_refused(&sample, &add_member(true));
-        assert!(why.contains("never started") && instead.contains("one member at a time"), "{why}");
+        assert!(
+            why.contains("never started") && instead.to_string().contains("one member at a time"),
+            "{why}"
+        );
         expect_allowed(&sample, &remove_member("5"));
         if !voter {
             let (why, _) = expect_refused(&sample, &promote_member("5"));
@@ -189,7 +195,7 @@ fn addresses_and_names_must_be_unique() {
     };
     for taken in ["https://10.0.0.2:2380", "https://10.0.0.2:2380/", "HTTPS://10.0.0.2:2380"] {
         let (why, instead) = expect_refused(&etcd_cluster(3), &url(taken));
-        assert!(why.contains("belongs to n2") && instead.contains("replace"), "{why}");
+        assert!(why.contains("belongs to n2") && instead.to_string().contains("replace"), "{why}");
     }
     let named = MembershipChange::Add {
         name: Some("n2".into()),
@@ -314,7 +320,8 @@ fn no_member_is_added_beside_one_that_moved() {
     sample.members[1].peer_troubles = [(url, refused)].into();
     let (why, instead) = expect_refused(&sample, &add_member(true));
     assert!(
-        why.contains("n2 answers") && instead.contains("quorate member update --peer-urls=URL n2"),
+        why.contains("n2 answers")
+            && instead.to_string().contains("quorate member update --peer-urls=URL n2"),
         "{instead}"
     );
     expect_allowed(&sample, &remove_member("2"));

@@ -91,7 +91,6 @@ pub(super) const PROFILE: Profile = Profile {
     },
     recovery: RecoveryProfile {
         method: RecoveryMethod::Reseed,
-        restore_needs: RestoreNeeds::AllVoters,
         can_use_observers: false,
         can_repeat_tokens: true,
         lists_members_by_ip: true,

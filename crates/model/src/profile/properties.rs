@@ -169,7 +169,6 @@ pub struct BackupProfile {
 #[derive(Debug)]
 pub struct RecoveryProfile {
     pub method: RecoveryMethod,
-    pub restore_needs: RestoreNeeds,
     /// The data of a member without a vote counts as a source.
     pub can_use_observers: bool,
     /// Fencing tokens can go back unless a survivor restarts.
@@ -280,13 +279,4 @@ pub enum RecoveryMethod {
     NewCluster,
     /// The cluster goes on as the same one, and its lost servers start with new data.
     Reseed,
-}
-
-/// The servers that must start for the restore of a backup.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RestoreNeeds {
-    OneVoter,
-    Majority,
-    /// The restored cluster consists of the servers that start.
-    AllVoters,
 }

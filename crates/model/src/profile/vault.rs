@@ -91,7 +91,6 @@ pub(super) const PROFILE: Profile = Profile {
     },
     recovery: RecoveryProfile {
         method: RecoveryMethod::Reseed,
-        restore_needs: RestoreNeeds::OneVoter,
         can_use_observers: false,
         can_repeat_tokens: false,
         lists_members_by_ip: false,

@@ -69,7 +69,7 @@ pub fn plan_restart(
         .values_mut()
         .filter(|site| site.running.known() == Some(&true))
         .for_each(|site| site.other_wal_dir = None);
-    check_declarations(&declared, &upkeep.facts.common)?;
+    check_declarations(&declared, &upkeep.facts.common, [])?;
     turns.iter().try_for_each(|(member, site)| check_service_is_own(upkeep.target, member, site))?;
     turns.iter().try_for_each(|(member, site)| check_start(upkeep, options, member, site))?;
     let mut list = RestartSteps {

@@ -90,7 +90,11 @@ impl Refusal {
     pub fn list_advice(&self) -> Vec<Advice> {
         let complete = |(at, reason): (usize, &Refusal)| {
             let mut advice = reason.instead.clone();
-            let others = self.list_reasons().enumerate().filter(|(other, _)| *other != at);
+            let others = self
+                .list_reasons()
+                .enumerate()
+                // That the backup of another cluster is wanted must not come along with other advice.
+                .filter(|(other, reason)| *other != at && reason.rule != RefusalRule::OtherCluster);
             others
                 .filter_map(|(_, other)| other.instead.find_repeat())
                 .for_each(|repeat| advice.add_to_repeats(repeat));

@@ -1,13 +1,17 @@
 //! A backup takes the place of a member's data only if it continues that data. A higher position does not show it: a cluster
 //! that was wiped counts from the beginning, and can have the same ids as before.
 
+use super::lost_members::{advise_to_omit_backup, advise_to_replace_data};
 use super::situation::Situation;
+use crate::advice::Advice;
 use crate::facts::{EtcdFiles, KeyWrites, Landmarks, Member};
 use crate::offline::{Ancestry, judge_ancestry};
 use crate::plan::refusal::{Refusal, RefusalRule};
 
-const ADVICE: &str = "To continue with the data of the members, leave out --snapshot. To replace it by the backup, add \
-                      --replace-data: the present data is kept aside.";
+fn advise_on_lineage() -> Advice {
+    advise_to_omit_backup("To continue with the data of the members, leave out --snapshot: ")
+        .and(advise_to_replace_data())
+}
 
 /// What a member has.
 pub(super) struct MemberData<'a> {
@@ -41,7 +45,7 @@ impl Situation {
                 None => Err(files.reason().unwrap_or_default().to_owned()),
             },
             (None, Some(read)) => {
-                read.as_ref().map(|(state, log)| (state, log.clone())).map_err(String::clone)
+                read.as_ref().map(|(state, log)| (state, log.clone())).map_err(ToString::to_string)
             }
             (None, None) => Err(self.explain_no_site(&member.name)),
         };
@@ -66,7 +70,7 @@ impl Situation {
         let name = &member.name;
         let refuse_unproven = |why: &str| {
             let why = format!("it is not proven that the backup continues the data of {name}: {why}");
-            Refusal::new(RefusalRule::UnprovenLineage, why, ADVICE)
+            Refusal::new(RefusalRule::UnprovenLineage, why, advise_on_lineage())
         };
         let (state, log) = member.landmarks.as_ref().map_err(|why| refuse_unproven(why))?;
         let backup =
@@ -86,7 +90,7 @@ impl Situation {
                     "the backup does not continue the data of {name}: they have different writes at the same positions, as \
                      after a wipe"
                 ),
-                ADVICE,
+                advise_on_lineage(),
             )),
         }
     }

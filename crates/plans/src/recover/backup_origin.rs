@@ -1,7 +1,10 @@
 //! A backup belongs to a cluster. A plan names that cluster and the age of the backup, and restores another cluster's only on
 //! request.
 
+use super::disks::DiskContent;
 use super::situation::Situation;
+use crate::advice::{Advice, Repeat};
+use crate::facts::{FileFacts, Member, MembershipSource};
 use crate::offline::{ClusterOrigin, OriginMatch};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Plan, Statement};
@@ -27,6 +30,93 @@ impl Situation {
             == OriginMatch::Same
     }
 
+    /// The members at the time of the backup. That of ZooKeeper has only the names in its manifest.
+    pub(super) fn list_backup_members(&self) -> Vec<Member> {
+        let Some(origin) = &self.backup_origin else { return Vec::new() };
+        let stored = match self.files_backup.as_ref().map(|backup| &backup.files) {
+            None => return self.etcd.backup.iter().flat_map(|backup| backup.list_members()).collect(),
+            Some(FileFacts::Consul(files)) => files.snapshot.as_ref().map(|snapshot| &snapshot.servers),
+            Some(FileFacts::Vault(files)) => files.data.as_ref().map(|data| &data.servers),
+            Some(FileFacts::Zookeeper(_) | FileFacts::Etcd(_)) => None,
+        };
+        let Some(stored) = stored else {
+            let listed = origin.member_ids.iter();
+            return listed
+                .map(|(name, id)| Member {
+                    id: id.clone(),
+                    name: name.clone(),
+                    voter: true,
+                    ..Member::default()
+                })
+                .collect();
+        };
+        let members = stored.iter().map(|server| {
+            let saved =
+                origin.member_ids.iter().find(|(_, id)| **id == server.id).map(|(name, _)| name.clone());
+            Member {
+                id: server.id.clone(),
+                name: saved.or(server.name.clone()).unwrap_or_default(),
+                voter: server.voter,
+                peer_urls: vec![server.address.clone()],
+                ..Member::default()
+            }
+        });
+        members.collect()
+    }
+
+    /// Whether only the backup knows any old member, and the hosts have nothing to lose. Then the operator either moves the cluster
+    /// of the backup here, or copies it.
+    fn is_first_use(&self) -> bool {
+        let common = &self.facts.common;
+        let is_empty = |(name, site)| {
+            self.judge_disk(String::as_str(name), site) == DiskContent::Empty || self.replaces_run
+        };
+        matches!(common.membership.known(), None | Some(MembershipSource::Declared | MembershipSource::Given))
+            && common.cluster_ids.is_empty()
+            && self.sites.iter().filter(|(_, site)| site.running.known().is_some()).all(is_empty)
+    }
+
+    pub(super) fn may_want_copy(&self) -> bool {
+        self.is_first_use()
+            && self
+                .backup_origin
+                .as_ref()
+                .is_some_and(|origin| !origin.may_be_foreign && !self.is_own_backup(origin))
+    }
+
+    /// Whether nothing but addresses speaks against the backup being of this cluster.
+    pub(super) fn may_have_moved(&self) -> bool {
+        let own = ClusterOrigin::from_facts(&self.facts, &self.machine);
+        let has_same_name =
+            self.backup_origin.as_ref().is_some_and(|origin| !have_other_names(&origin.cluster, &own));
+        has_same_name && self.is_first_use() && !self.list_backup_members().is_empty()
+    }
+
+    /// Whether the operator has also called all members of the backup dead.
+    pub(super) fn is_move_confirmed(&self) -> bool {
+        self.may_have_moved() && self.list_backup_members().iter().all(|member| self.is_assumed_dead(member))
+    }
+
+    /// Whether the backup is known to be of another cluster, which the operator has allowed. That cluster may be running.
+    pub(super) fn is_copy(&self) -> bool {
+        self.backup_origin.as_ref().is_some_and(|origin| origin.may_be_foreign && !self.is_own_backup(origin))
+            && !self.list_backup_members().iter().any(|member| self.is_assumed_dead(member))
+    }
+
+    pub(super) fn refuse_other_cluster(&self, why: String) -> Refusal {
+        let instead = match self.may_have_moved() {
+            true => {
+                let names: Vec<String> = self.list_backup_members().iter().map(Member::label).collect();
+                Advice::by_hand("If this cluster has moved, make sure that its old machines are off.")
+                    .and(Advice::offer("Then confirm it: ", self.repeat_with_dead(&names)).say("."))
+            }
+            false => {
+                "Use a backup of this cluster: `quorate snapshot list` shows the cluster of each.".into()
+            }
+        };
+        Refusal::new(RefusalRule::OtherCluster, why, instead.and(advise_on_copy()))
+    }
+
     /// Refuses the plan, or adds the origin of its backup to it.
     pub(super) fn confirm_backup_origin(&self, plan: &mut Plan) -> Result<(), Refusal> {
         let Some(origin) = &self.backup_origin else { return Ok(()) };
@@ -39,6 +129,7 @@ impl Situation {
                 " It has the same addresses and another id, as across a recovery or a wipe.".to_owned()
             }
             OriginMatch::Same => String::new(),
+            _ if self.is_move_confirmed() => " The cluster moves to other hosts.".to_owned(),
             OriginMatch::Unknown(why) => format!(" It is not proven that this is {cluster}: {why}."),
             OriginMatch::Different(why) if origin.may_be_foreign => {
                 let says = format!(
@@ -48,12 +139,9 @@ impl Situation {
                 format!(" That is another cluster: {why}.")
             }
             OriginMatch::Different(why) => {
-                return Err(Refusal::new(
-                    RefusalRule::OtherCluster,
-                    format!("the backup is from {from}, which is not {cluster}: {why}"),
-                    "Use a backup of this cluster: `quorate snapshot list` shows the cluster of each. If the cluster has moved, \
-                     or you want the data of the other one, add --allow-foreign-snapshot.",
-                ));
+                return Err(self.refuse_other_cluster(format!(
+                    "the backup is from {from}, which is not {cluster}: {why}"
+                )));
             }
         };
         let sentences =
@@ -62,6 +150,14 @@ impl Situation {
         plan.notes.insert(0, sentences);
         Ok(())
     }
+}
+
+pub(super) fn advise_on_copy() -> Advice {
+    Advice::offer(
+        "For a copy of another cluster, which is left alone: ",
+        Repeat::with_switch("--allow-foreign-snapshot"),
+    )
+    .say(".")
 }
 
 /// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.

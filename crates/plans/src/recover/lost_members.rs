@@ -1,62 +1,105 @@
 //! Why members that do not answer are not taken for lost.
 
 use super::situation::Situation;
+use super::situation::is_called;
+use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::facts::{CommonFacts, Member};
 use crate::format::consul::explain_refused_start;
 use crate::plan::Statement;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::quorum::{self, Quorum, QuorumState};
-use crate::quote;
+use crate::quorum::{self, QuorumState};
+use crate::service::ServiceState;
 use crate::site::Site;
 use crate::start::{ExpectedData, StartProblem};
 
-/// What the operator confirmed, for the plan.
-pub(super) fn describe_assumed_dead(assumed: &[&Member]) -> Vec<Statement> {
-    let stated = assumed.iter().map(|member| {
-        let name = member.label();
-        let says = format!("{name} is dead and will not start again (--assume-dead)");
+/// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
+pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) -> Vec<Statement> {
+    let others =
+        situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
+    let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
+        let says = match situation.given_up.contains(&name) {
+            true => format!(
+                "{name} has started without its data, and what it has now is set aside (--assume-dead)"
+            ),
+            false => format!("{name} is dead and will not start again (--assume-dead)"),
+        };
         Statement { member: Some(name), says }
     });
     stated.collect()
 }
 
 /// Refuses while the cluster has a quorum, or may have one.
-pub(super) fn check_quorum_state(situation: &Situation, quorum: &Quorum) -> Result<(), Refusal> {
+pub(super) fn check_quorum_state(situation: &Situation, common: &CommonFacts) -> Result<(), Refusal> {
+    let quorum = quorum::assess_quorum(common);
     match quorum.state {
         QuorumState::Lost => Ok(()),
         QuorumState::Unknown => {
-            let refusal = refuse_any_starting_server(situation).or_else(|| refuse_without_address(situation));
+            let refusal =
+                refuse_any_starting_server(situation).or_else(|| refuse_unseen_members(situation, common));
             Err(refusal.unwrap_or_else(|| refuse_undecided(&quorum.why)))
         }
         _ if situation.replaces_data => Ok(()),
-        QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => Err(Refusal::new(
-            RefusalRule::HasQuorum,
-            format!("the cluster has a quorum: {}", quorum.why),
-            match situation.backup_origin {
-                Some(_) => {
-                    format!("If a member is lost, replace it: `quorate member replace`. {ADVISE_TO_REPLACE}")
-                }
-                None => {
-                    "If a member is lost, replace it: `quorate member replace`. No data is lost.".to_owned()
-                }
-            },
-        )),
+        QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => {
+            let replace = Advice::from("If a member is lost, replace it: `quorate member replace`.");
+            let more = situation
+                .backup_origin
+                .as_ref()
+                .map_or("No data is lost.".into(), |_| advise_to_replace_data());
+            Err(Refusal::new(
+                RefusalRule::HasQuorum,
+                format!("the cluster has a quorum: {}", quorum.why),
+                replace.and(more),
+            ))
+        }
     }
 }
 
-pub(super) const ADVISE_TO_REPLACE: &str =
-    "To undo all changes after the snapshot, add --replace-data: the present data is kept aside.";
+pub(super) fn advise_to_replace_data() -> Advice {
+    let words =
+        "To undo all changes after the snapshot, add --replace-data, which keeps the present data aside: ";
+    Advice::offer(words, Repeat::with_switch("--replace-data")).say(".")
+}
 
-/// Where the quorum is lost if the members without an address are dead. Only the operator can know that.
-fn refuse_without_address(situation: &Situation) -> Option<Refusal> {
-    let mut common = situation.facts.common.clone();
-    let unseen = common.voters().filter(|voter| quorum::lacks_address(voter));
-    let unseen: Vec<(String, String)> =
-        unseen.filter_map(|voter| Some((voter.label(), voter.trouble.as_ref()?.detail.clone()))).collect();
-    let names: Vec<String> = unseen.iter().map(|(name, _)| name.clone()).collect();
-    quorum::mark_dead_members(&mut common, &names);
-    let is_lost = !unseen.is_empty() && quorum::assess_quorum(&common).state == QuorumState::Lost;
-    is_lost.then(|| refuse_unproven_members(situation, &unseen))
+/// For a backup that has less than a member.
+pub(super) fn advise_to_omit_backup(words: &'static str) -> Advice {
+    let repeat = Repeat::without("--snapshot")
+        .and_without("--allow-foreign-snapshot")
+        .and_without("--to-time")
+        .and_without("--to-revision");
+    Advice::offer(words, repeat).say(".")
+}
+
+/// Where the quorum is lost if the members that cannot be seen are dead. Only the operator can know that. While no host of the
+/// config file answers either, it is more likely this machine that is cut off.
+fn refuse_unseen_members(situation: &Situation, common: &CommonFacts) -> Option<Refusal> {
+    let find_site =
+        |member: &Member| situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
+    let has_host = situation.sites.values().any(|site| site.running.known().is_some());
+    let is_unseen = |voter: &Member| {
+        let is_out_of_reach = voter.trouble.as_ref().is_none_or(|trouble| trouble.kind.means_out_of_reach());
+        quorum::lacks_address(voter)
+            || has_host && !voter.reachable && is_out_of_reach && find_site(voter).is_none()
+    };
+    let (mut supposed, mut unseen) = (common.clone(), Vec::new());
+    for voter in supposed.members.iter_mut().filter(|member| member.voter && is_unseen(member)) {
+        let detail = voter
+            .trouble
+            .as_ref()
+            .filter(|_| quorum::lacks_address(voter))
+            .map(|trouble| trouble.detail.clone());
+        unseen.push((voter.label(), detail.unwrap_or_else(|| situation.explain_unusable_host(&voter.name))));
+        super::restarted_empty::show_as_silent(voter, "it is supposed to be dead");
+    }
+    if !unseen.is_empty() && quorum::assess_quorum(&supposed).state == QuorumState::Lost {
+        return Some(refuse_unproven_members(situation, &unseen));
+    }
+    let looping =
+        common.voters().filter(|voter| !voter.reachable).filter_map(|voter| Some((voter, find_site(voter)?)));
+    let looping = looping.filter(|(_, site)| site.is_in_crash_loop());
+    Refusal::join(
+        looping.map(|(voter, site)| Err(refuse_silent_server(situation, &voter.label(), Some(site)))),
+    )
+    .err()
 }
 
 /// A host on which rights are missing is running, and may have the newest data.
@@ -66,16 +109,16 @@ pub(super) fn check_host_rights(situation: &Situation) -> Result<(), Refusal> {
 
 /// A slow host is not an absent one: without it, the plan would leave its member out, or set its data aside unread.
 pub(super) fn check_hosts_answer(situation: &Situation) -> Result<(), Refusal> {
-    let slow = situation.sites.iter().find_map(|(name, site)| Some((name, site.timed_out.as_ref()?)));
-    let Some((name, why)) = slow else { return Ok(()) };
-    Err(Refusal::new(
-        RefusalRule::Undecided,
-        format!("the host of {name} does not answer in time: {why}"),
-        format!(
-            "If it is slow, add `--host-timeout 2m`. If it hangs, switch it off or remove `host` of {name} from the config \
-             file, and confirm that {name} is dead with --assume-dead."
-        ),
-    ))
+    let slow = situation.sites.iter().filter_map(|(name, site)| Some((name, site.timed_out.as_ref()?)));
+    Refusal::join(slow.map(|(name, why)| {
+        let wait = Advice::offer("If it is slow: ", Repeat::with("--host-timeout", ["2m"])).say(".");
+        let give_up = Advice::offer(
+            format!("If it hangs, switch it off, and confirm that {name} is dead: "),
+            situation.repeat_with_dead([name]),
+        );
+        let why = format!("the host of {name} does not answer in time: {why}");
+        Err(Refusal::new(RefusalRule::Undecided, why, wait.and(give_up).say(".")))
+    }))
 }
 
 /// Why members are left out although the config file names their hosts, as sentences.
@@ -84,12 +127,14 @@ pub(super) fn describe_unusable_hosts(situation: &Situation) -> impl Iterator<It
     unusable.map(|(name, why)| format!("The host of {name} cannot be used: {why}."))
 }
 
+/// The old members among those that the operator has named.
 pub(super) fn resolve_assumed_dead<'a>(
     situation: &Situation,
     common: &'a CommonFacts,
 ) -> Result<Vec<&'a Member>, Refusal> {
     let members = &common.members;
-    if members.is_empty() && !situation.assumed_dead.is_empty() {
+    let can_restore = situation.backup_origin.is_some() && !situation.sites.is_empty();
+    if members.is_empty() && !situation.assumed_dead.is_empty() && !can_restore {
         return Err(Refusal::new(
             RefusalRule::NoSurvivor,
             "the servers that answer know no members: they may have started without data",
@@ -97,37 +142,44 @@ pub(super) fn resolve_assumed_dead<'a>(
              add --snapshot FILE.",
         ));
     }
-    let find = |name: &String| {
-        members.iter().find(|m| m.name == *name || m.id == *name).ok_or_else(|| {
-            let known: Vec<String> = members.iter().map(Member::label).collect();
-            Refusal::new(
-                RefusalRule::NotProvenDead,
-                format!("there is no member {name}"),
-                format!("Members are: {}. Name only those.", known.join(", ")),
-            )
-        })
+    let saved = situation.list_backup_members();
+    let is_known = |name: &&String| {
+        situation.sites.contains_key(*name)
+            || members.iter().chain(&saved).any(|member| is_called(member, name))
     };
-    situation.assumed_dead.iter().map(find).collect()
+    // The cluster that an earlier run has made lacks the members that were dead then.
+    if let Some(name) = situation.assumed_dead.iter().find(|name| !is_known(name) && !situation.replaces_run)
+    {
+        let known: Vec<String> = members.iter().map(Member::label).collect();
+        return Err(Refusal::new(
+            RefusalRule::NotProvenDead,
+            format!("there is no member {name}"),
+            format!("Members are: {}. Name only those.", known.join(", ")),
+        ));
+    }
+    let mut named: Vec<&Member> = situation
+        .assumed_dead
+        .iter()
+        .filter_map(|name| members.iter().find(|member| is_called(member, name)))
+        .collect();
+    named.dedup_by_key(|member| (&member.id, &member.name));
+    Ok(named)
 }
 
 /// Members of which nothing is seen, each with the reason.
 pub(super) fn refuse_unproven_members(situation: &Situation, members: &[(String, String)]) -> Refusal {
     let each: Vec<String> = members.iter().map(|(name, why)| format!("{name} ({why})")).collect();
     let (does, may) = if members.len() == 1 { ("does", "it may") } else { ("do", "they may") };
-    let command = format!(
-        "quorate recover run {}",
-        format_assume_dead(situation, members.iter().map(|(name, _)| name))
-    );
-    let refusal = Refusal::new(
-        RefusalRule::NotProvenDead,
-        format!("{} {does} not answer, but {may} still be running", each.join(" and ")),
-        format!(
-            "Make sure that these machines are off, and that their servers will not start again with their old data. \
-             Then confirm it: `{command}`. If their disks may be left, add `host`, `data_dir` and `service` of these \
-             members to the config file instead."
-        ),
-    );
-    Refusal { unproven: members.iter().map(|(name, _)| name.clone()).collect(), ..refusal }
+    let unproven: Vec<String> = members.iter().map(|(name, _)| name.clone()).collect();
+    let mut instead =
+        Advice::by_hand("Make sure that these machines are off, and that their servers will not start again with their old data.")
+            .and(Advice::offer("Then confirm it: ", situation.repeat_with_dead(&unproven)))
+            .say(". If their disks may be left, add `host`, `data_dir` and `service` of these members to the config file instead.");
+    if situation.may_want_copy() {
+        instead = instead.and(super::backup_origin::advise_on_copy());
+    }
+    let why = format!("{} {does} not answer, but {may} still be running", each.join(" and "));
+    Refusal { unproven, ..Refusal::new(RefusalRule::NotProvenDead, why, instead) }
 }
 
 /// A server that runs beside its service cannot be stopped by it, and would go on with data that is moved away.
@@ -147,61 +199,105 @@ pub(super) fn check_no_unmanaged_server(situation: &Situation, common: &CommonFa
     ))
 }
 
-pub(super) fn refuse_silent_server(name: &str, site: Option<&Site>) -> Refusal {
+pub(super) fn refuse_silent_server(situation: &Situation, name: &String, site: Option<&Site>) -> Refusal {
     if let Some(site) = site.filter(|site| site.is_container()) {
-        let option = quote::shell_join(&[format!("--assume-dead={}", site.host)]);
-        return Refusal::new(
-            RefusalRule::RunsSilent,
-            format!("{} does not answer, and its volume has data", site.host),
-            format!(
-                "`quorate check` says why. If it answers again, no data is lost. To continue without its data, add `{option}`."
-            ),
-        );
+        let why = format!("{} does not answer, and its volume has data", site.host);
+        let instead = Advice::from("`quorate check` says why. If it answers again, no data is lost.")
+            .and(Advice::offer("To continue without its data: ", situation.repeat_with_dead([&site.host])));
+        return Refusal::new(RefusalRule::RunsSilent, why, instead.say("."));
     }
-    let is = format!("the server of {name} is running on its host, but it does not answer this machine");
-    let lost = site.and_then(Site::describe_lost_disk);
-    let Some((site, lost)) = site.zip(lost) else {
-        let instead =
-            "Check its network, its certificates and its disk. If it answers again, no data is lost.";
-        let loopback = match site.map(|site| site.backend.profile().client.is_on_loopback_by_default) {
-            Some(true) => {
-                " If it serves HTTP on loopback only, which is the default, run quorate on its machine."
-            }
-            _ => "",
-        };
-        return Refusal::new(RefusalRule::RunsSilent, is, format!("{instead}{loopback}"));
-    };
-    let stop = site.service.stop_command();
-    let instead = format!("Stop it first: `{stop}` on {}. Then make the plan again.", site.describe_shell());
-    Refusal::new(RefusalRule::RunsSilent, format!("{is}, and {lost}"), instead)
+    let confirm = situation.repeat_with_dead([name]);
+    if let Some(site) = site.filter(|site| site.is_in_crash_loop()) {
+        let why = format!("{} of {name} is on, but its server does not stay up", site.service.describe());
+        let instead = Advice::from("`quorate check` says why. If it starts again, no data is lost.").and(
+            Advice::offer("If it cannot start, confirm that, and the recovery stops its service: ", confirm),
+        );
+        return Refusal::new(RefusalRule::RunsSilent, why, instead.say("."));
+    }
+    let why = format!("the server of {name} is running on its host, but it does not answer this machine");
+    let mut instead = Advice::by_hand(
+        "Check its network, its certificates and its disk. If it answers again, no data is lost.",
+    );
+    if let Some(site) = site {
+        if site.backend.profile().client.is_on_loopback_by_default {
+            instead = instead
+                .and("If it serves HTTP on loopback only, which is the default, run quorate on its machine.");
+        }
+        let stop =
+            Advice::offer("If it hangs, stop it with ", site.command_on_host(site.service.stop_command()));
+        instead = instead.and(stop.say(", and confirm that it cannot start: ").then(confirm).say("."));
+    }
+    Refusal::new(RefusalRule::RunsSilent, why, instead)
 }
 
 /// Where the state of the quorum is unknown: a server that is about to start may tell it soon.
 fn refuse_any_starting_server(situation: &Situation) -> Option<Refusal> {
-    situation
-        .sites
-        .iter()
-        .find_map(|(name, site)| Some(refuse_starting_server(name, site, site.about_to_start_s?)))
+    situation.sites.iter().filter(|(name, _)| !situation.assumed_dead.contains(name)).find_map(
+        |(name, site)| Some(refuse_starting_server(situation, name, (site, site.about_to_start_s?))),
+    )
 }
 
 /// After a reboot, a kubelet takes about a minute to start its pods.
-pub(super) fn refuse_starting_server(name: &str, site: &Site, booted_s: u64) -> Refusal {
+pub(super) fn refuse_starting_server(
+    situation: &Situation,
+    name: &String,
+    (site, booted_s): (&Site, u64),
+) -> Refusal {
+    let words = match site.backend.profile().members.can_adopt_empty_history
+        && matches!(site.disk.known(), Some(None))
+    {
+        true => {
+            "It has no data, and empty servers can elect each other. If its disk is lost, the recovery keeps it stopped until it \
+                 has data: "
+        }
+        false => {
+            "Wait until its server runs, and make the plan again. If it does not start, its log says why. If it cannot start: "
+        }
+    };
     Refusal::new(
         RefusalRule::CanBeStarted,
         format!(
             "the machine of {name} started {booted_s} s ago, and {} starts by itself: its server may be about to start",
             site.service.describe()
         ),
-        if site.backend.profile().members.can_adopt_empty_history && matches!(site.disk.known(), Some(None)) {
-            format!(
-                "It has no data, and empty servers can elect each other. If its disk is lost, add `--assume-dead {name}`: the \
-                 recovery keeps it stopped until it has data."
-            )
-        } else {
-            "Wait until its server runs, and make the plan again. If it does not start, its log says why."
-                .to_owned()
-        },
+        Advice::offer(words, situation.repeat_with_dead([name])).say("."),
     )
+}
+
+fn advise_to_start(situation: &Situation, names: &[&String]) -> Advice {
+    let common = &situation.facts.common;
+    let (it, its) = if names.len() == 1 { ("it", "its server") } else { ("they", "their servers") };
+    let (mut warnings, mut starts, mut obstacles) = (Advice::default(), Advice::default(), Advice::default());
+    for name in names {
+        let Some(site) = situation.sites.get(*name) else { continue };
+        let member = common.members.iter().find(|member| member.label() == **name);
+        let problem = member.and_then(|member| site.judge_start(member, ExpectedData::Any, common));
+        if let Some(StartProblem { why, instead, .. }) = problem.filter(|problem| problem.fault.is_harmful())
+        {
+            warnings = warnings.and(format!("Do not start {name} as it is: {why}. {instead}"));
+        }
+        // A start command of the config file can have a secret.
+        if site.service.standing != ServiceState::Commands {
+            starts = starts.and(Advice::offer("Run ", site.start_command()).say("."));
+        }
+        if let Some(obstacle) =
+            site.consul.last_seen.and_then(|time| explain_refused_start(time, situation.now))
+        {
+            obstacles = obstacles.and(format!("On {name}, {obstacle}."));
+        }
+    }
+    let start = if warnings == Advice::default() { "Start" } else { "Then start" };
+    let confirm = Advice::offer(
+        format!("If {it} cannot start, confirm that with "),
+        situation.repeat_with_dead(names.iter().copied()),
+    );
+    warnings
+        .and(Advice::by_hand(format!(
+            "{start} {its} first: then the cluster may have a quorum again, and no data is lost."
+        )))
+        .and(starts)
+        .and(confirm.say("."))
+        .and(obstacles)
 }
 
 /// Stopped members, each with the reason why its data was not read, if it was not.
@@ -210,32 +306,7 @@ pub(super) fn check_startable_members(
     members: &[(String, Option<String>)],
 ) -> Result<(), Refusal> {
     let refuse = |why: String, names: &[&String]| {
-        let option = format_assume_dead(situation, names.iter().copied());
-        let (it, its) = if names.len() == 1 { ("it", "its server") } else { ("they", "their servers") };
-        let mut instead = format!(
-            "Start {its} first: then the cluster may have a quorum again, and no data is lost. If {it} cannot start, \
-             confirm that with `{option}`."
-        );
-        for name in names {
-            let member = situation.facts.common.members.iter().find(|member| member.label() == **name);
-            let place = member.and_then(|member| Some((member, situation.sites.get(&member.name)?)));
-            let problem = place.and_then(|(member, site)| {
-                site.judge_start(member, ExpectedData::Any, &situation.facts.common)
-            });
-            if let Some(StartProblem { why, instead: first, .. }) =
-                problem.filter(|problem| problem.fault.is_harmful())
-            {
-                instead = format!(
-                    "Do not start {name} as it is: {why}. {first} {}",
-                    instead.replacen("Start", "Then start", 1)
-                );
-            }
-            let last_seen = situation.sites.get(*name).and_then(|site| site.consul.last_seen);
-            if let Some(obstacle) = last_seen.and_then(|time| explain_refused_start(time, situation.now)) {
-                instead += &format!(" On {name}, {obstacle}.");
-            }
-        }
-        Err(Refusal::new(RefusalRule::CanBeStarted, why, instead))
+        Err(Refusal::new(RefusalRule::CanBeStarted, why, advise_to_start(situation, names)))
     };
     let intact: Vec<&String> =
         members.iter().filter(|(_, unread)| unread.is_none()).map(|(name, _)| name).collect();
@@ -257,15 +328,18 @@ pub(super) fn check_startable_members(
     Refusal::join(std::iter::once(of_intact).chain(of_unread))
 }
 
-/// With the names that the operator has given already.
-pub(super) fn format_assume_dead<'a>(
-    situation: &'a Situation,
-    names: impl Iterator<Item = &'a String>,
-) -> String {
-    let given = &situation.assumed_dead;
-    let names: Vec<&str> =
-        given.iter().chain(names.filter(|name| !given.contains(name))).map(String::as_str).collect();
-    quote::shell_join(&[format!("--assume-dead={}", names.join(","))])
+impl Situation {
+    /// With the names that the operator has given already.
+    pub(super) fn repeat_with_dead<'a>(&'a self, names: impl IntoIterator<Item = &'a String>) -> Repeat {
+        let given = &self.assumed_dead;
+        Repeat::with(ASSUME_DEAD, given.iter().chain(names.into_iter().filter(|name| !given.contains(name))))
+    }
+
+    /// Why the host of a member cannot be used, as a phrase.
+    pub(super) fn explain_unusable_host(&self, name: &str) -> String {
+        let why = self.sites.get(name).and_then(|site| site.running.reason());
+        why.map_or_else(|| self.explain_no_site(name), str::to_owned)
+    }
 }
 
 pub(super) fn refuse_undecided(why: &str) -> Refusal {

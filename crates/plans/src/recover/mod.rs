@@ -7,6 +7,8 @@ mod backup_origin;
 mod containers;
 #[cfg(test)]
 mod declaration_tests;
+mod destination;
+mod disks;
 mod duration;
 pub mod etcd;
 
@@ -21,10 +23,12 @@ mod observe;
 mod planner;
 pub mod newer_backup;
 pub mod planning;
+pub mod replacement;
 mod position_guards;
 mod present_data;
 pub mod readiness;
 pub mod reseed;
+mod restarted_empty;
 pub mod situation;
 pub mod old_members;
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
+use super::situation::is_called;
 use super::situation::{ConsulSituation, EtcdSituation, Situation, ZookeeperSituation};
 use crate::backend::consul::{Consul, LockUse};
 use crate::backend::{ObserveOptions, open_backend};
@@ -38,7 +39,7 @@ pub(super) async fn observe_situation(
         timeout: target.raise_timeout(QUERY_TIMEOUT),
         ..observe_options(here.state_dir.clone(), now)
     };
-    let reads_data = |facts: &Facts| !operator.replaces_data && may_need_recovery(facts);
+    let reads_data = |facts: &Facts| reads_data(facts, operator);
     let mut scratch = None;
     let (mut facts, mut sites) = if has_remote_hosts(target) {
         // What is on other hosts is copied here to be read: only where there may be something to recover.
@@ -73,8 +74,14 @@ pub(super) async fn observe_situation(
         gather::find_data_dirs(hosts, &mut sites, members).await;
         gather::find_logs(hosts, &mut sites, members, scratch).await;
     }
-    let copies =
-        if reads_data(&facts) { gather::read_copies(hosts, &mut sites).await } else { BTreeMap::new() };
+    // The members that serve may have started empty beside one that has the data.
+    let lacks_member =
+        !operator.replaces_data && quorum::assess_quorum(&facts.common).state != QuorumState::Healthy;
+    let copies = if lacks_member || reads_data(&facts) {
+        gather::read_copies(hosts, &mut sites).await
+    } else {
+        BTreeMap::new()
+    };
     let seen = SeenCluster { now, facts, sites, copies };
     complete_situation(seen, target, operator, (hosts, scratch), run_dirs, here).await
 }
@@ -109,21 +116,25 @@ pub(super) async fn complete_situation(
     match target.backend {
         BackendKind::Etcd => {}
         BackendKind::Vault => {
-            if !operator.replaces_data && may_need_recovery(&facts) {
+            if reads_data(&facts, operator) {
                 gather::read_vault_landmarks(hosts, &mut sites).await;
             }
         }
         BackendKind::Zookeeper if operator.replaces_data => {}
         BackendKind::Zookeeper => {
-            zookeeper.server_files =
+            (zookeeper.server_files, zookeeper.unproven_logs) =
                 gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
             zookeeper.other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
         }
         BackendKind::Consul => {
-            if !operator.replaces_data && may_need_recovery(&facts) {
+            if reads_data(&facts, operator) {
                 match operator.snapshot {
                     Some(_) => gather::read_consul_landmarks(hosts, &mut sites).await,
-                    None => gather::read_consul_survivor(hosts, &mut sites, &copies).await,
+                    None => {
+                        let answers =
+                            |name: &str| facts.common.reachable_members().any(|one| one.name == name);
+                        gather::read_consul_survivor(hosts, &mut sites, &copies, answers).await;
+                    }
                 }
             }
             lock_use =
@@ -147,6 +158,9 @@ pub(super) async fn complete_situation(
         assumed_dead: operator.dead.to_vec(),
         assume_no_jobs: operator.assume_no_jobs,
         replacements: operator.replacements.to_vec(),
+        replaces_run: operator.replaces_run,
+        given_up: Vec::new(),
+        ends_quorum: false,
         alone: operator.alone,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
         account: target.auth.as_ref().and_then(crate::target::Auth::to_account),
@@ -175,6 +189,12 @@ fn has_remote_hosts(target: &Target) -> bool {
 }
 
 /// Whether there may be something to recover: then what is on other hosts is worth being copied to be read.
-fn may_need_recovery(facts: &Facts) -> bool {
-    matches!(quorum::assess_quorum(&facts.common).state, QuorumState::Lost | QuorumState::Unknown)
+fn reads_data(facts: &Facts, operator: OperatorInput<'_>) -> bool {
+    let is_in_doubt = !quorum::assess_quorum(&facts.common).state.is_serving()
+        || facts.common.cluster_ids.len() > 1
+        || facts
+            .common
+            .reachable_members()
+            .any(|member| operator.dead.iter().any(|name| is_called(member, name)));
+    is_in_doubt && !operator.replaces_data
 }

@@ -57,7 +57,7 @@ impl OldMember {
 impl Plan {
     /// Whether lost members that return can make a quorum of their own.
     pub fn leaves_old_cluster(&self) -> bool {
-        !self.keeps_cluster() || self.members.iter().any(|member| member.becomes == MemberOutcome::Alone)
+        !self.keeps_cluster() || self.members.iter().any(|member| member.begins_new_list())
     }
 }
 
@@ -80,8 +80,12 @@ async fn find_by_member_list(
     options: &ObserveOptions,
 ) -> Result<Vec<OldMember>, OpenError> {
     let with_outcome = |outcome| plan.members.iter().filter(move |member| member.becomes == outcome);
-    let endpoints =
-        with_outcome(MemberOutcome::Alone).filter_map(|member| member.urls.first().cloned()).collect();
+    let endpoints = plan
+        .members
+        .iter()
+        .filter(|member| member.begins_new_list())
+        .filter_map(|member| member.urls.first().cloned())
+        .collect();
     let dialer = target.dialer.clone();
     let survivor = open_backend(&Target { endpoints, members: Default::default(), ..target })?;
     let now = survivor.observe(&ObserveOptions { state_dir: None, ..options.clone() }).await.common;
@@ -134,5 +138,11 @@ async fn probe_address(url: &str, plan: &Plan, etcd: &Etcd) -> (OldMemberState, 
     match etcd.fetch_status(url, Deadline::after(PROBE_TIMEOUT)).await.ok().and_then(|status| status.leader) {
         Some(leader) => (OldMemberState::Serves, Some(format!("its leader is {leader}"))),
         None => (OldMemberState::Lives, None),
+    }
+}
+
+impl MemberPlan {
+    fn begins_new_list(&self) -> bool {
+        matches!(self.becomes, MemberOutcome::Alone | MemberOutcome::Seed)
     }
 }

@@ -2,9 +2,9 @@
 
 use super::situation::Situation;
 use super::{etcd, reseed};
+use crate::facts::BackendKind;
 use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::profile::RecoveryMethod;
 
 /// A refusal also lists what would be refused next, once the operator has supplied what it asks for.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
@@ -23,9 +23,9 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 
 fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
     Refusal::refuse_keeper(&situation.facts)?;
-    match situation.facts.common.backend.profile().recovery.method {
-        RecoveryMethod::NewCluster => etcd::plan_recovery(situation),
-        RecoveryMethod::Reseed => reseed::plan_recovery(situation),
+    match situation.facts.common.backend {
+        BackendKind::Etcd => etcd::plan_recovery(situation),
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => reseed::plan_recovery(situation),
     }
 }
 
@@ -40,9 +40,14 @@ fn supply_missing(situation: &mut Situation, refusal: &Refusal) -> bool {
                 has_changed = true;
             }
         }
-        if reason.rule == RefusalRule::NoLogin {
-            has_changed |= !std::mem::replace(&mut situation.has_login, true);
-        }
+        let is_moving = situation.may_have_moved();
+        let supplied = match (reason.rule, &mut situation.backup_origin) {
+            (RefusalRule::NoLogin, _) => &mut situation.has_login,
+            (RefusalRule::OtherCluster, Some(origin)) if !is_moving => &mut origin.may_be_foreign,
+            (RefusalRule::HasQuorum, Some(_)) => &mut situation.replaces_data,
+            _ => continue,
+        };
+        has_changed |= !std::mem::replace(supplied, true);
     }
     has_changed
 }
@@ -59,7 +64,7 @@ mod tests {
         situation.assumed_dead = vec!["n2".to_owned()];
         situation.sites.retain(|name, _| name == "n1");
         let refusal = plan_recovery(&situation).expect_err("n3 may still run");
-        assert!(refusal.instead.contains("--assume-dead=n2,n3"), "{}", refusal.instead);
+        assert!(refusal.instead.to_string().contains("--assume-dead=n2,n3"), "{}", refusal.instead);
     }
 
     #[test]
@@ -73,6 +78,6 @@ mod tests {
         let refusal = plan_recovery(&situation).expect_err("refused");
         let rules: Vec<RefusalRule> = refusal.list_reasons().map(|reason| reason.rule).collect();
         assert_eq!(rules, [RefusalRule::NotProvenDead, RefusalRule::NoSpace, RefusalRule::NoTool]);
-        assert!(refusal.instead.contains("--assume-dead=n2,n3"), "{}", refusal.instead);
+        assert!(refusal.instead.to_string().contains("--assume-dead=n2,n3"), "{}", refusal.instead);
     }
 }

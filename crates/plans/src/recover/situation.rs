@@ -42,6 +42,12 @@ pub struct Situation {
     pub alone: bool,
     /// New members that join in the place of dead ones. Their sites are known by their names.
     pub replacements: Vec<Replacement>,
+    /// Whether the plan takes the place of a run that has stopped members. Those are not offered to be started.
+    pub replaces_run: bool,
+    /// Members that have started without their data. They are stopped first, and what they have is not used.
+    pub given_up: Vec<String>,
+    /// Whether those serve, or answer as another cluster. Then no answer counts, and the plan is made from the disks.
+    pub ends_quorum: bool,
     /// Whether a user with a password, or a client certificate, is given.
     pub has_login: bool,
     /// The user and the password.
@@ -88,6 +94,8 @@ pub struct ZookeeperSituation {
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
     /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
     pub other_histories: Vec<String>,
+    /// Silent servers whose log is not proven to continue that of the servers that answer.
+    pub unproven_logs: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -129,6 +137,11 @@ impl Situation {
             (member.reachable || end.is_some()).then_some(end)
         });
         ends.collect::<Option<Vec<u64>>>()?.into_iter().max()
+    }
+
+    /// By its name, its id, or the name that its cluster knows it by.
+    pub(super) fn is_assumed_dead(&self, member: &Member) -> bool {
+        self.assumed_dead.iter().any(|name| is_called(member, name))
     }
 
     /// A Vault server without data answers too, but cannot vote.
@@ -219,10 +232,14 @@ impl Situation {
     }
 }
 
-/// A new member in the place of a dead one.
+/// A new member in the place of a dead one. It has a site, like every other member of the config file.
 #[derive(Debug, Clone)]
 pub struct Replacement {
     /// Name of the member that does not come back.
     pub old: String,
     pub new: Member,
+}
+
+pub(super) fn is_called(member: &Member, name: &String) -> bool {
+    member.name == *name || member.id == *name || member.possible_names.contains(name)
 }

@@ -3,7 +3,7 @@
 pub(super) mod scenario;
 mod situation;
 
-pub(super) use situation::sample_situation;
+pub(super) use situation::{list_peer_urls, sample_situation};
 
 use super::etcd;
 use super::situation::Situation;

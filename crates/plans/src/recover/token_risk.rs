@@ -2,6 +2,7 @@
 //! refused, unless the operator confirms that no job takes a lock until it ends.
 
 use super::situation::Situation;
+use crate::advice::{Advice, Repeat};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Plan, Statement};
 
@@ -39,6 +40,8 @@ impl Situation {
                     Some(remedy) => format!("{remedy} Or {confirm}"),
                     None => format!("To recover anyway, {confirm}"),
                 };
+                let instead = Advice::by_hand(instead)
+                    .and(Advice::offer("Then: ", Repeat::with_switch("--assume-no-jobs")).say("."));
                 let why = format!("fencing tokens could repeat, because {why}");
                 return Err(Refusal::new(RefusalRule::TokensCouldRepeat, why, instead));
             }

@@ -13,11 +13,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Refuses what is declared wrongly, with the line to write.
-pub(crate) fn check_declarations(
+pub(crate) fn check_declarations<'a>(
     sites: &BTreeMap<String, Site>,
-    common: &CommonFacts,
+    common: &'a CommonFacts,
+    new: impl IntoIterator<Item = &'a Member>,
 ) -> Result<(), Refusal> {
-    let sites = || common.members.iter().filter_map(|member| Some((member, sites.get(&member.name)?)));
+    let members: Vec<&Member> = common.members.iter().chain(new).collect();
+    let sites = || members.iter().filter_map(|member| Some((*member, sites.get(&member.name)?)));
     let check_member = |(member, site)| {
         check_service(member, site)?;
         check_data_dir(member, site)?;

@@ -11,6 +11,8 @@ pub struct EtcdSite {
     pub quota: Option<Quota>,
     /// Whether etcd takes the name in a client certificate as a login; known in the same way.
     pub client_cert_auth: Option<bool>,
+    /// Known in the same way.
+    pub peers: EtcdPeerUrls,
     /// The image of its static pod, if the tool was not found.
     pub image: Option<String>,
 }
@@ -21,7 +23,16 @@ impl Default for EtcdSite {
             tool: Observed::unknown("its host was not queried"),
             quota: None,
             client_cert_auth: None,
+            peers: EtcdPeerUrls::default(),
             image: None,
         }
     }
+}
+
+/// Each is empty if the settings leave it at its default.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct EtcdPeerUrls {
+    /// A server that has data ignores them, so they can be out of date.
+    pub advertised: Vec<String>,
+    pub listened: Vec<String>,
 }

@@ -41,8 +41,9 @@ use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceSt
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
+use std::net::IpAddr;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -55,6 +56,9 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Bytes that are left free where files of other hosts are put to be read.
 const FREE_SPACE_MARGIN: u64 = 64 << 20;
+
+/// Bytes of the routing table: that of a router is not read.
+const ROUTES_LIMIT: u64 = 1 << 20;
 
 /// Which data directories of etcd are read, entry by entry.
 #[derive(Debug, Clone, Copy)]
@@ -161,6 +165,8 @@ async fn inspect_site(
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
     let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
     let mut site = Site::unread(backend, spec.clone(), service, data_dir.to_owned());
+    site.addresses.endpoint.clone_from(&member.endpoint);
+    site.addresses.declared_peer.clone_from(&member.peer_url);
     if !rights::inspect_login(hosts, &mut site).await {
         return site;
     }
@@ -190,8 +196,20 @@ async fn inspect_site(
             seen_settings: Some(&site.service.trace.path),
         };
         site.start = read_start(place, host.as_ref(), Deadline::after(HOST_TIMEOUT)).await;
+        site.addresses.ips = read_interfaces(host.as_ref()).await;
     }
     site
+}
+
+/// Empty if they cannot be read. A host without IPv6 lacks the second file.
+async fn read_interfaces(host: &dyn Host) -> BTreeSet<IpAddr> {
+    let read = async |path: &str| {
+        let bytes =
+            host.read_file(Path::new(path), ROUTES_LIMIT, Deadline::after(HOST_TIMEOUT)).await.ok()?;
+        String::from_utf8(bytes).ok()
+    };
+    let Some(routes) = read("/proc/net/fib_trie").await else { return BTreeSet::new() };
+    super::addresses::parse_interfaces(&routes, &read("/proc/net/if_inet6").await.unwrap_or_default())
 }
 
 /// Whether its host could be asked.
@@ -236,6 +254,7 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     let (process, dirs) = server::find_server(site, host, deadline).await;
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
     site.etcd.quota = dirs.quota;
+    site.etcd.peers = dirs.peers.clone();
     site.etcd.client_cert_auth = dirs.client_cert_auth;
     if let Some(declared) = &member.wal_dir {
         server::compare_wal_dir(site, declared, &dirs, host, deadline).await;
@@ -257,6 +276,7 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     if site.running.known() == Some(&false) {
         site.locked_by = find_lock_holder(site, host, deadline).await;
     }
+    site.has_process = if site.process.is_some() { Some(true) } else { site.is_in_use.known().copied() };
     let data = site.data_part();
     site.free = free_space_near(host, data.parent().unwrap_or(&data), deadline)
         .await

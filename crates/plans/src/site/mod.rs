@@ -1,5 +1,6 @@
 //! A member's place: its host, its service and its directories, as they are found, and what steps do there.
 
+mod addresses;
 mod consul;
 mod raft;
 pub mod container_hold;
@@ -15,8 +16,11 @@ pub mod takeover;
 mod vault;
 mod zookeeper;
 
+pub(crate) use addresses::parse_ip;
+pub use addresses::{InvalidPeerUrl, OwnAddresses, parse_peer_urls};
 pub use consul::{ConsulSite, KEYRING_FILE};
-pub use etcd::EtcdSite;
+pub use etcd::{EtcdPeerUrls, EtcdSite};
+pub use raft::UnusableData;
 pub use vault::VaultSite;
 pub use zookeeper::{NEXT_DYNAMIC_SUFFIX, SaslAccounts, ServerConfig, ZookeeperSite};
 
@@ -50,6 +54,9 @@ pub struct Site {
     pub locked_by: Option<String>,
     /// Its process and when it began, when it runs.
     pub process: Option<(u32, u64)>,
+    /// Whether a process of its server was seen; `None` if it would not be recognised.
+    pub has_process: Option<bool>,
+    pub addresses: OwnAddresses,
     /// Why the declared service is another one.
     pub service_mismatch: Option<ServiceMismatch>,
     /// The data directory that its service gives to the server, if that is another one.
@@ -113,6 +120,8 @@ impl Site {
             about_to_start_s: None,
             locked_by: None,
             process: None,
+            has_process: None,
+            addresses: OwnAddresses::default(),
             service_mismatch: None,
             other_data_dir: None,
             other_wal_dir: None,

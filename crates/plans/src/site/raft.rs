@@ -8,7 +8,7 @@ pub struct RaftSite {
     /// Names in its directory `raft`.
     pub files: Vec<OsString>,
     /// Of its state, with the writes in its log. Read only after a loss of the quorum.
-    pub landmarks: Option<Result<(Landmarks, KeyWrites), String>>,
+    pub landmarks: Option<Result<(Landmarks, KeyWrites), UnusableData>>,
 }
 
 impl RaftSite {
@@ -19,5 +19,27 @@ impl RaftSite {
     /// The store of its files; `None` without a log.
     pub(crate) fn log_store(&self) -> Option<ConsulLogStore> {
         ConsulLogStore::find_used(|name| self.has_file(name))
+    }
+}
+
+/// Why the files of a server give no state, as a phrase.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum UnusableData {
+    #[error("{0}")]
+    Damaged(String),
+    /// They may be sound.
+    #[error("{0}")]
+    Unread(String),
+}
+
+impl From<String> for UnusableData {
+    fn from(why: String) -> UnusableData {
+        UnusableData::Unread(why)
+    }
+}
+
+impl super::Site {
+    pub(crate) fn may_have_log(&self) -> bool {
+        self.running.known() == Some(&true) || self.raft.log_store().is_some()
     }
 }

@@ -1,6 +1,7 @@
 //! What steps do at a member's place, whatever system it belongs to.
 
 use super::Site;
+use crate::advice::HostCommand;
 use crate::facts::ConsulLogStore;
 use crate::plan::{
     AnyCondition, CopyTree, FreeSpace, InUse, LOCAL_HOST, MakeDir, MemberDirs, Ownership, PathAbsent,
@@ -9,7 +10,7 @@ use crate::plan::{
 };
 use crate::plan::{Phase, Step, StepList};
 use crate::profile::LogFormat;
-use crate::service::{ServiceManager, ServiceState};
+use crate::service::{ServiceManager, ServiceState, ServiceVerb};
 use std::path::{Path, PathBuf};
 
 impl Site {
@@ -33,6 +34,17 @@ impl Site {
     /// Where advice is to be typed, after the word "on".
     pub(crate) fn describe_shell(&self) -> String {
         if self.spec.uses_sudo() { format!("{} as root", self.host) } else { self.host.clone() }
+    }
+
+    pub(crate) fn command_on_host(&self, line: String) -> HostCommand {
+        HostCommand { host: self.host.clone(), as_root: self.spec.uses_sudo(), line }
+    }
+
+    /// Also lifts the hold of an earlier run.
+    pub(crate) fn start_command(&self) -> HostCommand {
+        let commands = self.service.commands(ServiceVerb::Start);
+        let lines: Vec<String> = commands.iter().map(|argv| crate::quote::shell_join(argv)).collect();
+        self.command_on_host(lines.join(" && "))
     }
 
     pub(crate) fn is_container(&self) -> bool {

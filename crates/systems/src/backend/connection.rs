@@ -28,7 +28,7 @@ pub(crate) struct Connection {
 }
 
 /// Precedes the name in the id of a member that only the config file lists.
-pub(crate) const DECLARED_PREFIX: &str = "declared:";
+pub const DECLARED_PREFIX: &str = "declared:";
 
 impl Connection {
     /// `parse` reads an address as the target's system writes it.

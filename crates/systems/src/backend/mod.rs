@@ -22,7 +22,7 @@ pub use crate::consul::client as consul;
 pub use crate::etcd::client as etcd;
 pub use crate::vault::client as vault;
 pub use crate::zookeeper::client as zookeeper;
-pub(crate) use connection::DECLARED_PREFIX;
+pub use connection::DECLARED_PREFIX;
 pub use memory::RunMemory;
 
 use crate::facts::{BackendKind, Facts, Member, Role, Trouble, TroubleKind};

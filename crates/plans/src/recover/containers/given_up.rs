@@ -1,16 +1,17 @@
 //! Which members lose their data: those that have none, and those that the operator names. Pure.
 
 use crate::address::Address;
+use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::facts::{
-    BackendKind, Facts, Member, Observed, QuorumNeed, QuorumRead, ServerContainer, Trouble, TroubleKind,
-    Workload, is_among_hosts,
+    Facts, Member, Observed, QuorumNeed, QuorumRead, ServerContainer, Trouble, TroubleKind, Workload,
+    is_among_hosts,
 };
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, SeenCopy};
 use crate::profile::Consensus;
 use crate::quorum::{assess_quorum, list_serving_voters};
-use crate::quote::shell_join;
-use crate::recover::lost_members::ADVISE_TO_REPLACE;
+use crate::recover::disks::has_writes;
+use crate::recover::lost_members::advise_to_replace_data;
 use crate::recover::planning::OperatorInput;
 use crate::site::Site;
 use std::collections::BTreeMap;
@@ -74,7 +75,7 @@ pub(super) fn check_quorum(
     if operator.replaces_data || !quorum.state.is_serving() {
         return Ok(());
     }
-    let refuse = |why: String, instead: String| Err(Refusal::new(RefusalRule::HasQuorum, why, instead));
+    let refuse = |why: String, instead: Advice| Err(Refusal::new(RefusalRule::HasQuorum, why, instead));
     let has_quorum = format!("the cluster has a quorum: {}", quorum.why);
     let serving = list_serving(facts, workload);
     let has_backup = operator.snapshot.is_some();
@@ -96,7 +97,7 @@ pub(super) fn check_quorum(
             found.new
         }
         _ if has_backup && workload.stateful_set.is_some() => serving.clone(),
-        _ if has_backup => return refuse(has_quorum, ADVISE_TO_REPLACE.into()),
+        _ if has_backup => return refuse(has_quorum, advise_to_replace_data()),
         _ if workload.stateful_set.is_none() => {
             let instead = "If a member is lost, replace it: `quorate member replace`. If members have started empty and serve \
                            without your data, stop their containers, and name them with --assume-dead.";
@@ -120,45 +121,37 @@ pub(super) fn check_quorum(
         return Ok(());
     }
     let names: Vec<&str> = to_name.iter().map(|one| one.name.as_str()).collect();
-    let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
+    let repeat = Repeat::with(ASSUME_DEAD, names.iter().copied());
     let (why, data, more) = match has_backup {
-        true => (has_quorum, "the backup", format!(" {ADVISE_TO_REPLACE}")),
+        true => (has_quorum, "the backup", advise_to_replace_data()),
         false if workload.is_cluster_replaced(facts) => {
             let why =
                 "all members serve with a new cluster id: the old volumes have probably lost their data";
-            let instead = format!(
+            let instead = Advice::from(
                 "If the cluster has your data, recover nothing. If not, add --snapshot FILE. Only if `quorate check --deep` finds that \
-                 its members differ, add `{option}` instead."
-            );
+                 its members differ: ").then(repeat).say(".");
             return refuse(why.into(), instead);
         }
         false if to_name.iter().any(|one| !serving.contains(one)) => {
-            let instead = format!(
+            let instead = Advice::from(
                 "Replace each member that is down: `quorate member replace`. Only if the cluster serves without your data, or \
-                 `quorate check --deep` finds that its members differ, add `{option}`: that ends this quorum."
-            );
+                 `quorate check --deep` finds that its members differ, end this quorum: ").then(repeat).say(".");
             return refuse(has_quorum, instead);
         }
         false => (
             format!("{} have a quorum, on volumes that are newer than the cluster", names.join(" and ")),
             "the data on the old volume",
-            String::new(),
+            Advice::default(),
         ),
     };
     refuse(
         why,
-        format!(
-            "If they have your data, recover nothing. If they have started empty, add `{option}`: what clients have written to them is set aside, and the cluster continues with {data}.{more}"
-        ),
+        Advice::offer("If they have your data, recover nothing. If they have started empty, run ", repeat)
+            .say(format!(
+                ": what clients have written to them is set aside, and the cluster continues with {data}."
+            ))
+            .and(more),
     )
-}
-
-/// etcd and Consul write their first member list in term 1.
-fn has_writes(backend: BackendKind, end: Position) -> bool {
-    match backend.profile().consensus {
-        Consensus::Zab => end > Position::default(),
-        Consensus::Raft => end.term > 1,
-    }
 }
 
 pub(super) fn choose_members(
@@ -224,16 +217,17 @@ pub(super) fn check_gated_majority(
     if !given_up.is_empty() || !names.iter().all(is_gated) {
         return Ok(());
     }
-    let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
     Err(Refusal::new(
         RefusalRule::Undecided,
         format!(
             "{} are stopped, and have data on volumes that are newer than the cluster",
             names.join(" and ")
         ),
-        format!(
-            "Do not start them. If they had started empty, add `{option}`: the cluster continues with the data on the old volume."
-        ),
+        Advice::offer(
+            "Do not start them. If they had started empty, run ",
+            Repeat::with(ASSUME_DEAD, names.iter().copied()),
+        )
+        .say(": the cluster continues with the data on the old volume."),
     ))
 }
 
@@ -264,12 +258,8 @@ impl GivenUp {
         copies: &mut BTreeMap<String, SeenCopy>,
     ) {
         copies.remove(&self.member);
-        let Some(site) = sites.get_mut(&self.member) else { return };
-        site.running = Observed::Known(false);
-        site.is_in_use = Observed::Known(false);
-        if let Observed::Known(Some(disk)) = &mut site.disk {
-            disk.db_bytes = 0;
-            disk.copy = Observed::Known(Box::default());
+        if let Some(site) = sites.get_mut(&self.member) {
+            site.show_as_stopped_and_empty();
         }
     }
 }

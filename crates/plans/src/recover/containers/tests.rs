@@ -41,13 +41,14 @@ fn a_quorum_ends_only_if_its_members_are_new_and_named() {
     };
     assert!(check([0, 0, 0], &["n2", "n3"], None).is_err(), "all have their first volumes");
     assert!(
-        check([0, 900, 900], &["n2"], None).is_err_and(|instead| instead.contains("--assume-dead=n2,n3"))
+        check([0, 900, 900], &["n2"], None)
+            .is_err_and(|instead| instead.to_string().contains("--assume-dead=n2,n3"))
     );
     assert_eq!(check([0, 900, 900], &["n2", "n3"], None), Ok(()));
     assert!(check([900, 900, 900], &["n1", "n2", "n3"], None).is_err(), "no data is left to continue with");
     assert!(
         check([0, 900, 900], &["n2", "n3"], Some("backup"))
-            .is_err_and(|instead| instead.starts_with("Leave out"))
+            .is_err_and(|instead| instead.to_string().starts_with("Leave out"))
     );
     assert!(check([900, 900, 900], &["n1", "n2"], Some("backup")).is_err());
     assert_eq!(check([900, 900, 900], &["n1", "n2", "n3"], Some("backup")), Ok(()));
@@ -60,7 +61,8 @@ fn a_new_member_that_is_down_is_not_said_to_have_a_quorum() {
     let refusal = given_up::check_quorum(&facts, &make_workload([0, 900, 900]), OperatorInput::default())
         .expect_err("it serves");
     assert!(
-        refusal.why.starts_with("the cluster has a quorum") && refusal.instead.contains("member replace"),
+        refusal.why.starts_with("the cluster has a quorum")
+            && refusal.instead.to_string().contains("member replace"),
         "{refusal:?}"
     );
 }
@@ -279,7 +281,10 @@ fn a_new_pair_at_the_gate_is_not_taken_for_the_cluster() {
         given_up::check_gated_majority(&make_workload(seconds), &situation.sites, &given_up)
             .map_err(|refusal| refusal.instead)
     };
-    assert!(check([0, 900, 900], false, &[]).is_err_and(|instead| instead.contains("--assume-dead=n2,n3")));
+    assert!(
+        check([0, 900, 900], false, &[])
+            .is_err_and(|instead| instead.to_string().contains("--assume-dead=n2,n3"))
+    );
     assert_eq!(check([0, 900, 900], false, &["n2".into(), "n3".into()]), Ok(()));
     assert_eq!(check([0, 900, 900], true, &[]), Ok(()));
     assert_eq!(check([0, 0, 0], false, &[]), Ok(()));

@@ -1,10 +1,14 @@
 //! Which data the new cluster begins with, where it begins, and what forbids it.
 
+use super::MARGIN_BYTES;
 use super::damaged_disks::refuse_damaged_disk;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{GivenSnapshot, MemberSite, RecoveryChoice, Refusal, RefusalRule, Site, Situation, preflight};
+use crate::advice::Advice;
 use crate::facts::{CommonFacts, EtcdFacts, Member};
 use crate::host::HostSpec;
+use crate::plan::identify_cluster;
+use crate::recover::destination::Destination;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
@@ -18,6 +22,7 @@ use std::cmp::Reverse;
 pub(super) fn choose_recovery<'a>(
     situation: &'a Situation,
     common: &'a CommonFacts,
+    destination: &'a mut Destination,
 ) -> Result<RecoveryChoice<'a>, Refusal> {
     let etcd =
         situation.facts.native.etcd().ok_or_else(|| refuse_undecided("these facts are not from etcd"))?;
@@ -25,12 +30,16 @@ pub(super) fn choose_recovery<'a>(
         backup.check_whole()?;
     }
     let quorum = quorum::assess_quorum(common);
-    check_quorum_state(situation, &quorum)?;
+    check_quorum_state(situation, common)?;
     let cluster_id = match (
         common.cluster_ids.as_slice(),
         situation.etcd.backup.as_ref().and_then(GivenSnapshot::find_cluster_id),
     ) {
         ([id], _) => id.clone(),
+        // The run must not be taken for one of the original.
+        ([], _) if situation.is_copy() && !common.members.iter().any(super::membership::has_member_id) => {
+            identify_cluster(common)
+        }
         ([], Some(id)) => id,
         ([], None) => {
             return Err(refuse_damaged_disk(situation).unwrap_or_else(|| refuse_no_survivor(situation)));
@@ -45,7 +54,7 @@ pub(super) fn choose_recovery<'a>(
         // Files that a server writes to can look damaged, and are not used.
         found.iter_mut().for_each(|survivor| survivor.copy = None);
     } else {
-        check_quorum_lost(situation, common, &found, &assumed, quorum.needed)?;
+        check_quorum_lost(situation, (common, destination), &found, quorum.needed)?;
     }
     let (mut survivors, damaged): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|survivor| survivor.database_damage().is_none());
@@ -55,7 +64,12 @@ pub(super) fn choose_recovery<'a>(
     if survivors.is_empty() && situation.etcd.backup.is_none() {
         return Err(refuse_all_damaged(situation, &damaged));
     }
-    let (seed, seed_site) = choose_seed(situation, common, &survivors, &assumed)?;
+    destination.check(situation)?;
+    let saved = situation.etcd.backup.as_ref().and_then(|backup| backup.copy.database.as_ref());
+    let bytes = saved.map(|database| database.file_bytes).or(survivors.first().map(Survivor::db_bytes));
+    destination.leave_out_full(situation, bytes.unwrap_or_default() + MARGIN_BYTES);
+    let destination = &*destination;
+    let (seed, seed_site) = choose_seed(situation, destination, &survivors)?;
     if let Some(backup) = &situation.etcd.backup {
         survivors =
             vec![Survivor { member: seed, site: Some(seed_site), status: None, copy: Some(&backup.copy) }];
@@ -78,14 +92,17 @@ pub(super) fn choose_recovery<'a>(
         return Err(Refusal::unsupported(format!("member {} has several peer URLs", member.label())));
     }
     let new_member = identity::derive_member_id(&seed.peer_urls, &situation.token);
-    let others: Vec<&Member> = common.members.iter().filter(|m| m.id != seed.id).collect();
-    let comes_back = |member: &&Member| !situation.replacements.iter().any(|one| one.old == member.name);
-    let new = situation.replacements.iter().map(|one| &one.new);
-    let joiners = others.iter().copied().filter(comes_back).chain(new).filter_map(|member| {
-        let site = situation.sites.get(&member.name)?;
-        (site.running.known().is_some() && member.peer_urls.len() == 1).then_some((member, site))
-    });
-    let joiners: Vec<(&Member, &Site)> = joiners.collect();
+    let others: Vec<&Member> = common.members.iter().filter(|m| m.name != seed.name).collect();
+    let joiners = destination
+        .list_sites(situation)
+        .filter(|(member, _)| member.name != seed.name && member.peer_urls.len() == 1);
+    let mut joiners: Vec<(&Member, &Site)> = joiners.collect();
+    joiners.sort_by_key(|(member, _)| !situation.given_up.contains(&member.name));
+    let held =
+        others.iter().filter(|member| destination.find_place(&member.name).is_none()).filter_map(|member| {
+            let site = situation.sites.get(&member.name).filter(|site| site.running.known().is_some())?;
+            Some((*member, site))
+        });
     let of_members = joiners.iter().copied().chain([(seed, seed_site)]).flat_map(|(member, site)| {
         [
             check_startable([(member, site)], common),
@@ -97,7 +114,6 @@ pub(super) fn choose_recovery<'a>(
         preflight::check_room(situation, source, &method, seed, seed_site),
         tool.clone().map(drop),
         preflight::check_login(situation, source, etcd),
-        check_replacements(situation, &joiners),
     ];
     Refusal::join(of_cluster.into_iter().chain(of_members))?;
     let mut tool = tool?;
@@ -122,7 +138,9 @@ pub(super) fn choose_recovery<'a>(
         needs_lock_epoch: !jump.is_sufficient,
         tool,
         kept_programs,
+        destination,
         joiners,
+        held: held.collect(),
         others,
         assumed,
         needed: quorum.needed,
@@ -141,20 +159,6 @@ pub(in crate::recover) fn find_highest_revision(situation: &Situation) -> Option
     survivors.iter().map(Survivor::highest_revision).collect::<Option<Vec<u64>>>()?.into_iter().max()
 }
 
-/// A member that was asked for and cannot join must not be left out in silence.
-fn check_replacements(situation: &Situation, joiners: &[(&Member, &Site)]) -> Result<(), Refusal> {
-    let is_joiner = |member: &&Member| joiners.iter().any(|(joiner, _)| joiner.name == member.name);
-    let mut new = situation.replacements.iter().map(|one| &one.new);
-    let Some(missing) = new.find(|member| !is_joiner(member)) else { return Ok(()) };
-    let site = situation.sites.get(&missing.name);
-    let why = site.and_then(|site| site.running.reason()).unwrap_or("its host is not known");
-    Err(Refusal::new(
-        RefusalRule::NoSite,
-        format!("the new member {} cannot join: {why}", missing.name),
-        "Install etcd there with a service that starts it, or declare its host, data_dir and service in the config file.",
-    ))
-}
-
 /// Voters whose data is left: those that answer, and those whose directory is whole. The one whose log goes furthest is
 /// first: by term, then by index, as raft compares logs; never by size or revision.
 fn find_survivors<'a>(
@@ -164,11 +168,11 @@ fn find_survivors<'a>(
     cluster_id: &str,
 ) -> Result<Vec<Survivor<'a>>, Refusal> {
     let mut found = Vec::new();
-    for member in common.members.iter().filter(|member| member.voter) {
+    for member in &common.members {
         let status =
             etcd.members_with_status(common).find(|(m, _, _)| m.id == member.id).map(|(_, _, status)| status);
         let site = situation.sites.get(&member.name);
-        let copy = site.and_then(|site| site.disk.known()?.as_ref()?.copy.known()).map(AsRef::as_ref);
+        let copy = site.and_then(Site::etcd_files);
         if let (Some(own), Some(_)) = (copy.and_then(|copy| copy.identity.as_ref()), status)
             && (own.cluster != cluster_id || own.member != member.id)
         {
@@ -184,9 +188,13 @@ fn find_survivors<'a>(
             ));
         }
         let survivor = Survivor { member, site, status, copy };
-        if status.is_some() || survivor.is_whole(cluster_id) {
+        if status.is_some() && member.voter || survivor.is_whole(cluster_id) {
             found.push(survivor);
         }
+    }
+    // A learner has only what a voter has sent it.
+    if found.iter().any(|survivor| survivor.member.voter) {
+        found.retain(|survivor| survivor.member.voter);
     }
     found.sort_by_key(|survivor| {
         Reverse((survivor.last_entry(), survivor.applied_index(), survivor.status.is_some()))
@@ -242,36 +250,42 @@ fn refuse_all_damaged(situation: &Situation, damaged: &[Survivor<'_>]) -> Refusa
 /// Members that do not answer must be shown to be stopped, and not to be easily brought back to a quorum.
 fn check_quorum_lost(
     situation: &Situation,
-    common: &CommonFacts,
+    (common, destination): (&CommonFacts, &Destination),
     survivors: &[Survivor<'_>],
-    assumed: &[&Member],
     needed: usize,
 ) -> Result<(), Refusal> {
-    let confirmed_dead = |member: &Member| assumed.iter().any(|a| a.id == member.id);
-    let silent = || common.members.iter().filter(|member| !member.reachable && !confirmed_dead(member));
+    let silent =
+        || common.members.iter().filter(|member| !member.reachable && !situation.is_assumed_dead(member));
     let unread = |member: &Member| situation.sites.get(&member.name).and_then(Site::unread_reason);
-    let can_vote = |member: &&Member| {
-        let whole = survivors.iter().any(|survivor| survivor.member.id == member.id);
-        member.voter && (whole || unread(member).is_some())
-    };
-    let answering = survivors.iter().filter(|survivor| survivor.status.is_some()).count();
-    // With their disks the cluster has a quorum again: that costs no data.
-    let enough = answering + silent().filter(can_vote).count() >= needed;
+    let is_whole = |member: &Member| survivors.iter().any(|survivor| survivor.member.id == member.id);
+    let is_full = |member: &Member| situation.sites.get(&member.name).is_some_and(Site::is_full);
+    let can_vote =
+        |member: &&Member| member.voter && !is_full(member) && (is_whole(member) || unread(member).is_some());
+    let answering =
+        survivors.iter().filter(|survivor| survivor.status.is_some()).map(|survivor| survivor.member);
+    let able: Vec<&Member> = answering.chain(silent().filter(can_vote)).collect();
+    // With their disks the cluster has a quorum again: that costs no data. Members that have moved can still call one that has not.
+    let enough = able.len() >= needed
+        && !able.iter().all(|member| destination.has_moved(member))
+        && !situation.ends_quorum
+        && !situation.replaces_run;
     let mut unproven = Vec::new();
     let mut startable = Vec::new();
     let mut waiting = Vec::new();
     for member in silent() {
         let name = member.label();
         let site = situation.sites.get(&member.name);
-        let whole = survivors.iter().any(|survivor| survivor.member.id == member.id);
+        let whole = is_whole(member);
         let runs = site.and_then(Site::is_running);
         let may_help = can_vote(&member) && enough;
         let about_to_start = site.and_then(|site| Some((site, site.about_to_start_s?)));
         match runs {
-            Some(true) if !whole || enough => waiting.push(Err(refuse_silent_server(&name, site))),
+            Some(true) if !whole && !situation.replaces_run || may_help => {
+                waiting.push(Err(refuse_silent_server(situation, &name, site)));
+            }
             Some(false) if !may_help => {}
-            Some(false) | None if let Some((site, booted_s)) = about_to_start => {
-                waiting.push(Err(refuse_starting_server(&name, site, booted_s)));
+            Some(false) | None if let Some(booted) = about_to_start => {
+                waiting.push(Err(refuse_starting_server(situation, &name, booted)));
             }
             Some(false) => startable.push((name, unread(member).filter(|_| !whole))),
             Some(_) => {}
@@ -283,11 +297,7 @@ fn check_quorum_lost(
                     situation.advise_to_declare(&name),
                 )));
             }
-            None => {
-                let why = site.and_then(|site| site.running.reason());
-                unproven
-                    .push((name, why.map_or_else(|| situation.explain_no_site(&member.name), str::to_owned)));
-            }
+            None => unproven.push((name, situation.explain_unusable_host(&member.name))),
         }
     }
     // These may bring the quorum back, so nobody is asked to call the others dead.
@@ -297,54 +307,59 @@ fn check_quorum_lost(
     }
     check_no_unmanaged_server(situation, common)?;
     // A statement does not outweigh what can be seen.
-    let runs = |member: &&&Member| {
-        let site = situation.sites.get(&member.name);
-        !member.reachable && site.and_then(|site| site.running.known()) == Some(&true)
+    let named = common.members.iter().filter(|member| !member.reachable && situation.is_assumed_dead(member));
+    let mut sites = named
+        .filter(|member| !destination.has_moved(member))
+        .filter_map(|member| Some((member, situation.sites.get(&member.name)?)));
+    let Some((member, site)) =
+        sites.find(|(_, site)| site.running.known() == Some(&true) && !site.is_in_crash_loop())
+    else {
+        return Ok(());
     };
-    if let Some(member) = assumed.iter().find(runs) {
-        return Err(Refusal::new(
-            RefusalRule::RunsSilent,
-            format!(
-                "the server of {} is running on its host, but it does not answer this machine",
-                member.label()
-            ),
-            "Check the network between this machine and the server. If the server answers, no data is lost. If it \
-             cannot be reached, stop it.",
-        ));
-    }
-    Ok(())
+    Err(Refusal::new(
+        RefusalRule::RunsSilent,
+        format!(
+            "the server of {} is running on its host, but it does not answer this machine",
+            member.label()
+        ),
+        Advice::by_hand(
+            "Check the network between this machine and the server. If the server answers, no data is lost.",
+        )
+        .and(Advice::offer(
+            "If it cannot be reached, stop it: ",
+            site.command_on_host(site.service.stop_command()),
+        ))
+        .say("."),
+    ))
 }
 
-/// Where the new cluster begins: at the member whose data is used, unless its server cannot run.
+/// Where the new cluster begins: at the member whose data is used, unless its server cannot run there.
 fn choose_seed<'a>(
     situation: &'a Situation,
-    common: &'a CommonFacts,
+    destination: &'a Destination,
     survivors: &[Survivor<'a>],
-    assumed: &[&Member],
 ) -> Result<(&'a Member, &'a Site), Refusal> {
-    let fit = |member: &&Member| !assumed.iter().any(|dead| dead.id == member.id);
-    let by_log = survivors.iter().map(|survivor| survivor.member);
-    let member =
-        by_log.chain(common.members.iter().filter(|m| situation.sites.contains_key(&m.name))).find(fit);
-    let member = member.ok_or_else(|| {
+    let refuse_unknown = |member: &Member| {
+        let why = situation.explain_unusable_host(&member.name);
+        let why = format!("it is not known how to stop and start {}: {why}", member.label());
+        Refusal::new(RefusalRule::NoSite, why, situation.advise_to_declare(&member.name))
+    };
+    let mut by_log =
+        survivors.iter().map(|survivor| survivor.member).filter(|member| !situation.is_assumed_dead(member));
+    if let Some(member) = by_log.next().filter(|member| !situation.sites.contains_key(&member.name)) {
+        return Err(refuse_unknown(member));
+    }
+    let rank = |member: &Member| survivors.iter().position(|survivor| survivor.member.name == member.name);
+    let places = destination.list_sites(situation);
+    let best = places
+        .min_by_key(|(member, _)| (situation.is_assumed_dead(member), rank(member).unwrap_or(usize::MAX)));
+    best.ok_or_else(|| {
         Refusal::new(
             RefusalRule::NoSite,
-            "all members with a known host are given as dead",
-            "Add host, data_dir and service of a member that can run to the config file.",
+            "no host of a member can be used",
+            Advice::by_hand("Add host, data_dir and service of a member that can run to the config file."),
         )
-    })?;
-    let site = situation.sites.get(&member.name).ok_or_else(|| {
-        Refusal::new(
-            RefusalRule::NoSite,
-            format!(
-                "it is not known how to stop and start {}: {}",
-                member.label(),
-                situation.explain_no_site(&member.name)
-            ),
-            situation.advise_to_declare(&member.name),
-        )
-    })?;
-    Ok((member, site))
+    })
 }
 
 /// `--bump-revision` is there from 3.4.27, 3.5.10 and 3.6.0 on.

@@ -3,12 +3,12 @@
 use super::membership::{has_member_id, is_only_remembered};
 use super::survivor::Survivor;
 use super::{Refusal, RefusalRule, Situation};
-use crate::facts::{CommonFacts, KeyWrites};
+use crate::facts::{CommonFacts, KeyWrites, Member};
 use crate::offline::{ClusterOrigin, EtcdFiles, EtcdFilesKind, EtcdStoredMember, OriginMatch};
 use crate::recover::backup_ancestry::MemberData;
 use crate::recover::backup_origin::have_other_names;
 use crate::recover::identity;
-use crate::recover::lost_members::ADVISE_TO_REPLACE;
+use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data};
 use crate::recover::packed_backup::PackedBackup;
 use std::path::PathBuf;
 
@@ -83,6 +83,16 @@ impl GivenSnapshot {
         &self.copy.membership.members
     }
 
+    pub(in crate::recover) fn list_members(&self) -> impl Iterator<Item = Member> {
+        self.members().iter().map(|known| Member {
+            id: known.id.clone(),
+            name: known.name.clone(),
+            voter: known.voter,
+            peer_urls: known.peer_urls.clone(),
+            ..Member::default()
+        })
+    }
+
     /// The cluster's id: of the manifest, else as it follows from the members, if the cluster was founded with them.
     pub(super) fn find_cluster_id(&self) -> Option<String> {
         let ids: Option<Vec<u64>> =
@@ -111,7 +121,7 @@ impl GivenSnapshot {
             situation.has_backup_from_before_recovery() || situation.has_backup_with_other_id(common);
         let by_ids = self.check_cluster(situation, common);
         let has_same_log = by_ids.is_ok();
-        if !may_be_foreign && !is_recovered {
+        if !may_be_foreign && !is_recovered && !situation.is_move_confirmed() {
             by_ids?;
         }
         if situation.replaces_data {
@@ -141,10 +151,13 @@ impl GivenSnapshot {
                     revision
                 ),
                 match survivor.revision() < revision {
-                    true => {
-                        "The member has a lower revision, but its log may go further. Omit --snapshot, and keep the snapshot to compare.".to_owned()
-                    }
-                    false => format!("Omit --snapshot: the member that is left has newer data. {ADVISE_TO_REPLACE}"),
+                    true => advise_to_omit_backup(
+                        "The member has a lower revision, but its log may go further. Omit --snapshot, and keep the snapshot to compare: ",
+                    ),
+                    false => advise_to_omit_backup(
+                        "Omit --snapshot, because the member that is left has newer data: ",
+                    )
+                    .and(advise_to_replace_data()),
                 },
             )),
         }
@@ -209,11 +222,11 @@ impl GivenSnapshot {
     /// Members have ids that are made of their addresses and their cluster's token: another cluster has others.
     fn check_cluster(&self, situation: &Situation, common: &CommonFacts) -> Result<(), Refusal> {
         let other = |id: &str, is: &str| {
-            Err(Refusal::new(
-                RefusalRule::OtherCluster,
-                format!("{} is from cluster {id}, but {} {is}", self.path.display(), situation.cluster),
-                "Use a snapshot of this cluster. If you want the data of the other one, add --allow-foreign-snapshot.",
-            ))
+            Err(situation.refuse_other_cluster(format!(
+                "{} is from cluster {id}, but {} {is}",
+                self.path.display(),
+                situation.cluster
+            )))
         };
         let theirs = self.find_cluster_id().unwrap_or_default();
         if let (Some(saved), [known]) = (&self.cluster_id, common.cluster_ids.as_slice())
@@ -226,7 +239,9 @@ impl GivenSnapshot {
         if known().next().is_some() && !shared {
             return other(&theirs, "has none of its members");
         }
-        if !situation.sites.keys().any(|name| self.members().iter().any(|member| member.name == *name)) {
+        if !shared
+            && !situation.sites.keys().any(|name| self.members().iter().any(|member| member.name == *name))
+        {
             return other(&theirs, "has none of its members in the config file");
         }
         Ok(())

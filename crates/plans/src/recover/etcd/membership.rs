@@ -3,8 +3,11 @@
 
 use super::{Refusal, RefusalRule, Site, Situation};
 use crate::facts::{CommonFacts, Member, MembershipSource, Observed, Trouble, TroubleKind};
+use crate::offline::{ClusterOrigin, OriginMatch};
 use crate::offline::{EtcdFiles, EtcdStoredMember};
 use crate::profile::LogFormat;
+use crate::recover::backup_origin::have_other_names;
+use crate::recover::restarted_empty::show_as_silent;
 use std::cmp::Reverse;
 
 /// The cluster as its members tell it; where none answers, as the copy that goes furthest tells it.
@@ -36,29 +39,40 @@ pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
     } else if let Some(backup) = &situation.etcd.backup
         && (is_outdated || !common.members.iter().any(has_member_id))
     {
-        common.members = backup.members().iter().map(|known| member_from_copy(known, situation)).collect();
-        common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
-        common.membership = Observed::Known(MembershipSource::Declared);
-    }
-    let confirmed_dead = |member: &Member| {
-        situation.assumed_dead.iter().any(|name| *name == member.name || *name == member.id)
-    };
-    for member in &mut common.members {
-        let stopped =
-            situation.sites.get(&member.name).is_some_and(|site| site.is_stopped() || site.cannot_start());
-        if !member.reachable && (stopped || confirmed_dead(member)) {
-            member.trouble = Some(Trouble::new(TroubleKind::ConnectionRefused, "its server is not running"));
+        let saved = backup.members().iter().map(|known| member_from_copy(known, situation));
+        let saved: Vec<Member> = saved.filter(|member| is_old_member(member, situation)).collect();
+        if !saved.is_empty() {
+            common.members = saved;
+            common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
+            common.membership = Observed::Known(MembershipSource::Declared);
         }
-        // It runs, its files were read, and it says nothing: without a quorum it cannot.
-        if !member.reachable
-            && !stopped
-            && situation.sites.get(&member.name).is_some_and(Site::is_running_and_read)
-        {
-            member.trouble =
-                Some(Trouble::new(TroubleKind::NoAnswer, "it serves no client without a quorum"));
+    }
+    for member in common.members.iter_mut().filter(|member| !member.reachable) {
+        match situation.sites.get(&member.name) {
+            Some(site) if site.cannot_start() => show_as_silent(member, "its server is not running"),
+            // It runs, its files were read, and it says nothing: without a quorum it cannot.
+            Some(site) if site.is_running_and_read() => {
+                member.trouble =
+                    Some(Trouble::new(TroubleKind::NoAnswer, "it serves no client without a quorum"));
+            }
+            _ => {}
         }
     }
     common
+}
+
+/// Whether a member of the backup was one of this cluster. Those of another cluster may be running, and are never contacted.
+fn is_old_member(saved: &Member, situation: &Situation) -> bool {
+    let Some(origin) = &situation.backup_origin else { return true };
+    let own = ClusterOrigin::from_facts(&situation.facts, &situation.machine);
+    let endpoint = situation.sites.get(&saved.name).and_then(|site| site.addresses.endpoint.as_ref());
+    let is_other = origin.may_be_foreign
+        || have_other_names(&origin.cluster, &own)
+        || matches!(origin.cluster.compare_without_id(&own), OriginMatch::Different(_));
+    !is_other
+        || situation.is_own_backup(origin)
+        || situation.is_assumed_dead(saved) && !situation.sites.contains_key(&saved.name)
+        || endpoint.is_some_and(|url| saved.client_urls.contains(url))
 }
 
 /// Whether neither a member nor a disk says which cluster this is.
@@ -124,24 +138,14 @@ impl Site {
             && disk.as_ref().is_none_or(|disk| disk.copy.known().is_none_or(|copy| copy.log.is_none()))
     }
 
-    /// Why no server of the cluster can be running on its files, as a phrase.
-    pub(in crate::recover) fn describe_lost_disk(&self) -> Option<String> {
-        if self.has_lost_log() {
-            return Some(match self.backend.profile().files.log {
-                LogFormat::Wal => "its data is lost: there is no log".to_owned(),
-                LogFormat::TransactionLog | LogFormat::RaftStore => {
-                    format!("its data is lost: {} does not exist", self.data_part().display())
-                }
-            });
-        }
-        let copy = self.disk.known()?.as_ref()?.copy.known().filter(|_| self.process.is_none())?;
-        let damage = copy.damage.first()?;
-        Some(format!("its data is damaged: {} ({}): {}", damage.file, damage.place, damage.what))
-    }
-
-    /// Whether its server runs, or may run at any moment. One that its service starts again and again without a log is lost.
+    /// Whether its server runs, or may run at any moment. One that its service starts again and again without a log, or on
+    /// damaged files, is lost.
     pub(super) fn is_running(&self) -> Option<bool> {
-        let tries_in_vain = self.process.is_none() && self.has_lost_log();
+        let is_damaged = self
+            .etcd_files()
+            .is_some_and(|files| !files.damage.is_empty() && files.restartable_without_snapshots().is_none());
+        let tries_in_vain =
+            self.process.is_none() && (self.has_lost_log() || is_damaged && self.is_in_crash_loop());
         self.running.known().map(|running| *running && !tries_in_vain)
     }
 
@@ -278,6 +282,6 @@ mod tests {
         let refusal = plan_recovery(&situation).expect_err("n3 would start as a member of the old cluster");
         assert_eq!(refusal.rule, RefusalRule::NoSite);
         assert!(refusal.why.contains("write-ahead log of n3 is unknown"), "{refusal}");
-        assert!(refusal.instead.contains("/data/n3/member/wal"), "{}", refusal.instead);
+        assert!(refusal.instead.to_string().contains("/data/n3/member/wal"), "{}", refusal.instead);
     }
 }

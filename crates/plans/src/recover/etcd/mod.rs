@@ -20,6 +20,7 @@ pub(super) use unapplied::check_replay;
 
 pub(super) use summary::ROLLBACK_RESTARTS;
 
+use super::destination::Destination;
 use super::lost_members::{check_host_rights, check_hosts_answer, describe_assumed_dead};
 use super::situation::Situation;
 use crate::facts::{CommonFacts, Member};
@@ -36,19 +37,23 @@ const MARGIN_BYTES: u64 = 160 << 20;
 
 /// Plans the recovery of a cluster that lost its quorum, or says why there is none to be made.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
-    let common = membership::determine_membership(situation);
+    let situation = &situation.without_empty_members()?;
+    let mut common = membership::determine_membership(situation);
+    let mut destination = situation.find_destination(&mut common);
     several_clusters::refuse_several_clusters(situation, &common)?;
     if situation.replaces_data || !quorum::assess_quorum(&common).state.is_serving() {
         check_host_rights(situation)?;
         check_hosts_answer(situation)?;
-        check_declarations(&situation.sites, &common)?;
+        check_declarations(&situation.sites, &common, destination.list_new())?;
         other_runs::refuse_second_run(situation)?;
     }
-    if let Some(plan) = restart::plan_restart(situation, &common)? {
+    if !destination.is_reshaped()
+        && let Some(plan) = restart::plan_restart(situation, &common)?
+    {
         return Ok(plan);
     }
-    let chosen = choose::choose_recovery(situation, &common)?;
-    let members = common.members.iter().chain(situation.replacements.iter().map(|one| &one.new));
+    let chosen = choose::choose_recovery(situation, &common, &mut destination)?;
+    let members = common.members.iter().chain(chosen.destination.list_new());
     let members =
         members.map(|member| chosen.member_plan(member)).chain(chosen.list_unknown_members()).collect();
     let mut steps = steps::build_steps(&chosen);
@@ -58,7 +63,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     plan.source = Some(chosen.describe_source());
     plan.rollback_limit = Some("It can be rolled back until a client writes to the new cluster.".into());
     let kept = chosen.kept_entries();
-    let statements = describe_assumed_dead(&chosen.assumed);
+    let statements = describe_assumed_dead(situation, &chosen.assumed);
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
     situation.describe_replacement(&mut plan, &common, &format!("revision {}", chosen.source().revision()));
     situation.confirm_backup_origin(&mut plan)?;
@@ -69,7 +74,9 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 /// What was decided.
 pub(super) struct RecoveryChoice<'a> {
     situation: &'a Situation,
+    /// The old cluster.
     common: &'a CommonFacts,
+    destination: &'a Destination,
     /// Hex id of the lost cluster.
     cluster_id: String,
     /// Hex id of the new one.
@@ -94,6 +101,8 @@ pub(super) struct RecoveryChoice<'a> {
     needs_lock_epoch: bool,
     /// Other members that join afterwards.
     joiners: Vec<(&'a Member, &'a Site)>,
+    /// Old members that run, or whose files are read, and that do not join. They are only stopped.
+    held: Vec<(&'a Member, &'a Site)>,
     /// Every other voter or learner, in the order of the membership.
     others: Vec<&'a Member>,
     assumed: Vec<&'a Member>,

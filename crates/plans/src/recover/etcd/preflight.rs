@@ -4,6 +4,7 @@ use super::choose::can_bump_revision;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{MARGIN_BYTES, Refusal, RefusalRule, Site, Situation};
 use crate::facts::{EtcdFacts, Member};
+use crate::plan::LOCAL_HOST;
 use crate::quote::shell_join;
 use crate::recover::lost_members::refuse_undecided;
 use crate::value::format_bytes;
@@ -21,10 +22,11 @@ pub(super) fn check_room(
     let snapshots =
         2 + u64::from(site.etcd.tool.known().is_some_and(|(_, version)| !can_bump_revision(version)));
     let here = db * snapshots + fetched_bytes(source, method);
-    check_free_space(&situation.run_dir, situation.run_dir_free.known().copied(), here).ok_or_else(
-        || refuse_undecided(&describe_unknown_space("copies", situation.run_dir_free.reason())),
-    )??;
-    let is_source = source.member.id == seed.id;
+    check_free_space((LOCAL_HOST, &situation.run_dir), situation.run_dir_free.known().copied(), here)
+        .ok_or_else(|| {
+            refuse_undecided(&describe_unknown_space("copies", situation.run_dir_free.reason()))
+        })??;
+    let is_source = source.member.name == seed.name;
     if site.disk.known().is_none() {
         return Err(refuse_undecided(&describe_unknown_space(
             &format!("{}'s data directory", seed.label()),
@@ -38,12 +40,12 @@ pub(super) fn check_room(
             "Correct `data_dir` of that member in the config file.",
         ));
     }
-    let beside = if is_fetched(source) { 0 } else { replay_bytes(source, method) };
+    let beside = if source.is_fetched() { 0 } else { replay_bytes(source, method) };
     let replayed = if is_source { beside } else { 0 };
-    check_free_space(&site.data_dir, site.free.known().copied(), db + MARGIN_BYTES + replayed)
+    check_free_space((&site.host, &site.data_dir), site.free.known().copied(), db + MARGIN_BYTES + replayed)
         .ok_or_else(|| refuse_undecided(&describe_unknown_space(&site.host, site.free.reason())))??;
-    if let (Some(at), false) = (source.site, is_source) {
-        check_free_space(&at.data_dir, at.free.known().copied(), beside)
+    if let (Some(at), false) = (source.site, is_source || beside == 0) {
+        check_free_space((&at.host, &at.data_dir), at.free.known().copied(), beside)
             .ok_or_else(|| refuse_undecided(&describe_unknown_space(&at.host, at.free.reason())))??;
     }
     Ok(())
@@ -61,7 +63,7 @@ pub(super) fn find_tool(
         (source.site, agreed_version(source), method.needs_stopped_server())
     {
         check_server_version(at.program.known(), &agreed)?;
-        if is_fetched(source) && matches!(method, SnapshotMethod::Replay { .. }) {
+        if at.is_over_ssh() && matches!(method, SnapshotMethod::Replay { .. }) {
             check_server_version(situation.program_here.known(), &agreed)?;
         }
     }
@@ -119,15 +121,10 @@ pub(super) fn replay_bytes(source: &Survivor<'_>, method: &SnapshotMethod) -> u6
     }
 }
 
-/// Whether its files are worked on in a copy that is brought to this machine.
-fn is_fetched(source: &Survivor<'_>) -> bool {
-    source.site.is_some_and(Site::is_over_ssh)
-}
-
 /// What is brought to this machine, and what is then made of it here.
 pub(super) fn fetched_bytes(source: &Survivor<'_>, method: &SnapshotMethod) -> u64 {
     match method {
-        SnapshotMethod::Cold | SnapshotMethod::Replay { .. } if is_fetched(source) => {
+        SnapshotMethod::Cold | SnapshotMethod::Replay { .. } if source.is_fetched() => {
             source.db_bytes() + source.log_bytes() + replay_bytes(source, method)
         }
         _ => 0,
@@ -171,7 +168,11 @@ fn describe_unknown_space(what: &str, why: Option<&str>) -> String {
 }
 
 /// `None` when it is not known how much is free.
-fn check_free_space(path: &Path, free: Option<u64>, needed: u64) -> Option<Result<(), Refusal>> {
+fn check_free_space(
+    (host, path): (&str, &Path),
+    free: Option<u64>,
+    needed: u64,
+) -> Option<Result<(), Refusal>> {
     let free = free?;
     if free >= needed {
         return Some(Ok(()));
@@ -179,12 +180,13 @@ fn check_free_space(path: &Path, free: Option<u64>, needed: u64) -> Option<Resul
     Some(Err(Refusal::new(
         RefusalRule::NoSpace,
         format!(
-            "{} are free for {}, but {} are required",
+            "{} are free for {} on {host}, but {} are required",
             format_bytes(free),
             path.display(),
             format_bytes(needed)
         ),
-        "Free disk space: a recovery deletes nothing, so it needs space for the old and the new data.",
+        "Free disk space: a recovery deletes nothing, so it needs space for the old and the new data. Or add a member with more \
+         space to the config file.",
     )))
 }
 

@@ -64,8 +64,7 @@ impl<'a> RestartChoice<'a> {
         let situation = self.situation;
         let common = self.common;
         for member in common.members.iter().filter(|member| member.voter) {
-            let assumed_dead =
-                situation.assumed_dead.iter().any(|name| *name == member.name || *name == member.id);
+            let assumed_dead = situation.is_assumed_dead(member);
             if member.reachable {
                 self.running.push(member);
                 continue;

@@ -44,10 +44,10 @@ impl RecoveryChoice<'_> {
         self.seed.site.new_log(self.run_id())
     }
 
-    /// Where the files of a stopped member are worked on: on its own volume or machine, but over ssh in a copy here.
+    /// Where the files of a stopped member are worked on: on its own volume or machine, or in a copy here.
     pub(super) fn working_files(&self, at: MemberSite<'_>) -> WorkingFiles {
         let site = at.site;
-        if !site.is_over_ssh() {
+        if !self.source().is_fetched() {
             let beside = |suffix: &str| run_path(&site.data_part(), self.run_id(), suffix);
             return WorkingFiles {
                 host: site.host.clone(),
@@ -94,9 +94,14 @@ impl RecoveryChoice<'_> {
     }
 
     pub(super) fn still_stuck(&self) -> AnyCondition {
-        let members = &self.common.members;
+        // Those that the operator has called dead are asked before the new cluster starts, and at its end.
+        let is_asked =
+            |member: &&Member| !self.situation.is_assumed_dead(member) || !self.destination.is_reshaped();
+        let voters = self.common.voters().filter(is_asked);
+        let members =
+            voters.map(|old| self.destination.find_place(&old.name).map_or(old, |place| &place.member));
         ClusterStuck {
-            endpoints: members.iter().filter(|m| m.voter).map(|m| self.client_url(m)).collect(),
+            endpoints: members.map(|m| self.client_url(m)).collect(),
             cluster_id: self.cluster_id.clone(),
             needed: self.needed,
             new_cluster_id: Some(self.new_cluster_id.clone()),
@@ -107,7 +112,8 @@ impl RecoveryChoice<'_> {
     /// What the plan was made for: the old cluster has no quorum, and no other run recovers it. Checked before every step that
     /// stops a server or renames its data. A cluster whose data is replaced may serve.
     pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
-        let stuck = (!self.situation.replaces_data).then(|| self.still_stuck());
+        let stuck =
+            (!self.situation.replaces_data && !self.situation.ends_quorum).then(|| self.still_stuck());
         std::iter::once(self.no_other_run()).chain(stuck).collect()
     }
 
@@ -125,7 +131,7 @@ impl RecoveryChoice<'_> {
 
     /// Whether the seed is stopped already when its directory is to be moved.
     pub(super) fn is_seed_stopped(&self) -> bool {
-        self.method.needs_stopped_server() && self.source().member.id == self.seed.member.id
+        self.method.needs_stopped_server() && self.source().member.name == self.seed.member.name
     }
 
     pub(super) fn still_at_snapshot(&self) -> AnyCondition {
@@ -139,28 +145,30 @@ impl RecoveryChoice<'_> {
 
     /// No member but the seed serves as the old cluster.
     pub(super) fn others_silent(&self) -> Vec<AnyCondition> {
-        let held = self.others.iter().copied().filter(|member| self.is_joiner(member));
-        self.old_cluster_silent(held, true).into_iter().chain(self.left_out_silent()).collect()
+        let held = self.joiners.iter().chain(&self.held).map(|(member, _)| *member);
+        let urls: Vec<String> = held.flat_map(|member| self.member_urls(member)).collect();
+        let held = (!urls.is_empty())
+            .then(|| ClusterSilent { urls, cluster_id: self.cluster_id.clone(), held: true }.into());
+        held.into_iter().chain(self.left_out_silent()).collect()
     }
 
     /// No member that does not join serves as the old cluster. Those that join are held, and their directories are new.
     pub(super) fn left_out_silent(&self) -> Option<AnyCondition> {
-        self.old_cluster_silent(self.others.iter().copied().filter(|member| !self.is_joiner(member)), false)
+        let is_held = |member: &Member| self.held.iter().any(|(held, _)| held.name == member.name);
+        let left_out =
+            self.others.iter().copied().filter(|member| !self.is_joiner(member) && !is_held(member));
+        let vacated = self
+            .destination
+            .list_vacated(self.situation)
+            .flat_map(|old| old.client_urls.iter().chain(&old.peer_urls));
+        let urls: Vec<String> =
+            left_out.flat_map(|member| self.member_urls(member)).chain(vacated.cloned()).collect();
+        (!urls.is_empty())
+            .then(|| ClusterSilent { urls, cluster_id: self.cluster_id.clone(), held: false }.into())
     }
 
-    /// A new member has no id yet.
     pub(super) fn is_joiner(&self, member: &Member) -> bool {
-        self.joiners.iter().any(|(joiner, _)| joiner.id == member.id && joiner.name == member.name)
-    }
-
-    fn old_cluster_silent<'m>(
-        &self,
-        members: impl Iterator<Item = &'m Member>,
-        held: bool,
-    ) -> Option<AnyCondition> {
-        let urls: Vec<String> = members.flat_map(|member| self.member_urls(member)).collect();
-        let cluster_id = self.cluster_id.clone();
-        (!urls.is_empty()).then(|| ClusterSilent { urls, cluster_id, held }.into())
+        self.joiners.iter().any(|(joiner, _)| joiner.name == member.name)
     }
 
     pub(super) fn member_urls(&self, member: &Member) -> Vec<String> {

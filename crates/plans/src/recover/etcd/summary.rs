@@ -18,9 +18,10 @@ pub(in crate::recover) const ROLLBACK_RESTARTS: &str = "A rollback restarts";
 
 impl RecoveryChoice<'_> {
     pub(super) fn member_plan(&self, member: &Member) -> MemberPlan {
+        let member = self.destination.find_place(&member.name).map_or(member, |place| &place.member);
         let joins = self.is_joiner(member);
         let becomes = match () {
-            () if member.id == self.seed.member.id => MemberOutcome::Seed,
+            () if member.name == self.seed.member.name => MemberOutcome::Seed,
             () if joins => MemberOutcome::Rejoins,
             () => MemberOutcome::LeftOut,
         };
@@ -36,11 +37,10 @@ impl RecoveryChoice<'_> {
         }
     }
 
-    /// Members of the config file that the backup does not list, where nothing else tells the members. Their peer URLs are unknown.
+    /// Members of the config file that the backup does not list, and that cannot join.
     pub(super) fn list_unknown_members(&self) -> Vec<MemberPlan> {
         let is_listed = |name: &String| {
-            let new = self.situation.replacements.iter().map(|one| &one.new);
-            self.common.members.iter().chain(new).any(|member| member.name == *name)
+            self.common.members.iter().chain(self.destination.list_new()).any(|member| member.name == *name)
         };
         let unknown = self
             .situation
@@ -59,9 +59,17 @@ impl RecoveryChoice<'_> {
         unknown.map(describe).collect()
     }
 
+    /// Whether a new member takes its place, by its name or by their number.
+    fn is_replaced(&self, member: &Member) -> bool {
+        let is_undeclared =
+            !self.situation.sites.contains_key(&member.name) && self.situation.replacements.is_empty();
+        self.situation.replacements.iter().any(|one| one.old == member.name)
+            || is_undeclared && self.destination.list_new().next().is_some()
+    }
+
     /// `None` when another member takes its place.
     fn command_to_add(&self, member: &Member) -> Option<String> {
-        if self.situation.replacements.iter().any(|one| one.old == member.name) {
+        if self.is_replaced(member) {
             return None;
         }
         if self.seed.site.is_static_pod() {
@@ -179,7 +187,7 @@ self.bump
                 self.tool.1
             )
         });
-        if self.method != SnapshotMethod::File {
+        if self.method != SnapshotMethod::File && self.source().member.name == self.seed.member.name {
             notes.push(format!(
                 "{ROLLBACK_RESTARTS} {} on its old data. It stays unreachable until the old quorum is back.",
                 self.seed.member.label()
@@ -194,17 +202,12 @@ self.bump
             );
         }
         let left_out: Vec<String> = (self.others.iter())
-            .filter(|member| !self.is_joiner(member))
+            .filter(|member| !self.is_joiner(member) && !self.is_replaced(member))
             .map(|member| member.label())
             .collect();
-        notes.extend(self.list_unknown_members().iter().map(|member| {
-            format!(
-                "{} is in the config file, but is not known as a member of the cluster or the backup.",
-                member.name
-            )
-        }));
+        notes.extend(self.destination.describe());
         notes.extend(describe_unusable_hosts(self.situation));
-        if left_out.len() > self.situation.replacements.len() {
+        if !left_out.is_empty() {
             notes.push(format!("Not recovered: {}. {}", left_out.join(", "), self.advise_new_members()));
         }
         notes

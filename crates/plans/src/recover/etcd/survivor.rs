@@ -80,6 +80,12 @@ impl<'a> Survivor<'a> {
         self.status.map_or(on_disk, |status| status.db_size.max(on_disk)).max(in_file)
     }
 
+    /// Whether its files are worked on in a copy that is brought to this machine.
+    pub(super) fn is_fetched(&self) -> bool {
+        let needed = 2 * (self.db_bytes() + self.log_bytes() + super::MARGIN_BYTES);
+        self.site.is_some_and(|site| site.is_over_ssh() || site.lacks_room(needed) && !site.is_container())
+    }
+
     /// Bytes of its log.
     pub(super) fn log_bytes(&self) -> u64 {
         self.copy.and_then(|copy| copy.log.as_ref()).map_or(0, |log| log.bytes)
@@ -147,6 +153,10 @@ impl<'a> Survivor<'a> {
     ) -> Result<SnapshotMethod, Refusal> {
         let name = self.member.label();
         let last = self.copy.and_then(|copy| copy.log.as_ref()?.last);
+        // A learner sends no snapshot, and does not lead a copy of its log.
+        if !self.member.voter {
+            return Ok(SnapshotMethod::Cold);
+        }
         let behind = last.is_some_and(|last| last.index > self.applied_index());
         let readable = last.is_some() && self.site.is_some();
         // A certificate's user needs no login, and what need not be brought from another host is not.

@@ -197,7 +197,7 @@ async fn survey_member(
     let mut obstacles: Vec<Obstacle> = missing.iter().flat_map(Obstacle::list).collect();
     obstacles.extend(find_outdated_gossip_key(site));
     let own = BTreeMap::from([(name.clone(), site.clone())]);
-    if let Err(refusal) = check_declarations(&own, &situation.facts.common) {
+    if let Err(refusal) = check_declarations(&own, &situation.facts.common, []) {
         return (None, [obstacles, Obstacle::list(&refusal)].concat());
     }
     if let Some(dir) = stopped.wal_dir.as_deref().filter(|_| stopped.wal_unknown != site.wal_unknown) {

@@ -1,13 +1,14 @@
-//! No lost server has a place: the survivor goes on as the only voter.
+//! The destination is the source alone: it goes on as the only voter, with a copy of its files that never leaves its host.
 
+use super::listed_ids::is_server_id;
 use super::steps::ReseedSteps;
 use super::{Reseed, ReseedChoice};
+use crate::backend::DECLARED_PREFIX;
 use crate::facts::Member;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::run_path;
 use crate::plan::{AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed};
 use crate::profile::JoinMethod;
-use crate::recover::lost_members::format_assume_dead;
 use crate::site::Site;
 use crate::site::steps::{free_space, path_absent, path_exists};
 use std::path::PathBuf;
@@ -33,7 +34,7 @@ impl ReseedChoice<'_> {
     }
 
     pub(super) fn is_stopped(&self, member: &Member) -> bool {
-        self.stopped_survivor().is_some_and(|survivor| survivor.member.id == member.id)
+        self.stopped_survivor().is_some_and(|survivor| survivor.member.name == member.name)
     }
 
     /// Consul servers in containers get new addresses, so they join the lone survivor as new ones.
@@ -46,63 +47,60 @@ impl ReseedChoice<'_> {
 
     /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
     pub(super) fn appends_lock_epoch(&self) -> bool {
-        !self.is_lossless()
+        (!self.is_lossless() || self.alone.is_some() && self.survivors.len() + self.disks.len() > 1)
             && self.stopped_survivor().is_some_and(|survivor| survivor.site.raft.log_store().is_some())
+    }
+
+    /// Whether its service is on before the run.
+    pub(super) fn runs(&self, member: &Member) -> bool {
+        let site = self.situation.sites.get(&member.name);
+        site.is_some_and(|site| site.running.known() == Some(&true))
+            || self.situation.given_up.contains(&member.name)
     }
 
     /// Beside a lone survivor, the lost voters are still a quorum of the old member list.
     pub(super) fn lost_ports_closed(&self) -> Vec<AnyCondition> {
-        let lost = self.left_out.iter().filter(|member| !member.peer_urls.is_empty());
+        let is_stopped_here = |member: &Member| {
+            self.retired.iter().chain(&self.held).any(|(own, _)| own.name == member.name && self.runs(own))
+        };
+        let is_reused =
+            |member: &Member| self.joiners.iter().any(|(own, _)| own.peer_urls == member.peer_urls);
+        let lost = self.left_out.iter().copied().chain(self.destination.list_vacated(self.situation));
+        let lost = lost
+            .filter(|member| !member.peer_urls.is_empty() && !is_stopped_here(member) && !is_reused(member));
         lost.map(|member| PortsClosed { member: member.label(), addresses: member.peer_urls.clone() }.into())
             .collect()
     }
 }
 
-/// Refuses where the survivor cannot be stopped and started, or is not known to raft by an address.
-pub(super) fn choose_survivor<'a>(
+/// Refuses where the survivor has no vote or no data, or is not known to raft by an address.
+pub(super) fn check_survivor<'a>(
     chosen: &ReseedChoice<'a>,
     member: &'a Member,
+    site: &'a Site,
 ) -> Result<StoppedSurvivor<'a>, Refusal> {
     let name = member.label();
-    let refuse = |why: String, instead: &str| Refusal::new(RefusalRule::NoSite, why, instead.to_owned());
     if !member.voter {
-        return Err(refuse(
+        return Err(Refusal::new(
+            RefusalRule::NoSite,
             format!("{name} has the newest data, and no vote"),
-            "Set up a new machine at the old address of a lost voter, and add `host`, `data_dir` and `service` of that member \
-             to the config file: it starts there with this data.",
+            "Set up a new machine as a voter, and add `host`, `data_dir` and `service` of that member to the config file: it \
+             starts there with this data.",
         ));
     }
-    if chosen.survivors.len() > 1 {
-        let others = chosen.survivors.iter().filter(|other| other.id != member.id);
-        let others: Vec<String> = others.map(|other| other.label()).collect();
-        let lost = chosen.common.members.iter().filter(|other| other.id != member.id).map(Member::label);
-        let assume_dead = format_assume_dead(chosen.situation, lost.collect::<Vec<_>>().iter());
-        let others = others.join(" and ");
-        return Err(refuse(
-            format!("{} voters are left, and only one can go on alone", chosen.survivors.len()),
-            &format!(
-                "Add `host`, `data_dir` and `service` of lost members to the config file: they start there with new data. If \
-                 no machine can get their addresses, {name} goes on alone, because it has the newest data. Stop {others}, \
-                 make sure that the lost machines stay off, and run: `quorate recover run {assume_dead}`."
-            ),
-        ));
-    }
-    let site = chosen.situation.sites.get(&member.name).filter(|site| site.running.known() == Some(&true));
-    let site = site.ok_or_else(|| {
-        refuse(
-            format!("it is not known how to stop and start {name}"),
-            &chosen.situation.advise_to_declare(&member.name),
-        )
-    })?;
-    if !matches!(site.disk.known(), Some(Some(_))) || member.peer_urls.is_empty() {
-        return Err(refuse(
+    if !matches!(site.disk.known(), Some(Some(_))) || member.peer_urls.is_empty() && member.reachable {
+        return Err(Refusal::new(
+            RefusalRule::NoSite,
             format!("{} has no data of {name}", site.data_part().display()),
             "Correct `data_dir` of that member in the config file.",
         ));
     }
-    site.check_identity(member)?;
+    if !member.id.starts_with(DECLARED_PREFIX) {
+        site.check_identity(member)?;
+    }
     if site.backend.profile().members.joining == JoinMethod::ByNumber {
-        chosen.retired.iter().try_for_each(|(lost, site)| site.check_identity(lost))?;
+        let mut old = chosen.retired.iter().filter(|(lost, _)| is_server_id(&lost.id));
+        old.try_for_each(|(lost, site)| site.check_identity(lost))?;
     }
     Ok(StoppedSurvivor { member, site })
 }
@@ -111,7 +109,17 @@ impl ReseedSteps<'_> {
     /// Keeps lost servers from making the old quorum again. An empty Consul server joins as a new one. Empty ZooKeeper servers
     /// would elect each other, but do not start without `myid`.
     pub(super) fn retire_lost_servers(&mut self) {
-        for (member, site) in &self.chosen.retired {
+        let chosen = self.chosen;
+        for (member, site) in
+            chosen.retired.iter().filter(|(member, _)| chosen.runs(member)).chain(&chosen.held)
+        {
+            self.hold_server(
+                member,
+                site,
+                "With lost servers that return, it could make the old quorum again.",
+            );
+        }
+        for (member, site) in &chosen.retired {
             if site.backend.profile().members.joining == JoinMethod::ByNumber
                 && matches!(site.identity.known(), Some(Some(_)))
             {

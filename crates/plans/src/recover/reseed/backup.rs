@@ -5,8 +5,8 @@ use super::steps::ReseedSteps;
 use crate::facts::{BackendKind, FileFacts, Member, Observed};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
-use crate::profile::RestoreNeeds;
-use crate::recover::lost_members::ADVISE_TO_REPLACE;
+use crate::recover::disks::DiskContent;
+use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data};
 use crate::recover::situation::{GivenBackup, Situation};
 use crate::site::steps::path_exists;
 use jiff::{SignedDuration, Timestamp};
@@ -29,7 +29,12 @@ fn goes_further(situation: &Situation) -> bool {
 }
 
 fn check_lineage(situation: &Situation) -> Result<(), Refusal> {
-    let left = situation.facts.common.reachable_members();
+    let has_data = |member: &&Member| {
+        let site = situation.sites.get(&member.name).filter(|_| !situation.is_assumed_dead(member));
+        member.reachable
+            || site.is_some_and(|site| situation.judge_disk(&member.name, site) == DiskContent::Intact)
+    };
+    let left = situation.facts.common.members.iter().filter(has_data);
     situation
         .check_backup_continues(&left.map(|member| situation.find_member_data(member)).collect::<Vec<_>>())
 }
@@ -45,13 +50,13 @@ fn has_later_write(situation: &Situation) -> bool {
     times.any(|time| time.duration_since(taken_at) > CLOCK_DIFFERENCE)
 }
 
-/// Refuses a backup where there is newer data, or where too few servers can start.
+/// Refuses a backup where there is newer data.
 pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     let situation = chosen.situation;
     if !situation.replaces_data && goes_further(situation) {
         check_lineage(situation)?;
     }
-    if let Some(left) = chosen.survivors.first() {
+    if let Some(left) = chosen.survivors.first().or(chosen.disks.first()) {
         if is_backup_newest(situation) {
             let why =
                 format!("it is not known how to stop {}, which has older data than the backup", left.label());
@@ -60,7 +65,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
         return Err(Refusal::new(
             RefusalRule::OlderSnapshot,
             format!("{} is left, and may have newer data than the snapshot", left.label()),
-            format!("Recover from it: leave out --snapshot. {ADVISE_TO_REPLACE}"),
+            advise_to_omit_backup("To recover from it, leave out --snapshot: ").and(advise_to_replace_data()),
         ));
     }
     let without_vote = chosen.common.members.iter().find(|member| member.reachable && !member.voter);
@@ -74,25 +79,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
         }
         return Err(refuse_older_backup(&left.label(), chosen.common.backend));
     }
-    let needed = match chosen.common.backend.profile().recovery.restore_needs {
-        RestoreNeeds::OneVoter => 1,
-        RestoreNeeds::Majority => chosen.needed,
-        RestoreNeeds::AllVoters => chosen.voters,
-    };
-    let places = chosen.joiners.len();
-    if places >= needed && places > 0 {
-        return Ok(());
-    }
-    let names: Vec<String> = chosen.left_out.iter().map(|member| member.label()).collect();
-    Err(Refusal::new(
-        RefusalRule::NoSite,
-        format!(
-            "{needed} servers must start with the backup, but the hosts of {} are not known",
-            names.join(", ")
-        ),
-        "Set up new machines at the old addresses, with the same configuration and an empty data directory. Then add \
-         `host`, `data_dir` and `service` of these members to the config file.",
-    ))
+    Ok(())
 }
 
 /// A server without a vote has everything that was committed until the quorum was lost.

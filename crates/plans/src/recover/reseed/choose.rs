@@ -3,6 +3,8 @@
 use super::ReseedChoice;
 use super::backup::is_backup_newest;
 use super::liveness::check_liveness_probes;
+use crate::advice::Advice;
+use crate::facts::MembershipSource;
 use crate::facts::{CommonFacts, Member, Observed};
 use crate::plan::identify_cluster;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -10,6 +12,8 @@ use crate::plan::run_files::{FINISHED, run_path};
 use crate::profile::JoinMethod;
 use crate::quorum;
 use crate::quote::shell_join;
+use crate::recover::destination::Destination;
+use crate::recover::disks::DiskContent;
 use crate::recover::earlier_runs::UnfinishedRun;
 use crate::recover::lost_members::{
     check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members, refuse_silent_server,
@@ -19,37 +23,89 @@ use crate::recover::situation::Situation;
 use crate::site::Site;
 use crate::site::declarations::check_declarations;
 
-pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, Refusal> {
-    let common = &situation.facts.common;
+/// What has to be fenced: the members that are reported or remembered, and those of the backup that the operator has called dead.
+pub(super) fn list_old_members(situation: &Situation) -> CommonFacts {
+    let mut common = situation.facts.common.clone();
+    if situation.is_move_confirmed() {
+        for saved in situation.list_backup_members() {
+            match common.members.iter_mut().find(|member| member.name == saved.name) {
+                Some(declared) if declared.peer_urls.is_empty() => declared.peer_urls = saved.peer_urls,
+                Some(_) => {}
+                None => common.members.push(saved),
+            }
+        }
+    }
+    // A ZooKeeper server with data can have joined since quorate last saw the ensemble.
+    if matches!(common.membership.known(), Some(MembershipSource::Remembered { .. })) {
+        for name in situation.zookeeper.server_files.keys() {
+            let Some((site, id)) =
+                situation.sites.get(name).and_then(|site| Some((site, site.identity.known()?.clone()?)))
+            else {
+                continue;
+            };
+            if common.members.iter().all(|member| member.name != *name && member.id != id) {
+                let endpoint = site.addresses.endpoint.clone();
+                common.members.push(Member {
+                    id,
+                    name: name.clone(),
+                    voter: true,
+                    endpoint,
+                    ..Member::default()
+                });
+            }
+        }
+    }
+    common
+}
+
+pub(super) fn choose_members<'a>(
+    situation: &'a Situation,
+    common: &'a CommonFacts,
+    destination: &'a mut Destination,
+) -> Result<ReseedChoice<'a>, Refusal> {
     let quorum = quorum::assess_quorum(common);
     if situation.replaces_data || !quorum.state.is_serving() {
         check_host_rights(situation)?;
     }
-    check_quorum_state(situation, &quorum)?;
+    check_quorum_state(situation, common)?;
     check_hosts_answer(situation)?;
     // Before the members: while the kubelet pauses, the server that is left looks lost.
     check_liveness_probes(situation)?;
     refuse_second_run(situation)?;
-    check_declarations(&situation.sites, common)?;
+    check_declarations(&situation.sites, common, destination.list_new())?;
     let assumed = resolve_assumed_dead(situation, common)?;
     let mut survivors: Vec<&Member> =
         common.voters().filter(|member| situation.answers_with_data(member)).collect();
+    let mut disks = Vec::new();
     if situation.replaces_data {
         situation.check_all_can_stop(common, &assumed)?;
     } else {
-        check_quorum_lost(situation, &survivors, &assumed)?;
+        disks = check_quorum_lost(situation, (common, destination), &survivors)?;
     }
+    destination.check(situation)?;
     if situation.replaces_data || is_backup_newest(situation) {
         survivors.retain(|member| {
             situation.sites.get(&member.name).is_none_or(|site| site.running.known().is_none())
         });
+        disks.clear();
     }
-    let lost: Vec<&Member> = common.voters().filter(|member| !survivors.contains(member)).collect();
+    // A survivor that keeps running needs no room for a copy.
+    let keeps_running = !survivors.is_empty() && !destination.is_reshaped();
+    let sizes = survivors
+        .iter()
+        .chain(&disks)
+        .filter_map(|member| Some(situation.sites.get(&member.name)?.data_bytes()));
+    destination.leave_out_full(situation, sizes.max().filter(|_| !keeps_running).unwrap_or_default());
+    let destination = &*destination;
     let mut chosen = ReseedChoice {
         situation,
         common,
+        destination,
         cluster_id: identify_cluster(common),
         survivors,
+        disks,
+        is_rebuilt: false,
+        held: Vec::new(),
         joiners: Vec::new(),
         left_out: Vec::new(),
         retired: Vec::new(),
@@ -59,33 +115,54 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
         alone: None,
         restarted: None,
     };
-    for member in lost {
-        match situation.sites.get(&member.name).filter(|site| site.running.known().is_some()) {
-            Some(site) => chosen.joiners.push((member, site)),
-            None => chosen.left_out.push(member),
+    for member in common.voters() {
+        let is_left = chosen.survivors.contains(&member);
+        let site = situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
+        match (destination.find_place(&member.name), site) {
+            (Some(place), Some(site)) if !is_left => chosen.joiners.push((&place.member, site)),
+            (None, Some(site)) => {
+                chosen.held.push((member, site));
+                chosen.left_out.push(member);
+            }
+            (None, None) if !is_left => chosen.left_out.push(member),
+            _ => {}
         }
     }
     Ok(chosen)
 }
 
-fn check_quorum_lost(
+/// Returns the silent voters whose files can be the source.
+fn check_quorum_lost<'a>(
     situation: &Situation,
-    survivors: &[&Member],
-    assumed: &[&Member],
-) -> Result<(), Refusal> {
-    let common = &situation.facts.common;
-    if quorum::have_quorum(common, survivors.iter().copied()) {
+    (common, destination): (&'a CommonFacts, &Destination),
+    survivors: &[&'a Member],
+) -> Result<Vec<&'a Member>, Refusal> {
+    let find_site =
+        |member: &Member| situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
+    let judge = |member: &Member| Some(situation.judge_disk(&member.name, find_site(member)?));
+    let can_vote =
+        |member: &&Member| !destination.has_moved(member) && !find_site(member).is_some_and(Site::is_full);
+    if quorum::have_quorum(common, survivors.iter().copied().filter(can_vote)) {
         return Err(refuse_running_majority(common, survivors.len()));
     }
-    if survivors.is_empty() && situation.files_backup.is_none() && find_observers(common).next().is_none() {
-        let runs = |site: &&Site| site.running.known() == Some(&true);
-        let starting = common.voters().find_map(|member| {
-            let site = situation.sites.get(&member.name).filter(runs)?;
-            Some(refuse_silent_server(&member.label(), Some(site)))
-        });
-        return Err(starting.unwrap_or_else(|| refuse_no_survivor(common)));
+    let silent = || common.voters().filter(|member| !member.reachable);
+    let may_start = |member: &&Member| {
+        !situation.is_assumed_dead(member)
+            && matches!(judge(member), Some(DiskContent::Intact | DiskContent::Unread(_)))
+    };
+    let able = survivors.iter().copied().chain(silent().filter(may_start)).filter(can_vote);
+    let enough = quorum::have_quorum(common, able) && !situation.ends_quorum && !situation.replaces_run;
+    check_lost_members(situation, destination, silent(), enough)?;
+    let (named, unnamed): (Vec<&Member>, Vec<&Member>) = silent()
+        .filter(|member| judge(member) == Some(DiskContent::Intact))
+        .partition(|member| situation.is_assumed_dead(member));
+    let has_other_source =
+        !survivors.is_empty() || situation.files_backup.is_some() || find_observers(common).next().is_some();
+    match (unnamed.is_empty(), has_other_source) {
+        (true, false) if named.is_empty() => Err(refuse_no_survivor(situation, common)),
+        (true, false) => Ok(named),
+        _ => Ok(unnamed),
     }
-    check_lost_members(situation, common.voters().filter(|member| !member.reachable), assumed)
 }
 
 /// Observers of ZooKeeper that are left: they have everything that was committed, and no vote.
@@ -94,38 +171,46 @@ pub(super) fn find_observers(common: &CommonFacts) -> impl Iterator<Item = &Memb
     common.members.iter().filter(is_observer).filter(|_| common.backend.profile().recovery.can_use_observers)
 }
 
-/// A member that does not answer must be shown to be stopped. One whose data is left only has to be started.
+/// A member that does not answer must be shown to be stopped. `enough`: those whose data is left only have to be started.
 fn check_lost_members<'a>(
     situation: &Situation,
+    destination: &Destination,
     lost: impl Iterator<Item = &'a Member>,
-    assumed: &[&Member],
+    enough: bool,
 ) -> Result<(), Refusal> {
     let mut unproven = Vec::new();
     let mut startable = Vec::new();
     let mut waiting = Vec::new();
     for member in lost {
         let name = member.label();
-        let site = situation.sites.get(&member.name);
-        let is_assumed = assumed.iter().any(|dead| dead.id == member.id);
-        match site.map(|site| (site, &site.running)) {
-            Some((site, Observed::Known(true))) => waiting.push(Err(refuse_silent_server(&name, Some(site)))),
-            Some((site, _)) if !is_assumed && site.about_to_start_s.is_some() => {
-                let booted_s = site.about_to_start_s.unwrap_or_default();
-                waiting.push(Err(refuse_starting_server(&name, site, booted_s)));
+        let is_assumed = situation.is_assumed_dead(member);
+        let Some(site) = situation.sites.get(&member.name) else {
+            unproven.extend((!is_assumed).then(|| (name, situation.explain_no_site(&member.name))));
+            continue;
+        };
+        let content = situation.judge_disk(&member.name, site);
+        // Why its server cannot take part, whatever its process does.
+        let is_explained = situation.ends_quorum
+            || situation.replaces_run
+            || destination.has_moved(member)
+            || site.is_full()
+            || matches!(content, DiskContent::Damaged(_)) && (is_assumed || site.has_process != Some(true))
+            || site.is_in_crash_loop() && (is_assumed || !enough);
+        match (&site.running, content) {
+            (Observed::Known(true), _) if !is_explained => {
+                waiting.push(Err(refuse_silent_server(situation, &name, Some(site))))
             }
-            Some(_) if !is_assumed && situation.zookeeper.other_histories.contains(&member.name) => {
-                return Err(refuse_other_history(&name));
+            _ if is_assumed => {}
+            _ if let Some(booted_s) = site.about_to_start_s.filter(|_| !is_explained) => {
+                waiting.push(Err(refuse_starting_server(situation, &name, (site, booted_s))));
             }
-            Some((site, Observed::Known(false))) if !is_assumed => match &site.disk {
-                Observed::Known(Some(disk)) if disk.db_bytes > 0 => {
-                    startable.push((name, disk.copy.reason().map(str::to_owned)));
-                }
-                Observed::Known(_) => {}
-                Observed::Unknown(why) => startable.push((name, Some(why.clone()))),
-            },
-            Some((_, Observed::Unknown(why))) if !is_assumed => unproven.push((name, why.clone())),
-            None if !is_assumed => unproven.push((name, situation.explain_no_site(&member.name))),
-            _ => {}
+            _ if situation.zookeeper.other_histories.contains(&member.name) => {
+                return Err(refuse_other_history(situation, &name));
+            }
+            (Observed::Unknown(why), _) => unproven.push((name, why.clone())),
+            (_, DiskContent::Intact) if enough && !site.is_full() => startable.push((name, None)),
+            (_, DiskContent::Unread(why)) => startable.push((name, Some(why))),
+            (_, DiskContent::Intact | DiskContent::Empty | DiskContent::Damaged(_)) => {}
         }
     }
     // These may bring the quorum back, so nobody is asked to call the others dead.
@@ -133,15 +218,15 @@ fn check_lost_members<'a>(
     if unproven.is_empty() { Ok(()) } else { Err(refuse_unproven_members(situation, &unproven)) }
 }
 
-fn refuse_other_history(name: &str) -> Refusal {
+fn refuse_other_history(situation: &Situation, name: &String) -> Refusal {
+    let words = String::from(
+        "Do not start it now: one side would overwrite the other. To continue with its data, stop the other servers, rename their \
+         directories `version-2`, and make a new plan. To continue with their data: ",
+    );
     Refusal::new(
         RefusalRule::Undecided,
         format!("{name} is stopped, and has the data from before the other servers started empty"),
-        format!(
-            "Do not start it now: one side would overwrite the other. To continue with its data, stop the other servers, \
-             rename their directories `version-2`, start {name}, and make a new plan. To continue with their data, add \
-             `--assume-dead={name}`."
-        ),
+        Advice::offer(words, situation.repeat_with_dead([name])).say("."),
     )
 }
 
@@ -197,18 +282,23 @@ fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
     )
 }
 
-fn refuse_no_survivor(common: &CommonFacts) -> Refusal {
-    let name = common.backend.name();
+fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {
+    let damaged = situation.sites.iter().find_map(|(name, site)| match situation.judge_disk(name, site) {
+        DiskContent::Damaged(why) => {
+            Some(format!("the files of {name} are damaged, and no other voter is left: {why}"))
+        }
+        DiskContent::Empty | DiskContent::Unread(_) | DiskContent::Intact => None,
+    });
+    let is_empty = !situation.given_up.is_empty() || common.voters().any(|voter| voter.reachable);
+    let why = if is_empty {
+        "no voter that runs has data"
+    } else {
+        "no voter answers, and no disk with data was found"
+    };
     Refusal::new(
         RefusalRule::NoSurvivor,
-        if common.voters().any(|voter| voter.reachable) {
-            "no voter that answers has data"
-        } else {
-            "no voter answers"
-        },
-        format!(
-            "Start every server that still has its data: one that runs is enough. If none has, use a backup: \
-             `quorate runbook show {name}-stuck-quorum`."
-        ),
+        damaged.unwrap_or(why.to_owned()),
+        "If a disk is left, add `host`, `data_dir` and `service` of its member to the config file. If not, use a backup: \
+         `--snapshot FILE`.",
     )
 }

@@ -1,12 +1,13 @@
 //! What only Consul needs: an empty server with the node id of the lost one gets its data from the leader. It can vote at
 //! once, because raft knows it by its id.
 
-use super::consul_backup::{RestoredData, choose_restored_data};
+use super::consul_backup::{RestoredData, choose_node_ids, choose_restored_data};
+use super::consul_copies::CopiedLog;
 use super::steps::{ReseedSteps, quorum_serves};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{ConsulFacts, Member};
 use crate::format::consul::{LAST_SEEN_FILE, format_last_seen};
-use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::refusal::Refusal;
 use crate::plan::{
     AnyCondition, AnyOperation, InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, MemberDirs, Ownership,
     Phase, Position, SaveBackup, StartAlone, Step, WriteFile,
@@ -34,55 +35,74 @@ pub(super) struct SentData<'a> {
     pub(super) sends_snapshot: bool,
     /// Where the data is from, if no server is left.
     pub(super) restored: Option<RestoredData<'a>>,
+    /// Set if every server gets a copy of the files of the source.
+    copied: Option<CopiedLog<'a>>,
 }
 
-pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<SentData<'a>, Refusal> {
-    let facts = chosen.situation.facts.native.consul();
-    let facts = facts.ok_or_else(|| refuse_undecided("these facts are not from Consul"))?;
+/// Where the log of a server ends by its own report, and whether it sends a snapshot without a leader.
+fn read_report(facts: &ConsulFacts, member: &Member) -> Option<(Position, bool)> {
+    let raft = facts.members.iter().find(|native| native.id == member.id)?.raft.known()?;
+    // One that never heard of a leader was restarted since.
+    Some((Position { term: raft.last_log_term, index: raft.last_log_index }, raft.last_contact_ms.is_some()))
+}
+
+fn find_facts<'a>(chosen: &ReseedChoice<'a>) -> Result<&'a ConsulFacts, Refusal> {
+    chosen.situation.facts.native.consul().ok_or_else(|| refuse_undecided("these facts are not from Consul"))
+}
+
+/// The server with the newest log, and among equals one that runs. `None` for a backup.
+pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a Member>, Refusal> {
+    if chosen.situation.files_backup.is_some() {
+        return Ok(None);
+    }
+    let facts = find_facts(chosen)?;
+    let all: Vec<&Member> = chosen.survivors.iter().chain(&chosen.disks).copied().collect();
+    let find_end = |member: &Member| {
+        read_report(facts, member).map(|(end, _)| end).or(chosen.situation.find_position(&member.name))
+    };
+    let ranked = all.iter().filter_map(|member| Some((find_end(member)?, *member)));
+    match (ranked.min_by_key(|(end, _)| Reverse(*end)), all.as_slice()) {
+        (Some((_, source)), _) => Ok(Some(source)),
+        // With access control it tells nothing until there is a leader.
+        (None, [only]) => Ok(Some(only)),
+        (None, _) => Err(refuse_undecided("the survivors do not report the end of their logs")),
+    }
+}
+
+pub(super) fn choose_data<'a>(
+    chosen: &ReseedChoice<'a>,
+    source: Option<&'a Member>,
+) -> Result<SentData<'a>, Refusal> {
+    let (situation, facts) = (chosen.situation, find_facts(chosen)?);
     super::consul_guards::check_servers(chosen, facts)?;
-    if let Some(backup) = &chosen.situation.files_backup {
-        let source = chosen.joiners[0].0;
-        let position = backup.position();
+    if let Some(backup) = &situation.files_backup {
         let restored = choose_restored_data(chosen, backup)?;
         return Ok(SentData {
-            source,
-            position,
+            source: chosen.joiners[0].0,
+            position: backup.position(),
             end: Some(Position { term: restored.term, index: restored.index }),
             term: restored.term,
             facts,
             sends_snapshot: false,
             restored: Some(restored),
+            copied: None,
         });
     }
-    let log_end = |member: &Member| {
-        let native = facts.members.iter().find(|native| native.id == member.id)?;
-        let raft = native.raft.known()?;
-        // One that never heard of a leader was restarted since.
-        Some(((raft.last_log_term, raft.last_log_index), raft.last_contact_ms.is_some()))
-    };
-    let ranked = chosen.survivors.iter().filter_map(|member| Some((log_end(member)?, *member)));
-    let best = ranked.min_by_key(|((end, _), _)| Reverse(*end));
-    let (position, sends_snapshot, source) = match (best, chosen.survivors.as_slice()) {
-        (Some((((_, index), sends), source)), _) => (format!("index {index}"), sends, source),
-        // With access control it tells nothing until there is a leader.
-        (None, [only]) => ("the end of its log".to_owned(), false, *only),
-        (None, _) => return Err(refuse_undecided("the survivors do not report the end of their logs")),
-    };
-    if let Some((member, _)) = chosen.joiners.iter().find(|(member, _)| !is_node_id(&member.id)) {
-        return Err(Refusal::new(
-            RefusalRule::Undecided,
-            format!("the node id of {} is not known", member.label()),
-            "Let the server that is left go on as the only voter: add --alone.",
-        ));
-    }
-    let copies = &chosen.situation.copies;
-    let reported = log_end(source).map(|((term, index), _)| Position { term, index });
+    let source = source.ok_or_else(|| refuse_undecided("no server has data"))?;
+    let report = read_report(facts, source);
     let end =
-        copies.get(&source.name).and_then(|copy| copy.position).max(reported).filter(|end| end.index > 0);
+        situation.find_position(&source.name).max(report.map(|(end, _)| end)).filter(|end| end.index > 0);
+    let shown = report.map(|(end, _)| end).or(end.filter(|_| !source.reachable));
+    let position = shown.map_or("the end of its log".to_owned(), |end| format!("index {}", end.index));
+    let site = situation.sites.get(&source.name).filter(|_| chosen.is_rebuilt);
+    let copied = site.map(|site| CopiedLog { site, node_ids: choose_node_ids(chosen, &[]) });
     let terms = facts.members.iter().filter_map(|native| Some(native.raft.known()?.term));
-    let seen = terms.chain(copies.values().filter_map(|copy| Some(copy.position?.term))).max();
-    let term = chosen.situation.plan_term(seen.unwrap_or_default());
-    Ok(SentData { source, position, end, term, facts, sends_snapshot, restored: None })
+    let seen = terms.chain(situation.copies.values().filter_map(|copy| Some(copy.position?.term))).max();
+    let term = situation.plan_term(seen.unwrap_or_default());
+    // It would have to write the snapshot to its disk first.
+    let is_full = situation.sites.get(&source.name).is_some_and(|site| site.lacks_room(site.data_bytes()));
+    let sends_snapshot = report.is_some_and(|(_, sends)| sends) && !(is_full && chosen.is_rebuilt);
+    Ok(SentData { source, position, end, term, facts, sends_snapshot, restored: None, copied })
 }
 
 impl SentData<'_> {
@@ -97,14 +117,14 @@ impl SentData<'_> {
             return vec![start];
         }
         let mut notes = vec![self.describe_uncommitted_entries()];
-        if is_alone && leaves_out {
+        if (is_alone || self.copied.is_some()) && leaves_out {
             notes.push(
                 "First detach the disks of lost servers that quorate cannot reach. If a majority starts again, they serve old \
                  data, and can overwrite the survivor's. A new gossip key does not prevent that. Sessions and locks of the lost \
                  servers end."
                     .to_owned(),
             );
-        } else if !is_alone {
+        } else if !is_alone && self.copied.is_none() {
             notes.push(
                 "Lost servers start empty, at their old addresses and with their old node ids.".to_owned(),
             );
@@ -113,7 +133,7 @@ impl SentData<'_> {
                 self.term
             ));
         }
-        if !self.sends_snapshot {
+        if !self.sends_snapshot && self.source.reachable && self.copied.is_none() {
             notes.push(format!(
                 "{} was restarted since the quorum was lost, and sends no snapshot before there is a leader.",
                 self.source.label()
@@ -211,6 +231,16 @@ impl<'a> Reseed<'a> for SentData<'a> {
             Some(restored) => list.unpack_backup(restored),
             None => list.save_stale_snapshot(self),
         }
+        // A snapshot covers the entries on which a start with peers.json crashes.
+        if let Some(copied) = self.copied.as_ref().filter(|_| !self.sends_snapshot) {
+            list.require_replayable(copied);
+        }
+    }
+
+    fn take_stopped_data(&self, list: &mut ReseedSteps<'_>) {
+        if let Some(copied) = &self.copied {
+            list.fetch_log(self, copied);
+        }
     }
 
     fn prepare_server(&self, list: &mut ReseedSteps<'_>, member: &Member, site: &Site) {
@@ -227,8 +257,15 @@ impl<'a> Reseed<'a> for SentData<'a> {
             host: site.host.clone(),
             service: site.service.clone(),
             raft_dir: site.data_part(),
-            node_id: member.id.clone(),
-            address: member.peer_urls.concat(),
+            node_id: site
+                .identity
+                .known()
+                .cloned()
+                .flatten()
+                .filter(|_| !is_node_id(&member.id))
+                .unwrap_or_else(|| member.id.clone()),
+            // A lone voter corrects its address.
+            address: member.peer_urls.first().cloned().unwrap_or_else(|| "0.0.0.0:1".to_owned()),
             owner: chosen.owner_at(site),
         }
         .into()
@@ -252,7 +289,11 @@ impl<'a> Reseed<'a> for SentData<'a> {
 
     fn count_first_joiners(&self, chosen: &ReseedChoice<'_>) -> usize {
         // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
-        if self.restored.is_none() { chosen.first_joiners() } else { chosen.joiners.len() }
+        if self.restored.is_none() && self.copied.is_none() {
+            chosen.first_joiners()
+        } else {
+            chosen.joiners.len()
+        }
     }
 
     fn joins_in_own_step(&self, member: &Member) -> bool {
@@ -262,6 +303,9 @@ impl<'a> Reseed<'a> for SentData<'a> {
     fn join(&self, list: &mut ReseedSteps<'_>, member: &Member, voters: Option<usize>) {
         if list.chosen.alone.is_some() {
             return;
+        }
+        if list.chosen.is_rebuilt {
+            return list.introduce_server(member, self);
         }
         if voters.is_none() && self.restored.is_none() {
             list.require(list.chosen.only_survivors_can_lead());
@@ -275,7 +319,7 @@ impl<'a> Reseed<'a> for SentData<'a> {
 
     fn describe_lock_step(&self, chosen: &ReseedChoice<'_>) -> Option<(&'static str, &'static str)> {
         match self.restored {
-            None if chosen.appends_lock_epoch() => Some((
+            None if chosen.appends_lock_epoch() || self.copied.is_some() => Some((
                 "Wait for a leader, and end the locks of quorate",
                 "Their holders have the old epoch of fencing tokens.",
             )),
@@ -311,14 +355,37 @@ impl ReseedSteps<'_> {
     }
 
     pub(super) fn prepare_consul_server(&mut self, member: &Member, site: &Site, data: &SentData<'_>) {
-        let restored = data.restored.as_ref();
+        let restored = data.restored.as_ref().map(|restored| &restored.node_ids);
+        let node_ids = restored.or(data.copied.as_ref().map(|copied| &copied.node_ids));
         self.write_node_id(
             member,
             site,
-            restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
+            node_ids.map_or(&member.id, |ids| &ids[&member.name]),
             self.chosen.owner_at(site),
         );
-        self.make_consul_dir(member, site, data);
+        match &data.copied {
+            Some(copied) => {
+                self.write_last_seen(member, site);
+                self.send_log(member, site, copied);
+            }
+            None => self.make_consul_dir(member, site, data),
+        }
+    }
+
+    /// In a rebuilt cluster, `retry_join` may have only old addresses.
+    fn introduce_server(&mut self, member: &Member, data: &SentData<'_>) {
+        let chosen = self.chosen;
+        let is_first = chosen.joiners.first().is_some_and(|(first, _)| first.name == member.name);
+        let Some(address) = chosen.find_gossip_address(member).filter(|_| !is_first) else { return };
+        let (name, through) = (member.label(), chosen.find_first_url(data));
+        let alive = InGossip { through: through.clone(), address: address.clone() };
+        let join = JoinGossip { through, address: address.clone() };
+        self.steps.add(&format!("join-{name}"), Phase::Start, LOCAL_HOST, join, |step| {
+            step.what = format!("Tell the first server the address of {name}, {address}");
+            step.why = "Its `retry_join` may have only old addresses.".into();
+            step.effect = vec![alive.into()];
+            step.settle_s = JOIN_TIMEOUT_S;
+        });
     }
 
     pub(super) fn make_consul_dir(&mut self, member: &Member, site: &Site, data: &SentData<'_>) {

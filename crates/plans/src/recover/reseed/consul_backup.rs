@@ -2,7 +2,7 @@
 
 use super::ReseedChoice;
 use super::steps::ReseedSteps;
-use crate::facts::{ConsulSnapshot, FileFacts, Member};
+use crate::facts::{ConsulSnapshot, ConsulStoredServer, FileFacts, Member};
 use crate::site::joining::is_node_id;
 
 use crate::format::sha256::Sha256;
@@ -42,15 +42,7 @@ pub(super) fn choose_restored_data<'a>(
     let last = snapshot.index.unwrap_or_default();
     let jump = chosen.situation.plan_jump(last, WRITES_PER_SECOND, chosen.situation.bump);
     let term = chosen.situation.plan_term(snapshot.term.unwrap_or_default());
-    let mut node_ids = BTreeMap::new();
-    for (member, site) in &chosen.joiners {
-        let id =
-            list_known_ids(member, site, snapshot).find(|id| !node_ids.values().any(|taken| taken == id));
-        node_ids.insert(
-            member.name.clone(),
-            id.unwrap_or_else(|| derive_node_id(&chosen.situation.token, member)),
-        );
-    }
+    let node_ids = choose_node_ids(chosen, &snapshot.servers);
     // The backup can contain any epoch of fencing tokens up to its own time.
     let taken_at = snapshot.taken_at.as_ref().and_then(|text| text.parse::<Timestamp>().ok());
     let is_clock_behind = !jump.is_sufficient || taken_at.is_some_and(|taken| taken > chosen.situation.now);
@@ -58,10 +50,30 @@ pub(super) fn choose_restored_data<'a>(
     Ok(RestoredData { backup, snapshot, index, term, is_clock_behind, node_ids })
 }
 
+/// By name of the member. `saved`: the servers of a backup.
+pub(super) fn choose_node_ids(
+    chosen: &ReseedChoice<'_>,
+    saved: &[ConsulStoredServer],
+) -> BTreeMap<String, String> {
+    let mut node_ids = BTreeMap::new();
+    for (member, site) in &chosen.joiners {
+        let id = list_known_ids(member, site, saved).find(|id| !node_ids.values().any(|taken| taken == id));
+        node_ids.insert(
+            member.name.clone(),
+            id.unwrap_or_else(|| derive_node_id(&chosen.situation.token, member)),
+        );
+    }
+    node_ids
+}
+
 /// The best first. A configured id cannot be changed. The restored catalog reserves each name for the id that it had.
-fn list_known_ids(member: &Member, site: &Site, snapshot: &ConsulSnapshot) -> impl Iterator<Item = String> {
+fn list_known_ids(
+    member: &Member,
+    site: &Site,
+    saved: &[ConsulStoredServer],
+) -> impl Iterator<Item = String> {
     let configured = site.consul.setup.as_ref().and_then(|setup| setup.node_id.clone());
-    let in_backup = snapshot.servers.iter().find(|server| server.name.as_ref() == Some(&member.name));
+    let in_backup = saved.iter().find(|server| server.name.as_ref() == Some(&member.name));
     let on_disk = site.identity.known().cloned().flatten();
     let ids = [configured, Some(member.id.clone()), in_backup.map(|server| server.id.clone()), on_disk];
     ids.into_iter().flatten().filter(|id| is_node_id(id)).map(|id| id.to_ascii_lowercase())
@@ -85,14 +97,6 @@ impl ReseedSteps<'_> {
     pub(super) fn unpack_backup(&mut self, data: &RestoredData<'_>) {
         let c = self.chosen;
         let to = self.unpacked_path(data);
-        // Servers look each other up by id in the gossip pool, and the leader corrects the addresses. Those in the backup are
-        // never used: they may belong to a cluster that still serves.
-        let voters = c.joiners.iter().zip(1..).map(|((member, site), port)| {
-            // The next container to start may get the address of another one.
-            let address = member.peer_urls.first().filter(|_| !site.is_container());
-            let address = address.cloned().unwrap_or_else(|| format!("0.0.0.0:{port}"));
-            (data.node_ids[&member.name].clone(), address)
-        });
         let from = self.extract_backup(data.backup);
         let unpack = UnpackBackup {
             from: from.clone(),
@@ -100,7 +104,7 @@ impl ReseedSteps<'_> {
             to: to.clone(),
             index: data.index,
             term: data.term,
-            voters: voters.collect(),
+            voters: c.list_voters(&data.node_ids),
             lock_epoch: c.situation.next_lock_epoch(),
         };
         self.steps.add("unpack-backup", Phase::Evidence, LOCAL_HOST, unpack, |step| {

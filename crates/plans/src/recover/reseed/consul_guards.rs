@@ -10,19 +10,31 @@ use crate::site::joining::{check_can_join, refuse_start};
 
 pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
     check_bootstrap(chosen, facts)?;
-    for survivor in chosen.survivors.iter().filter_map(|member| chosen.situation.sites.get(&member.name)) {
-        check_no_peers_file(survivor)?;
+    for survivor in chosen
+        .survivors
+        .iter()
+        .chain(&chosen.disks)
+        .filter_map(|member| chosen.situation.sites.get(&member.name))
+    {
+        if !chosen.is_rebuilt {
+            check_no_peers_file(survivor)?;
+        }
         for (member, site) in &chosen.joiners {
-            check_can_join(member, site, survivor)?;
+            // In a rebuilt cluster, raft gets the node id that the server has.
+            let id = if chosen.is_rebuilt { String::new() } else { member.id.clone() };
+            check_can_join(&Member { id, ..(*member).clone() }, site, survivor)?;
         }
     }
     if let Some(FileFacts::Consul(files)) = chosen.situation.files_backup.as_ref().map(|backup| &backup.files)
         && let Some(snapshot) = &files.snapshot
     {
         chosen.joiners.iter().try_for_each(|(member, site)| check_record_types(member, site, snapshot))?;
-        check_servers_meet(chosen)?;
     }
-    Ok(())
+    if chosen.is_rebuilt || chosen.situation.files_backup.is_some() {
+        check_servers_meet(chosen)
+    } else {
+        Ok(())
+    }
 }
 
 /// Refuses a server that makes a cluster of its own when it starts without data: it would lead the survivor with an empty
@@ -34,7 +46,11 @@ fn check_bootstrap(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(),
         site.consul.setup.as_ref().map_or_else(|| was_alone(member), |setup| setup.bootstraps_alone)
     });
     // With a backup, one may make the cluster that the others join.
-    let first = if chosen.situation.files_backup.is_some() { alone.nth(1) } else { alone.next() };
+    let first = if chosen.situation.files_backup.is_some() || chosen.is_rebuilt {
+        alone.nth(1)
+    } else {
+        alone.next()
+    };
     let Some((member, site)) = first else { return Ok(()) };
     Err(Refusal::new(
         RefusalRule::CannotStart,
@@ -54,7 +70,9 @@ fn check_bootstrap(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(),
 /// Servers that start from a backup elect a leader by their raft addresses, but forward requests only to a leader that gossip knows.
 fn check_servers_meet(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     let joins_nobody = |site: &Site| site.consul.setup.as_ref().is_some_and(|setup| setup.joins_nobody);
-    let alone = chosen.joiners.iter().filter(|(_, site)| joins_nobody(site));
+    let alone = chosen.joiners.iter().filter(|(member, site)| {
+        joins_nobody(site) && !(chosen.is_rebuilt && chosen.find_gossip_address(member).is_some())
+    });
     let names: Vec<String> = alone.map(|(member, _)| member.label()).collect();
     // The others can join one such server.
     if names.len() < 2 {

@@ -18,7 +18,7 @@ impl<'a> ReseedChoice<'a> {
     ) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
         let asked = self.situation.consul.restart_survivor;
         let is_wanted = asked.unwrap_or(self.situation.consul.can_repeat_tokens != Some(false));
-        if !is_wanted || !self.sets_tokens_back(data) || self.alone.is_some() {
+        if !is_wanted || !self.sets_tokens_back(data) || self.alone.is_some() || self.is_rebuilt {
             return Ok(None);
         }
         match self.find_restartable(data.source()) {
@@ -32,7 +32,9 @@ impl<'a> ReseedChoice<'a> {
     }
 
     pub(super) fn find_survivor_risk(&self, data: &dyn Reseed<'_>) -> Option<TokenRisk> {
-        let is_safe = self.situation.consul.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
+        let is_safe = self.situation.consul.can_repeat_tokens == Some(false)
+            || self.appends_lock_epoch()
+            || self.is_rebuilt;
         if is_safe || !self.sets_tokens_back(data) {
             return None;
         }

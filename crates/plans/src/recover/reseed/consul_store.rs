@@ -18,6 +18,10 @@ impl ReseedChoice<'_> {
         if site.backend != BackendKind::Consul {
             return None;
         }
+        // A copy has the store of its source, and no server is asked to open another.
+        if self.is_rebuilt && self.situation.files_backup.is_none() {
+            return Some(ConsulLogStore::BoltDb);
+        }
         let setup = site.consul.setup.as_ref();
         if let Some(store) = setup.and_then(|setup| setup.log_store).or(site.raft.log_store()) {
             return Some(store);

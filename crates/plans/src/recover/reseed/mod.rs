@@ -1,33 +1,39 @@
-//! Recovery of ZooKeeper and Consul: the cluster goes on as the same one. Its survivors keep their data. Servers of lost
-//! members start with new data in their old places, until there is a quorum again. Pure: the same situation always gives
-//! the same plan.
+//! Recovery of ZooKeeper, Consul and Vault: the cluster goes on as the same one. Pure: the same situation always gives the same plan.
+//!
+//! Where the old member list still describes the destination, the survivors keep running, and the lost servers start with new data
+//! in their old places. Otherwise the cluster is rebuilt (`shape.rs`): every server stops, and starts with a copy of the source and
+//! a new member list.
 
 mod alone;
 mod backup;
 mod choose;
 mod consul;
 mod consul_backup;
+mod consul_copies;
 mod consul_guards;
 mod consul_restart;
 mod consul_store;
 mod listed_ids;
 mod liveness;
 mod rollback;
+mod shape;
 mod steps;
 mod system;
 #[cfg(test)]
 mod tests;
 mod vault;
 mod zookeeper;
-mod zookeeper_alone;
+mod zookeeper_lists;
 mod zookeeper_guards;
 mod zookeeper_login;
 
 pub(super) use rollback::ROLLBACK_NOTES;
 
+use super::destination::Destination;
 use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
 use super::situation::Situation;
 use super::token_risk::TokenRisk;
+use crate::facts::BackendKind;
 use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::Refusal;
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
@@ -40,24 +46,33 @@ use system::Reseed;
 
 /// Plans the recovery of a cluster that lost its quorum, or says why there is none to be made.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
-    let mut chosen = choose_members(situation)?;
+    let situation = &situation.without_empty_members()?;
+    let mut common = choose::list_old_members(situation);
+    let mut destination = situation.find_destination(&mut common);
+    let mut chosen = choose_members(situation, &common, &mut destination)?;
     if situation.files_backup.is_some() {
         backup::check_backup(&chosen)?;
     }
-    if chosen.common.backend.profile().members.starts_sealed {
-        return vault::plan_recovery(chosen);
-    }
-    let goes_alone = situation.alone || chosen.joiners.len() < chosen.first_joiners();
-    if goes_alone {
-        chosen.retired = std::mem::take(&mut chosen.joiners);
-        chosen.left_out.extend(chosen.retired.iter().map(|(member, _)| *member));
-    }
-    let data = system::choose_data(&chosen)?;
+    chosen.check_original_is_left_alone()?;
+    let data: Box<dyn Reseed<'_>> = match common.backend {
+        BackendKind::Vault => return vault::plan_recovery(chosen),
+        BackendKind::Consul => {
+            let source = consul::choose_source(&chosen)?;
+            chosen.choose_shape(source)?;
+            Box::new(consul::choose_data(&chosen, source)?)
+        }
+        BackendKind::Zookeeper => {
+            let source = zookeeper::choose_source(&chosen)?;
+            chosen.choose_shape(source)?;
+            Box::new(zookeeper::choose_data(&chosen, source)?)
+        }
+        BackendKind::Etcd => {
+            return Err(Refusal::unsupported("lost members of etcd cannot start in their old places"));
+        }
+    };
     let data = data.as_ref();
-    if goes_alone {
-        let survivor = alone::choose_survivor(&chosen, data.source())?;
+    if let Some(survivor) = chosen.alone {
         data.check_alone(&chosen, survivor)?;
-        chosen.alone = Some(survivor);
     }
     crate::site::startable::check_startable(chosen.joiners.iter().copied(), chosen.common)?;
     zookeeper_login::check_login(situation)?;
@@ -69,8 +84,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let mut plan = situation.new_plan(id, id, loss, steps);
     plan.source = Some(data.describe_source());
     plan.rollback_limit = Some(chosen.describe_rollback(data).into());
-    let members = chosen.common.members.iter().map(|member| chosen.member_plan(member)).collect();
-    let statements = describe_assumed_dead(&chosen.assumed);
+    let members = chosen.list_all_members().map(|member| chosen.member_plan(member)).collect();
+    let statements = describe_assumed_dead(situation, &chosen.assumed);
     let kept = data.list_kept_entries();
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(data), ..plan };
     if chosen.involves_wal() {
@@ -87,11 +102,19 @@ pub(super) const SURVIVORS_RUN: &str = "The survivors keep running.";
 /// Who is left, and who gets new data.
 struct ReseedChoice<'a> {
     situation: &'a Situation,
+    /// The old cluster.
     common: &'a CommonFacts,
+    destination: &'a Destination,
     /// Hex id of the cluster; made of the member list where the system has none.
     cluster_id: String,
     /// Voters that answer.
     survivors: Vec<&'a Member>,
+    /// Voters that do not answer, and whose files can be the source.
+    disks: Vec<&'a Member>,
+    /// Whether every server of the destination stops, and is among the joiners.
+    is_rebuilt: bool,
+    /// Members that are no part of the destination, and that are only stopped. Their disks may be full.
+    held: Vec<(&'a Member, &'a Site)>,
     /// Lost voters whose servers start with new data, in this order.
     joiners: Vec<(&'a Member, &'a Site)>,
     /// Lost voters that are left out.
@@ -123,13 +146,14 @@ impl ReseedChoice<'_> {
     fn count_survivors_with_data(&self) -> usize {
         // Raft writes the first member list in term 1.
         let first_term = u64::from(self.common.backend.profile().consensus == Consensus::Raft);
+        let is_sound = |member: &&&Member| !self.situation.zookeeper.unproven_logs.contains(&member.name);
         let has_data = |member: &&&Member| {
             let on_disk = self.situation.copies.get(&member.name).and_then(|copy| copy.position);
             let native = self.situation.facts.native.consul().and_then(|facts| facts.find_member(&member.id));
             let reported = native.and_then(|native| native.raft.known()).map(|raft| raft.last_log_term);
             on_disk.map(|end| end.term).max(reported).is_none_or(|term| term > first_term)
         };
-        self.survivors.iter().filter(has_data).count()
+        self.survivors.iter().filter(has_data).count() + self.disks.iter().filter(is_sound).count()
     }
 
     fn find_token_risk(&self, data: &dyn Reseed<'_>) -> Option<TokenRisk> {
@@ -163,22 +187,23 @@ impl ReseedChoice<'_> {
         }
     }
 
+    /// The old ones, and then the new ones.
+    fn list_all_members(&self) -> impl Iterator<Item = &Member> {
+        let old = self.common.members.iter();
+        let old = old.map(|old| self.destination.find_place(&old.name).map_or(old, |place| &place.member));
+        old.chain(self.destination.list_new())
+    }
+
     fn member_plan(&self, member: &Member) -> MemberPlan {
         let site = self.situation.sites.get(&member.name);
-        let becomes = match () {
-            () if self
-                .joiners
-                .iter()
-                .copied()
-                .chain(self.list_returning())
-                .any(|(joiner, _)| joiner.id == member.id) =>
-            {
-                MemberOutcome::Reseeded
-            }
-            () if self.alone.is_some_and(|alone| alone.member.id == member.id) => MemberOutcome::Alone,
-            () if self.is_stopped(member) => MemberOutcome::Restarts,
-            () if self.left_out.iter().any(|lost| lost.id == member.id) => MemberOutcome::LeftOut,
-            () => MemberOutcome::Unchanged,
+        let mut starting = self.joiners.iter().copied().chain(self.list_returning());
+        let becomes = match starting.position(|(joiner, _)| joiner.name == member.name) {
+            Some(0) if self.is_rebuilt && self.has_new_list() => MemberOutcome::Seed,
+            Some(_) => MemberOutcome::Reseeded,
+            None if self.alone.is_some_and(|alone| alone.member.name == member.name) => MemberOutcome::Alone,
+            None if self.is_stopped(member) => MemberOutcome::Restarts,
+            None if self.left_out.iter().any(|lost| lost.label() == member.label()) => MemberOutcome::LeftOut,
+            None => MemberOutcome::Unchanged,
         };
         MemberPlan {
             name: member.label(),
@@ -194,6 +219,10 @@ impl ReseedChoice<'_> {
     fn notes(&self, data: &dyn Reseed<'_>) -> Vec<String> {
         let mut notes = data.list_notes(self);
         notes.extend(match self.alone {
+            None if self.is_rebuilt && self.has_new_list() => {
+                let names: Vec<String> = self.joiners.iter().map(|(member, _)| member.label()).collect();
+                Some(format!("All servers stop, and start as a cluster of {}.", names.join(", ")))
+            }
             None if self.survivors.is_empty() || self.restarted.is_some() => None,
             None => Some(SURVIVORS_RUN.into()),
             Some(alone) if self.list_returning().next().is_some() => Some(format!(
@@ -209,23 +238,23 @@ impl ReseedChoice<'_> {
         notes.extend(self.describe_unknown_stores());
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
+        notes.extend(self.destination.describe());
         notes.extend(describe_unusable_hosts(self.situation));
-        let left_out = self
-            .left_out
-            .iter()
-            .filter(|member| self.list_returning().all(|(other, _)| other.id != member.id));
+        let left_out = self.left_out.iter().filter(|member| {
+            self.list_returning().all(|(other, _)| other.name != member.name) && !self.is_replaced(member)
+        });
         let names: Vec<String> = left_out.map(|member| member.label()).collect();
         if !names.is_empty() {
             notes.push(format!(
                 "Not recovered: {}. {}",
                 names.join(", "),
-                match (self.alone, self.common.backend.profile().members.joining == JoinMethod::ByGossip) {
-                    (None, true) =>
+                match (self.has_new_list(), self.common.backend.profile().members.joining == JoinMethod::ByGossip) {
+                    (false, true) =>
                         "When the cluster has a quorum, autopilot removes them. Then add each with `quorate member add`.",
-                    (None, false) => "Replace each with `quorate member replace` when the cluster has a quorum.",
-                    (Some(_), true) =>
+                    (false, false) => "Replace each with `quorate member replace` when the cluster has a quorum.",
+                    (true, true) =>
                         "Start new servers with this one in their `retry_join`: they join by themselves.",
-                    (Some(_), false) =>
+                    (true, false) =>
                         "Add new servers with `quorate member add`, one after the other: it prints how each has to start.",
                 }
             ));

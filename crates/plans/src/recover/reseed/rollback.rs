@@ -19,15 +19,17 @@ pub(in crate::recover) const ROLLBACK_NOTES: [&str; 2] = [UNTIL_QUORUM, UNTIL_WR
 impl ReseedChoice<'_> {
     /// The servers that are left, the source first. `None` if quorate cannot give one of them its old files back.
     pub(super) fn list_restorable_servers(&self, data: &dyn Reseed<'_>) -> Option<Vec<(&Member, &Site)>> {
-        let keeps_data =
-            |member: &&Member| member.reachable && self.joiners.iter().all(|(joiner, _)| joiner != member);
+        let keeps_data = |member: &&Member| {
+            member.reachable
+                && self.joiners.iter().chain(&self.held).all(|(other, _)| other.name != member.name)
+        };
         let mut left: Vec<&Member> = self.common.members.iter().filter(keeps_data).collect();
         left.sort_by_key(|member| member.id != data.source().id);
-        if self.alone.is_some() {
-            left.truncate(1);
+        if let Some(alone) = self.alone {
+            left = vec![alone.member];
         }
         let is_restorable = |site: &&Site| {
-            site.running.known() == Some(&true)
+            (site.running.known() == Some(&true) || self.alone.is_some())
                 && site.service.standing.prevents_start().is_none()
                 && matches!(site.disk.known(), Some(Some(_)))
                 && (site.backend.profile().files.log != LogFormat::RaftStore

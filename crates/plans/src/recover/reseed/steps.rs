@@ -7,6 +7,7 @@ use crate::plan::{
     AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
     SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
 };
+use crate::quorum::{QuorumState, assess_quorum};
 use crate::recover::earlier_runs::{StartMarker, no_other_run_condition};
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
 use crate::site::planned_rename::PlannedRename;
@@ -25,7 +26,7 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &dyn Reseed<'_>) -> V
     {
         list.require(survivor.log_replayable());
     }
-    if chosen.stopped_survivor().is_some() {
+    if chosen.stopped_survivor().is_some() || chosen.is_rebuilt {
         list.require(chosen.lost_ports_closed());
     }
     list.mark_begun();
@@ -39,7 +40,8 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &dyn Reseed<'_>) -> V
     }
     list.finish_recovery(data);
     let answering = chosen.common.members.iter().filter(|member| member.reachable);
-    let lost = chosen.joiners.iter().chain(&chosen.retired).map(|(member, _)| *member);
+    let lost = chosen.joiners.iter().chain(&chosen.retired).chain(&chosen.held).map(|(member, _)| *member);
+    let lost = lost.chain(chosen.alone.map(|alone| alone.member));
     chosen.situation.guard_positions(&mut list.steps.0, answering.chain(lost), Some(data.first_term()));
     list.steps.0
 }
@@ -58,15 +60,35 @@ impl ReseedChoice<'_> {
         member.endpoint.clone().or_else(|| member.client_urls.first().cloned()).unwrap_or_default()
     }
 
+    /// The voters that serve once these joiners do.
+    fn count_serving(&self, joiners: &[(&Member, &Site)]) -> usize {
+        let running = if self.is_rebuilt { 0 } else { self.survivors.len() };
+        running + joiners.iter().filter(|(member, _)| member.voter).count()
+    }
+
+    /// That of the server through which the recovered cluster is first used.
+    pub(super) fn find_first_url(&self, data: &dyn Reseed<'_>) -> String {
+        let rebuilt = self.joiners.first().filter(|_| self.is_rebuilt).map(|(member, _)| *member);
+        self.client_url(self.alone.map(|alone| alone.member).or(rebuilt).unwrap_or(data.source()))
+    }
+
     /// Whom new data has to belong to: on an empty disk, as on those of the others.
     pub(super) fn owner_at(&self, site: &Site) -> Option<Ownership> {
-        let others = self.survivors.iter().filter_map(|member| self.situation.sites.get(&member.name));
+        let others = self
+            .survivors
+            .iter()
+            .chain(&self.disks)
+            .filter_map(|member| self.situation.sites.get(&member.name));
         std::iter::once(site).chain(others).find_map(Site::owner)
     }
 
-    /// What the plan was made for. Checked before every step that stops a server or renames its data.
+    /// What the plan was made for. Checked before every step that stops a server or renames its data. Where only the hosts have shown
+    /// that the quorum is lost, the positions of their copies have to do.
     pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
-        let stuck = (!self.situation.replaces_data).then(|| QuorumLost {}.into());
+        let situation = self.situation;
+        let is_seen = assess_quorum(&situation.facts.common).state == QuorumState::Lost;
+        let stuck =
+            (is_seen && !situation.replaces_data && !situation.ends_quorum).then(|| QuorumLost {}.into());
         std::iter::once(self.no_other_run()).chain(stuck).collect()
     }
 
@@ -92,8 +114,9 @@ impl ReseedChoice<'_> {
     fn marked_site(&self) -> Option<(String, &Site)> {
         let sites = &self.situation.sites;
         let survivors = self.survivors.iter().filter_map(|member| Some((*member, sites.get(&member.name)?)));
-        let mut sites = survivors.chain(self.joiners.iter().copied());
-        let found = sites.find(|(_, site)| matches!(site.disk.known(), Some(Some(_))));
+        let alone = self.alone.map(|alone| (alone.member, alone.site));
+        let mut sites = alone.into_iter().chain(survivors).chain(self.joiners.iter().copied());
+        let found = sites.find(|(_, site)| matches!(site.disk.known(), Some(Some(_))) && !site.is_full());
         found.map(|(member, site)| (member.label(), site))
     }
 }
@@ -114,12 +137,17 @@ impl ReseedSteps<'_> {
         let chosen = self.chosen;
         let why = "It must not start with old data, or with none, while its data is exchanged.";
         // While one of them serves, no directory is renamed.
-        let stops_all_first =
-            chosen.situation.replaces_data || chosen.joiners.iter().any(|(member, _)| member.reachable);
+        let stops_all_first = chosen.situation.replaces_data
+            || chosen.is_rebuilt
+            || chosen.joiners.iter().any(|(member, _)| member.reachable || chosen.runs(member));
         chosen.situation.save_present_data(&mut self.steps, chosen.common);
-        for (member, site) in chosen.joiners.iter().filter(|_| stops_all_first) {
+        let mut stopped: Vec<_> = chosen.joiners.iter().filter(|_| stops_all_first).collect();
+        stopped.sort_by_key(|(member, _)| !chosen.situation.given_up.contains(&member.name));
+        for (member, site) in stopped {
             self.hold_server(member, site, why);
         }
+        self.retire_lost_servers();
+        data.take_stopped_data(self);
         for (member, site) in &chosen.joiners {
             if !stops_all_first {
                 self.hold_server(member, site, why);
@@ -141,11 +169,12 @@ impl ReseedSteps<'_> {
         if let Some(survivor) = chosen.restarted {
             self.start_survivor(survivor, data);
         }
+        self.require(chosen.lost_ports_closed().into_iter().filter(|_| chosen.is_rebuilt));
         let (first, later) = chosen.joiners.split_at(data.count_first_joiners(chosen));
         for (member, site) in first {
             self.start_member(member, site, data, None);
         }
-        self.verify_quorum(data, chosen.survivors.len() + first.len());
+        self.verify_quorum(data, chosen.count_serving(first));
         for (at, (member, site)) in later.iter().enumerate() {
             self.start_member(member, site, data, Some(chosen.needed + at + 1));
         }
@@ -196,7 +225,9 @@ impl ReseedSteps<'_> {
         let record = self.record_path(&format!("fenced-{name}"));
         self.steps.hold_server(&name, site, Some(record), |step| {
             step.why = why.into();
-            step.pre = c.still_as_planned();
+            // Once the last survivor is stopped, no server tells anything.
+            let is_heard = member.reachable || !c.is_rebuilt && c.alone.is_none();
+            step.pre = if is_heard { c.still_as_planned() } else { vec![c.no_other_run()] };
         });
     }
 
@@ -230,8 +261,9 @@ impl ReseedSteps<'_> {
             step.what = format!("Rename {} to {}", from.display(), change.to.display());
             step.why = "Nothing is deleted: a rollback moves the old data back.".into();
             // Once the only survivor is stopped, no server tells anything.
-            let is_stopped =
-                c.alone.is_some() || c.restarted.is_some_and(|survivor| survivor.site.dirs() == site.dirs());
+            let is_stopped = c.alone.is_some()
+                || c.is_rebuilt
+                || c.restarted.is_some_and(|survivor| survivor.site.dirs() == site.dirs());
             step.pre = if is_stopped { vec![c.no_other_run()] } else { c.still_as_planned() };
             step.pre.extend(site.unused_conditions());
             step.pre.extend(change.pre);
@@ -275,9 +307,13 @@ impl ReseedSteps<'_> {
     pub(super) fn verify_quorum(&mut self, data: &dyn Reseed<'_>, voters: usize) {
         let c = self.chosen;
         let record = self.record_path("serving");
-        let first = c.joiners.iter().take(c.first_joiners()).map(|(member, _)| *member);
-        let members = std::iter::once(data.source()).chain(first);
-        let endpoints: Vec<String> = members.map(|member| c.client_url(member)).collect();
+        let others = if c.is_rebuilt {
+            c.joiners.get(1..).unwrap_or_default()
+        } else {
+            &c.joiners[..c.first_joiners().min(c.joiners.len())]
+        };
+        let others = others.iter().map(|(member, _)| c.client_url(member));
+        let endpoints: Vec<String> = std::iter::once(c.find_first_url(data)).chain(others).collect();
         self.raise_lock_epoch(data, endpoints.clone());
         let verify = VerifyQuorum { endpoints, record: record.clone() };
         self.steps.add("verify-online", Phase::Start, LOCAL_HOST, verify, |step| {
@@ -347,17 +383,14 @@ impl ReseedSteps<'_> {
     fn finish_recovery(&mut self, data: &dyn Reseed<'_>) {
         let c = self.chosen;
         let to = self.evidence_dir().join("after");
-        let voters = if c.alone.is_some() {
-            1 + c.list_returning().count()
-        } else {
-            c.survivors.len() + c.joiners.len()
-        };
-        let endpoint = c.client_url(data.source());
+        let voters =
+            if c.alone.is_some() { 1 + c.list_returning().count() } else { c.count_serving(&c.joiners) };
+        let endpoint = c.find_first_url(data);
         let files = data.copied_files();
         let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
         let except =
-            c.left_out.iter().filter(|member| c.list_returning().all(|(other, _)| other.id != member.id));
-        let except = except.map(|member| member.id.clone()).filter(|id| !id.is_empty());
+            c.left_out.iter().filter(|member| c.list_returning().all(|(other, _)| other.name != member.name));
+        let except = except.map(|member| member.id.clone()).filter(|id| !id.is_empty() && !c.is_rebuilt);
         let all_serve: AnyCondition = QuorumServes { voters, except: except.collect() }.into();
         self.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {
             step.what = format!("Save a snapshot of the recovered cluster to {}", to.display());

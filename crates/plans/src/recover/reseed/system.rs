@@ -1,25 +1,13 @@
 //! What a system contributes to a recovery in which its cluster goes on as the same one.
 
+use super::ReseedChoice;
 use super::alone::StoppedSurvivor;
 use super::steps::ReseedSteps;
-use super::{ReseedChoice, consul, zookeeper};
-use crate::facts::{BackendKind, Member};
-use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::facts::Member;
+use crate::plan::refusal::Refusal;
 use crate::plan::{AnyCondition, AnyOperation, MemberDirs, Position, RecoveryStart, Step};
 use crate::recover::situation::GivenBackup;
 use crate::site::Site;
-
-pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<Box<dyn Reseed<'a> + 'a>, Refusal> {
-    match chosen.common.backend {
-        BackendKind::Consul => Ok(Box::new(consul::choose_data(chosen)?)),
-        BackendKind::Zookeeper => Ok(Box::new(zookeeper::choose_data(chosen)?)),
-        BackendKind::Etcd | BackendKind::Vault => Err(Refusal::new(
-            RefusalRule::Unsupported,
-            "its lost members cannot start in their old places",
-            "Use `quorate recover run`.",
-        )),
-    }
-}
 
 /// The data that the lost members get, and the steps that give it to them. No decision has a default.
 pub(super) trait Reseed<'a> {
@@ -65,6 +53,9 @@ pub(super) trait Reseed<'a> {
 
     /// Adds the steps that keep a copy of the data, before anything is changed.
     fn keep_data(&self, list: &mut ReseedSteps<'_>);
+
+    /// Adds the steps that read the source, once it is stopped and before its files are renamed.
+    fn take_stopped_data(&self, list: &mut ReseedSteps<'_>);
 
     fn prepare_server(&self, list: &mut ReseedSteps<'_>, member: &Member, site: &Site);
 

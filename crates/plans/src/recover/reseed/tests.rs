@@ -11,13 +11,16 @@ use crate::host::launch::manifest::parse_manifest;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
 use crate::recover::situation::{GivenBackup, Situation};
-use crate::recover::testing::sample_situation;
+use crate::recover::testing::{list_peer_urls, sample_situation};
 use crate::site::{ConsulSite, ServerConfig, Site};
 use crate::target::Secret;
 
 fn zookeeper_situation() -> Situation {
     let mut situation = sample_situation();
     situation.facts.common.backend = BackendKind::Zookeeper;
+    for member in &mut situation.facts.common.members {
+        member.peer_urls = list_peer_urls(BackendKind::Zookeeper, &member.name);
+    }
     for (name, site) in &mut situation.sites {
         (site.backend, site.part) = (BackendKind::Zookeeper, "version-2".into());
         if name != "n1" {
@@ -72,7 +75,8 @@ fn members_that_may_still_have_data_are_not_overwritten() {
     });
     assert_eq!(with_data.rule, RefusalRule::CanBeStarted);
     let runs = refused(&|situation| {
-        situation.sites.get_mut("n2").expect("a site").running = Observed::Known(true);
+        let site = situation.sites.get_mut("n2").expect("a site");
+        (site.running, site.has_process) = (Observed::Known(true), Some(true));
     });
     assert_eq!(runs.rule, RefusalRule::RunsSilent);
     let other = refused(&|situation| {
@@ -118,7 +122,7 @@ pub(super) fn consul_situation(bootstrap: bool) -> Situation {
 fn a_consul_server_that_bootstraps_alone_is_not_started_without_data() {
     plan_recovery(&consul_situation(false)).expect("a plan");
     let refusal = plan_recovery(&consul_situation(true)).expect_err("refused");
-    assert!(refusal.instead.contains("bootstrap_expect = 3"), "{refusal}");
+    assert!(refusal.instead.to_string().contains("bootstrap_expect = 3"), "{refusal}");
     // Its configuration was corrected; the survivor still has what the server said before.
     let mut corrected = consul_situation(true);
     corrected.sites.get_mut("n2").expect("a site").consul.setup = Some(ConsulSetup::default());
@@ -186,18 +190,18 @@ fn a_silent_server_with_data_is_not_stopped() {
         plan(|situation: &mut Situation| {
             let disk = situation.sites["n1"].disk.clone();
             let site = situation.sites.get_mut("n2").expect("a site");
-            (site.running, site.disk) = (Observed::Known(true), disk);
+            (site.running, site.has_process, site.disk) = (Observed::Known(true), Some(true), disk);
             change(site);
         })
         .expect_err("refused")
     };
     let silent = refused(&|_| {});
-    assert!(silent.instead.contains("Check its network"), "{silent}");
+    assert!(silent.instead.to_string().contains("Check its network"), "{silent}");
     let starting =
         refused(&|site| (site.running, site.about_to_start_s) = (Observed::Known(false), Some(20)));
-    assert!(starting.instead.contains("Wait until its server runs"), "{starting}");
+    assert!(starting.instead.to_string().contains("Wait until its server runs"), "{starting}");
     let too_deep = refused(&|site| site.other_data_dir = Some("/data/n2".into()));
-    assert!(too_deep.instead.contains("data_dir = \"/data/n2\""), "{too_deep}");
+    assert!(too_deep.instead.to_string().contains("data_dir = \"/data/n2\""), "{too_deep}");
 }
 
 /// Gives it a `zoo.cfg` with these settings and the member list.
@@ -420,7 +424,10 @@ fn a_liveness_probe_is_refused_if_it_needs_a_quorum_and_named_if_it_may() {
         })
     };
     let refusal = plan_with("{exec: {command: [zkServer.sh, status]}}").expect_err("refused");
-    assert!(refusal.instead.starts_with("Remove `livenessProbe` from /moved/zk.yaml on "), "{refusal:?}");
+    assert!(
+        refusal.instead.to_string().starts_with("Remove `livenessProbe` from /moved/zk.yaml on "),
+        "{refusal:?}"
+    );
     for (probe, is_named) in [
         ("{exec: {command: [/live.sh]}}", true),
         ("{httpGet: {path: /commands/ruok, port: 8080}}", false),

@@ -3,6 +3,7 @@
 use super::choose::find_observers;
 use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
+use super::zookeeper_lists::{ListedServer, list_servers};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -35,61 +36,82 @@ pub(super) struct CopiedData<'a> {
     pub(super) needs_lock_epoch: bool,
     /// Where the files are from, if no server is left.
     pub(super) backup: Option<&'a GivenBackup>,
+    /// Those of a rebuilt ensemble; empty if the member list stays.
+    servers: Vec<ListedServer>,
+    /// Where the recovered ensemble is saved from.
+    first: &'a Site,
 }
 
-pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<CopiedData<'a>, Refusal> {
-    if let Some(backup) = &chosen.situation.files_backup {
-        return choose_backup(chosen, backup);
+/// The server whose files are the newest. `None` for a backup.
+pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a Member>, Refusal> {
+    if chosen.situation.files_backup.is_some() {
+        return Ok(None);
     }
+    let ranked = rank_servers(chosen)?.into_iter();
+    let best = ranked
+        .max_by_key(|(rank, member)| (rank.current_epoch, rank.zxid, member.reachable, rank.accepted_epoch));
+    Ok(Some(best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?.1))
+}
+
+/// Those that answer, and the stopped ones that continue their log. If none answers, the disks.
+fn rank_servers<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<(FilesRank, &'a Member)>, Refusal> {
+    let situation = chosen.situation;
     // What only an observer has was committed too.
-    let observers = find_observers(chosen.common);
+    let mut trusted: Vec<&Member> =
+        chosen.survivors.iter().copied().chain(find_observers(chosen.common)).collect();
+    if trusted.is_empty() {
+        trusted.clone_from(&chosen.disks);
+    }
     let mut read = Vec::new();
-    for member in chosen.survivors.iter().copied().chain(observers) {
-        let files = chosen
-            .situation
-            .zookeeper
-            .server_files
-            .get(&member.name)
-            .ok_or_else(|| refuse_unread(chosen.situation, member, None))?;
-        let files = files.known().ok_or_else(|| refuse_unread(chosen.situation, member, files.reason()))?;
-        check_log_is_known(member, files, chosen.situation.sites.get(&member.name))?;
-        read.push((rank_files(member, files)?, member));
+    for member in &trusted {
+        let files = situation.zookeeper.server_files.get(&member.name);
+        let files = files.ok_or_else(|| refuse_unread(situation, member, None))?;
+        let files = files.known().ok_or_else(|| refuse_unread(situation, member, files.reason()))?;
+        check_log_is_known(member, files, situation.sites.get(&member.name))?;
+        read.push((rank_files(member, files)?, *member));
     }
-    read.sort_by_key(|(rank, _)| *rank);
-    let (_, survivor) = *read.last().ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
-    let survivor_site = chosen
-        .situation
-        .sites
-        .get(&survivor.name)
-        .ok_or_else(|| refuse_unread(chosen.situation, survivor, None))?;
-    for (member, site) in &chosen.joiners {
+    let others = chosen.common.voters().filter(|member| !trusted.contains(member) && !situation.alone);
+    for member in others
+        .filter(|_| trusted.iter().all(|other| other.reachable))
+        .filter(|member| !situation.zookeeper.unproven_logs.contains(&member.name))
+    {
+        let site = situation.sites.get(&member.name);
+        read.extend(
+            site.and_then(|site| rank_stopped_server(situation, member, site)).map(|rank| (rank, member)),
+        );
+    }
+    Ok(read)
+}
+
+pub(super) fn choose_data<'a>(
+    chosen: &ReseedChoice<'a>,
+    source: Option<&'a Member>,
+) -> Result<CopiedData<'a>, Refusal> {
+    let situation = chosen.situation;
+    let is_listed_again = chosen.is_rebuilt || chosen.alone.is_some();
+    let servers = if is_listed_again { list_servers(chosen)? } else { Vec::new() };
+    for (member, site) in chosen.joiners.iter().filter(|_| !is_listed_again) {
         check_joiner(member, site, chosen.common)?;
-        check_like_survivor(member, site, survivor_site)?;
-        read.extend(rank_stopped_server(chosen.situation, member, site).map(|rank| (rank, *member)));
     }
+    let Some(source) = source else { return choose_backup(chosen, servers) };
+    let site = situation.sites.get(&source.name).ok_or_else(|| refuse_unread(situation, source, None))?;
+    chosen.joiners.iter().try_for_each(|(member, own)| check_like_survivor(member, own, site))?;
+    let read = rank_servers(chosen)?;
     let highest =
         read.iter().map(|(rank, _)| rank.accepted_epoch.max(rank.zxid >> 32)).max().unwrap_or_default();
-    let best = read
-        .into_iter()
-        .max_by_key(|(rank, member)| (rank.current_epoch, rank.zxid, member.reachable, rank.accepted_epoch));
-    let (best, source) = best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
-    let source_site = chosen
-        .situation
-        .sites
-        .get(&source.name)
-        .ok_or_else(|| refuse_unread(chosen.situation, source, None))?;
-    let seen = chosen.situation.copies.get(&source.name).and_then(|copy| copy.position);
+    let zxid = read.iter().find(|(_, member)| member.name == source.name).map_or(0, |(rank, _)| rank.zxid);
     Ok(CopiedData {
         source,
-        site: source_site,
-        end: Position::from_zxid(best.zxid).max(seen.unwrap_or_default()),
-        position: format!("zxid {:#x}", best.zxid),
-        last_transactions: last_transactions(chosen.situation, source),
-        bytes: source_site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes),
-        accepted_epoch: highest
-            + chosen.situation.plan_jump(highest, ELECTIONS_PER_SECOND, EPOCH_JUMP).distance,
+        site,
+        end: Position::from_zxid(zxid).max(situation.find_position(&source.name).unwrap_or_default()),
+        position: format!("zxid {zxid:#x}"),
+        last_transactions: last_transactions(situation, source),
+        bytes: site.data_bytes(),
+        accepted_epoch: highest + situation.plan_jump(highest, ELECTIONS_PER_SECOND, EPOCH_JUMP).distance,
         needs_lock_epoch: false,
         backup: None,
+        servers,
+        first: chosen.joiners.first().filter(|_| chosen.is_rebuilt).map_or(site, |(_, first)| first),
     })
 }
 
@@ -99,13 +121,17 @@ fn last_transactions(situation: &Situation, source: &Member) -> Vec<String> {
     last.map(|log| log.last_transactions.clone()).unwrap_or_default()
 }
 
-fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Result<CopiedData<'a>, Refusal> {
-    let FileFacts::Zookeeper(files) = &backup.files else {
+fn choose_backup<'a>(
+    chosen: &ReseedChoice<'a>,
+    servers: Vec<ListedServer>,
+) -> Result<CopiedData<'a>, Refusal> {
+    let Some(backup @ GivenBackup { files: FileFacts::Zookeeper(files), .. }) =
+        &chosen.situation.files_backup
+    else {
         return Err(refuse_undecided("the backup is not from ZooKeeper"));
     };
     let (source, site) = chosen.joiners[0];
     for (member, site) in &chosen.joiners {
-        check_joiner(member, site, chosen.common)?;
         check_reads_backup(member, site, files)?;
     }
     let position = backup.position();
@@ -127,7 +153,14 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
         accepted_epoch: accepted.max(epoch) + jump.distance,
         needs_lock_epoch: !jump.is_sufficient,
         backup: Some(backup),
+        servers,
+        first: site,
     })
+}
+
+fn list_dirs(site: &Site) -> MemberDirs {
+    let log_dir = site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
+    MemberDirs { host: site.host.clone(), dir: site.data_dir.clone(), wal_dir: log_dir }
 }
 
 /// As servers compare each other in an election.
@@ -192,7 +225,10 @@ impl CopiedData<'_> {
             _ if self.backup.is_some() => {
                 format!("All servers start with the backup, which goes up to {position}.")
             }
-            _ if !self.source.reachable => format!(
+            false if !self.servers.is_empty() => {
+                format!("All servers start with a copy of the files of {name}, which go up to {position}.")
+            }
+            false if !self.source.reachable => format!(
                 "{name} is stopped, and has newer data than the servers that are left. All members continue with a copy of \
                  its files, which go up to {position}."
             ),
@@ -209,11 +245,6 @@ impl CopiedData<'_> {
         let counters = "If writes are lost, node versions and sequence numbers can repeat: tell the owners of clients such \
                         as HBase.";
         vec![copy, epoch, counters.to_owned()]
-    }
-
-    pub(super) fn files(&self) -> MemberDirs {
-        let log_dir = self.site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
-        MemberDirs { host: self.site.host.clone(), dir: self.site.data_dir.clone(), wal_dir: log_dir }
     }
 }
 
@@ -251,7 +282,7 @@ impl<'a> Reseed<'a> for CopiedData<'a> {
     }
 
     fn copied_files(&self) -> Option<MemberDirs> {
-        Some(self.files())
+        Some(list_dirs(self.first))
     }
 
     fn list_kept_entries(&self) -> Vec<String> {
@@ -266,9 +297,11 @@ impl<'a> Reseed<'a> for CopiedData<'a> {
         self.notes(chosen.alone.is_some())
     }
 
-    fn check_alone(&self, chosen: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> Result<(), Refusal> {
-        super::zookeeper_alone::check_config(chosen, &survivor)
+    fn check_alone(&self, _: &ReseedChoice<'_>, _: StoppedSurvivor<'_>) -> Result<(), Refusal> {
+        Ok(())
     }
+
+    fn take_stopped_data(&self, _: &mut ReseedSteps<'_>) {}
 
     fn needs_log_replay(&self) -> bool {
         false
@@ -326,7 +359,8 @@ impl ReseedSteps<'_> {
         let to = self.copy_path();
         let name = data.source.label();
         let url = c.client_url(data.source);
-        let save = SaveBackup { endpoint: url, files: Some(data.files()), complete: false, to: to.clone() };
+        let save =
+            SaveBackup { endpoint: url, files: Some(list_dirs(data.site)), complete: false, to: to.clone() };
         self.steps.add(&format!("copy-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
             step.what = format!("Copy the files of {name} to {}, and verify them", to.display());
             step.why = match data.source.reachable {
@@ -341,12 +375,17 @@ impl ReseedSteps<'_> {
 
     pub(super) fn seed_server(&mut self, member: &Member, site: &Site, data: &CopiedData<'_>) {
         let name = member.label();
+        let id = data
+            .servers
+            .iter()
+            .find(|server| server.name == member.name)
+            .map_or(&member.id, |server| &server.id);
         if matches!(site.identity.known(), Some(None)) {
             let path = site.data_dir.join("myid");
             let write = WriteFile {
                 host: site.host.clone(),
                 path: path.clone(),
-                text: format!("{}\n", member.id),
+                text: format!("{id}\n"),
                 mode: 0o644,
                 owner: self.chosen.owner_at(site),
             };
@@ -363,6 +402,9 @@ impl ReseedSteps<'_> {
                 self.seed_directory(&name, site, data, SeededFiles::Logs, &log);
                 self.seed_directory(&name, site, data, SeededFiles::AllButLogs, &site.data_part());
             }
+        }
+        if !data.servers.is_empty() {
+            self.exchange_config(&name, site, (&data.servers, id));
         }
     }
 

@@ -31,7 +31,7 @@ impl ServerConfig {
     }
 
     /// A setting that zoo.cfg has and the server does not know becomes a property with the prefix `zookeeper.`.
-    pub(super) fn find_property(&self, key: &str) -> Option<String> {
+    pub(in crate::recover) fn find_property(&self, key: &str) -> Option<String> {
         let in_file = key.strip_prefix("zookeeper.").and_then(|key| parse_settings(&self.text).remove(key));
         in_file.or_else(|| self.properties.get(key).cloned()).map(|value| value.to_ascii_lowercase())
     }
@@ -106,9 +106,10 @@ fn parse_java_number(text: &str) -> Option<u64> {
 
 /// Refuses where it is not known which server of the ensemble a member is: a new `myid` would be wrong.
 fn check_server_id(member: &Member, site: &Site) -> Result<(), Refusal> {
-    if is_server_id(&member.id) {
-        return Ok(());
-    }
+    if is_server_id(&member.id) { Ok(()) } else { Err(refuse_unknown_id(member, site)) }
+}
+
+pub(super) fn refuse_unknown_id(member: &Member, site: &Site) -> Refusal {
     let name = member.label();
     let instead = match (site.identity.known(), site.zookeeper.config.known()) {
         (Some(Some(_)), None) => format!(
@@ -124,7 +125,7 @@ fn check_server_id(member: &Member, site: &Site) -> Result<(), Refusal> {
         ),
     };
     let why = format!("it is not known which server of the member list {name} is");
-    Err(Refusal::new(RefusalRule::Undecided, why, instead))
+    Refusal::new(RefusalRule::Undecided, why, instead)
 }
 
 /// Refuses a copy that may lack the newest transactions: no log was found, and there may be a `dataLogDir`.

@@ -145,7 +145,7 @@ fn build_situation(backend: BackendKind, part: &Path, members: &[ModelMember]) -
             },
             name: name.clone(),
             client_urls: vec![format!("http://{name}:2379")],
-            peer_urls: vec![format!("http://{name}:2380")],
+            peer_urls: super::list_peer_urls(backend, &name),
             endpoint: Some(format!("http://{name}:2379")),
             ..template.clone()
         });

@@ -92,6 +92,9 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         assumed_dead: Vec::new(),
         assume_no_jobs: false,
         replacements: Vec::new(),
+        replaces_run: false,
+        given_up: Vec::new(),
+        ends_quorum: false,
         has_login: false,
         has_certificate: false,
         account: None,
@@ -104,6 +107,15 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         bump: 1000,
         for_scripts: false,
         replaces_data: false,
+    }
+}
+
+pub(in crate::recover) fn list_peer_urls(backend: BackendKind, host: &str) -> Vec<String> {
+    match backend {
+        BackendKind::Etcd => vec![format!("http://{host}:2380")],
+        BackendKind::Zookeeper => vec![format!("{host}:1"), format!("{host}:2")],
+        BackendKind::Consul => vec![format!("{host}:8300")],
+        BackendKind::Vault => vec![format!("{host}:8201")],
     }
 }
 
@@ -160,6 +172,8 @@ fn sample_site(name: &str) -> Site {
         foreign_entry: None,
         is_in_use: Observed::Known(name == "n1"),
         process: (name == "n1").then_some((42, 7)),
+        has_process: Some(name == "n1"),
+        addresses: Default::default(),
         data_dir: path,
         part: PathBuf::new(),
         wal_dir: None,

@@ -12,6 +12,7 @@ use crate::host::Host;
 use crate::plan::SeenCopy;
 use crate::plan::consul_log::{list_segments, open_consul_log};
 use crate::plan::server_logs::{fetch_copy, find_consul_snapshot};
+use crate::site::UnusableData;
 use crate::site::{KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
 use crate::transport::Deadline;
@@ -65,22 +66,30 @@ pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<
     read_log_servers(&log.open_store().ok()?, snapshot.index, snapshot.servers).ok()
 }
 
-/// Of each server that runs. They are read from its files: after a restart, a server sends no snapshot without a leader.
+/// Of each server that has a log. They are read from its files: after a restart, a server sends no snapshot without a leader.
 pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
-    for site in sites.values_mut().filter(|site| site.running.known() == Some(&true)) {
+    for site in sites.values_mut().filter(|site| site.may_have_log()) {
         site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
     }
 }
 
-/// Of the running server with the newest data, to find the applications in it.
+/// Of the running server with the newest data, to find the applications in it, and of those that do not answer: their files may
+/// be damaged.
 pub async fn read_consul_survivor(
     hosts: &Hosts,
     sites: &mut BTreeMap<String, Site>,
     copies: &BTreeMap<String, SeenCopy>,
+    answers: impl Fn(&str) -> bool,
 ) {
     let running = sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&true));
     if let Some((_, site)) = running.max_by_key(|(name, _)| copies.get(*name).and_then(|copy| copy.position))
         && measure_stored_state(hosts, site).await.is_some_and(|bytes| bytes <= MAX_SEARCHED_BYTES)
+    {
+        site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
+    }
+    for (_, site) in sites
+        .iter_mut()
+        .filter(|(name, site)| !answers(name) && site.may_have_log() && site.raft.landmarks.is_none())
     {
         site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
     }
@@ -102,7 +111,7 @@ async fn measure_stored_state(hosts: &Hosts, site: &Site) -> Option<u64> {
     Some(bytes)
 }
 
-async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), String> {
+async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), UnusableData> {
     let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
     let raft_dir = site.data_part();
     let mut state = LandmarkSampler::default().into_landmarks(0);
@@ -115,13 +124,13 @@ async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks,
         };
         let snapshot = read_snapshot_files(Some(&meta), &source.map_err(|error| error.to_string())?, None);
         if let Some(damage) = snapshot.damages.first.first() {
-            return Err(format!("its snapshot is damaged: {damage}"));
+            return Err(UnusableData::Damaged(format!("its snapshot is damaged: {damage}")));
         }
         state = snapshot.facts.landmarks;
     }
     let files = open_consul_log(host.as_ref(), &raft_dir).await?;
     let log = read_log_keys(
-        &files.open_store().map_err(|damage| damage.to_string())?,
+        &files.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?,
         state.position,
         &mut state.applications,
     )?;

@@ -33,6 +33,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
     match &found {
         Some(found) => {
             site.service_mismatch = find_other_unit(site, found);
+            site.has_process = Some(found.pid.is_some());
             site.consul.setup = found.consul.clone();
             site.vault.setup = found.vault.clone();
             site.other_wal_dir = find_other_log_dir(site, member, found, host, deadline).await;

@@ -9,6 +9,7 @@ use crate::host::launch::manifest::PodContainer;
 use crate::host::path_map::PathMap;
 use crate::host::{Host, Process};
 use crate::service::{Launch, ServiceManager};
+use crate::site::EtcdPeerUrls;
 use crate::transport::Deadline;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,7 @@ pub(super) struct ServerDirs {
     pub(super) quota: Option<Quota>,
     /// `None` if it is not known.
     pub(super) client_cert_auth: Option<bool>,
+    pub(super) peers: EtcdPeerUrls,
 }
 
 impl ServerDirs {
@@ -44,6 +46,7 @@ impl ServerDirs {
             given_path: None,
             quota: None,
             client_cert_auth: None,
+            peers: EtcdPeerUrls::default(),
         }
     }
 }
@@ -95,7 +98,16 @@ fn to_dirs<'a>(
         Observed::from_option(paths.to_host(&dir), describe_hidden(&dir))
     };
     let default = || format!("{}.etcd", find("name").unwrap_or("default"));
+    let urls = |flag| {
+        let urls = find(flag).into_iter().flat_map(|urls| urls.split(',')).map(str::trim);
+        // A shell or the kubelet would complete it.
+        urls.filter(|url| !url.contains('$')).map(str::to_owned).collect()
+    };
     ServerDirs {
+        peers: EtcdPeerUrls {
+            advertised: urls("initial-advertise-peer-urls"),
+            listened: urls("listen-peer-urls"),
+        },
         data_dir: on_host(&find("data-dir").map_or_else(default, str::to_owned)),
         wal_dir: match find("wal-dir") {
             Some(dir) => on_host(dir).map(|dir| Some(dir.clone())),

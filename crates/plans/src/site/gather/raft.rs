@@ -23,17 +23,20 @@ pub(super) async fn inspect_raft(
     }
 }
 
-/// The members in the files of the running servers, if all of them have the same. With access control, a server that was restarted
-/// without a leader knows no token, and reports nothing.
+/// The members in the files of the running servers, else of the stopped ones, if all of them have the same. With access control, a
+/// server that was restarted without a leader knows no token, and reports nothing.
 pub async fn read_raft_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
     let mut lists = Vec::new();
     for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
-        lists.push(read_stored_members(hosts, site).await?);
+        lists.extend(read_stored_members(hosts, site).await);
     }
-    // An empty Vault server takes no part until it has joined.
-    lists.retain(|list| {
-        !list.is_empty() || sites.values().all(|site| !site.backend.profile().members.starts_sealed)
-    });
+    // An empty server takes no part until it has joined.
+    lists.retain(|list| !list.is_empty());
+    if lists.is_empty() {
+        for site in sites.values().filter(|site| site.may_have_log()) {
+            lists.extend(read_stored_members(hosts, site).await.filter(|list| !list.is_empty()));
+        }
+    }
     lists.dedup_by(|one, other| one.keys().eq(other.keys()));
     let [mut members] = <[_; 1]>::try_from(lists).ok()?;
     for (name, site) in sites {

@@ -15,6 +15,7 @@ pub async fn inspect_as_stopped(hosts: &Hosts, member: &DeclaredMember, running:
         running: Observed::Known(false),
         is_in_use: Observed::Known(false),
         process: None,
+        has_process: Some(false),
         about_to_start_s: None,
         ..running.clone()
     };

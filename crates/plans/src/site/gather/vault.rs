@@ -10,6 +10,7 @@ use crate::plan::consul_log::open_consul_log;
 use crate::plan::server_logs::open_host_file;
 use crate::plan::vault_files::read_applied;
 use crate::site::Site;
+use crate::site::UnusableData;
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 
@@ -44,24 +45,24 @@ pub(super) async fn read_stored_servers(
     read_last_configuration(&store, applied.index, applied.servers).map_err(|damage| damage.to_string())
 }
 
-/// Of each server that runs.
+/// Of each server that has a log.
 pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
-    for site in sites.values_mut().filter(|site| site.running.known() == Some(&true)) {
+    for site in sites.values_mut().filter(|site| site.may_have_log()) {
         site.raft.landmarks =
             Some(read_landmarks(hosts, site).await.map(|state| (state, KeyWrites::default())));
     }
 }
 
-async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<Landmarks, String> {
+async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<Landmarks, UnusableData> {
     let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
     read_stored_servers(host.as_ref(), site).await.map_err(|why| format!("its member list: {why}"))?;
     if read_applied(host.as_ref(), &site.data_part()).await?.index == 0 {
         return Ok(LandmarkSampler::default().into_landmarks(0));
     }
     let source = open_host_file(host.as_ref(), &site.data_dir.join(DATABASE_FILE)).await?;
-    let (data, damages) = read_database(&Database::open(&source).map_err(|damage| damage.to_string())?);
-    damages
-        .first
-        .first()
-        .map_or(Ok(data.landmarks), |damage| Err(format!("its database is damaged: {damage}")))
+    let (data, damages) =
+        read_database(&Database::open(&source).map_err(|damage| UnusableData::Damaged(damage.to_string()))?);
+    damages.first.first().map_or(Ok(data.landmarks), |damage| {
+        Err(UnusableData::Damaged(format!("its database is damaged: {damage}")))
+    })
 }

@@ -4,6 +4,7 @@ use super::{FETCH_TIMEOUT, FREE_SPACE_MARGIN, Hosts, fetch_files};
 use crate::facts::{Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::offline::zookeeper::read_zookeeper_files;
+use crate::plan::Position;
 use crate::plan::SeenCopy;
 use crate::plan::later_history::begins_later;
 use crate::plan::position::{find_first_transaction, find_transaction};
@@ -12,33 +13,34 @@ use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Of members that answer, and of stopped ones whose log continues the newest of these. `scratch` is a private directory for
-/// copies from other hosts.
+/// Of all members that answer or have data. Also returns the silent ones whose log is not proven to continue the newest of those
+/// that answer. `scratch` is a private directory for copies from other hosts.
 pub async fn read_server_files(
     hosts: &Hosts,
     sites: &BTreeMap<String, Site>,
     copies: &BTreeMap<String, SeenCopy>,
     members: &[Member],
     scratch: Option<&Path>,
-) -> BTreeMap<String, Observed<Box<ZookeeperFiles>>> {
-    let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
-    let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
-    let newest = answering.max_by_key(|(_, copy)| copy.position);
-    let mut all = BTreeMap::new();
-    for member in members {
-        let Some(site) = sites.get(&member.name) else { continue };
-        let is_wanted = match find_copy(member).zip(newest) {
-            _ if member.reachable => true,
-            Some((own, newest)) => continues_log(hosts, own, newest).await == Some(true),
-            None => false,
-        };
-        if is_wanted {
-            let scratch = scratch.map(|scratch| scratch.join(&member.id));
-            let read = read_site_files(hosts, site, scratch.as_deref()).await;
-            all.insert(member.name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
+) -> (BTreeMap<String, Observed<Box<ZookeeperFiles>>>, Vec<String>) {
+    let find_copy = |name: &String| sites.get(name).zip(copies.get(name));
+    let answering = members.iter().filter(|member| member.reachable).map(|member| &member.name);
+    let newest = answering.clone().filter_map(find_copy).max_by_key(|(_, copy)| copy.position);
+    let (mut all, mut unproven) = (BTreeMap::new(), Vec::new());
+    for (number, (name, site)) in sites.iter().enumerate() {
+        if answering.clone().all(|other| other != name) {
+            let has_data = |(_, copy): &(&Site, &SeenCopy)| copy.position != Some(Position::default());
+            let Some(own) = find_copy(name).filter(has_data) else { continue };
+            if let Some(newest) = newest
+                && continues_log(hosts, own, newest).await != Some(true)
+            {
+                unproven.push(name.clone());
+            }
         }
+        let scratch = scratch.map(|scratch| scratch.join(format!("server-{number}")));
+        let read = read_site_files(hosts, site, scratch.as_deref()).await;
+        all.insert(name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
     }
-    all
+    (all, unproven)
 }
 
 /// Stopped members whose data is from before the ensemble began again: servers that start empty elect each other, and give the

@@ -44,14 +44,14 @@ impl RecoverySteps<'_> {
             self.copy_running_member(at);
         }
         // Where it is another member's place that the new cluster begins at, that one has been stopped with the others.
-        if at.member.id == c.seed.member.id {
+        if at.member.name == c.seed.member.name {
             self.hold_server(at.member, site, "Its files are read now, and its directory is renamed later.");
         }
         if let Some(backup) = &c.situation.etcd.backup {
             return self.copy_backup(backup);
         }
         let files = c.working_files(at);
-        if site.is_over_ssh() {
+        if c.source().is_fetched() {
             self.fetch_files(at, &files);
         }
         let database = match &c.method {

@@ -55,6 +55,7 @@ impl RecoverySteps<'_> {
     fn keep_evidence(&mut self) {
         let c = self.chosen;
         let mut pre = c.still_as_planned();
+        pre.extend(c.left_out_silent().filter(|_| c.destination.is_reshaped()));
         pre.push(free_space(LOCAL_HOST, &c.situation.run_dir, c.source().db_bytes() * 2));
         self.steps.keep_evidence(&c.evidence_dir(), "snapshots and records", pre);
     }
@@ -73,7 +74,7 @@ impl RecoverySteps<'_> {
 
     fn fence_joiners(&mut self) {
         let c = self.chosen;
-        for (member, site) in &c.joiners {
+        for (member, site) in c.joiners.iter().chain(&c.held) {
             self.hold_server(
                 member,
                 site,

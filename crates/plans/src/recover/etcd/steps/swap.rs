@@ -115,7 +115,7 @@ impl RecoverySteps<'_> {
             step.what = format!("Stop {name}");
             step.why = "Its directory is renamed next. Without a quorum, it accepts no writes.".into();
             step.pre = c.still_as_planned();
-            if c.method == SnapshotMethod::Live && c.source().member.id == c.seed.member.id {
+            if c.method == SnapshotMethod::Live && c.source().member.name == c.seed.member.name {
                 step.pre.push(c.still_at_snapshot());
             }
             step.pre.extend(c.others_silent());

@@ -26,13 +26,16 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     check_node_ids(&places, seed.member)?;
     check_token(&chosen)?;
     let position = format!("index {}", seed.end.index);
-    let loss = chosen.expected_loss(seed.member, &position, seed.backup.is_some());
+    let loss = chosen.expected_loss(seed.source.0, &position, seed.backup.is_some());
 
-    let has_place = |member: &&Member| places.iter().any(|(placed, _)| placed == member);
+    let has_place = |member: &&Member| places.iter().any(|(placed, _)| placed.name == member.name);
     chosen.left_out = common.members.iter().filter(|member| !has_place(member)).collect();
-    chosen.survivors.retain(|member| *member == seed.member);
-    chosen.joiners =
-        places.iter().copied().filter(|(member, _)| !chosen.survivors.contains(member)).collect();
+    chosen.survivors.retain(|member| member.name == seed.member.name);
+    chosen.joiners = places
+        .iter()
+        .copied()
+        .filter(|(member, _)| chosen.survivors.iter().all(|other| other.name != member.name))
+        .collect();
     chosen.alone = Some(StoppedSurvivor { member: seed.member, site: seed.site });
     let others: Vec<Place<'_>> =
         places.iter().copied().filter(|(member, _)| *member != seed.member).collect();
@@ -40,10 +43,10 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
 
     let id = &chosen.cluster_id;
     let steps = steps::build_steps(&chosen, &seed, &others, joining);
-    let members = common.members.iter().map(|member| {
-        let becomes = match joining.iter().any(|(joiner, _)| *joiner == member) {
+    let members = chosen.list_all_members().map(|member| {
+        let becomes = match joining.iter().any(|(joiner, _)| joiner.name == member.name) {
             true => MemberOutcome::Rejoins,
-            false if member == seed.member => MemberOutcome::Alone,
+            false if member.name == seed.member.name => MemberOutcome::Alone,
             false => MemberOutcome::LeftOut,
         };
         MemberPlan { becomes, ..chosen.member_plan(member) }
@@ -52,7 +55,7 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     let mut plan = Plan {
         source: Some(describe_source(&chosen, &seed, &position)),
         rollback_limit: Some(UNTIL_WRITE.to_owned()),
-        statements: describe_assumed_dead(&chosen.assumed),
+        statements: describe_assumed_dead(situation, &chosen.assumed),
         notes: list_notes(&chosen, &seed, &members),
         members,
         ..situation.new_plan(id, id, situation.name_newer_copies(loss, Some(seed.end)), steps)
@@ -64,25 +67,13 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
 
 /// Every server that answers is stopped: with a lost one that returns, it could form the old cluster again.
 fn list_places<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<Place<'a>>, Refusal> {
-    let situation = chosen.situation;
-    let mut places = Vec::new();
-    for member in &chosen.common.members {
-        let name = member.label();
-        let site = situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
-        if member.reachable && site.is_none_or(|site| site.running.known() == Some(&false)) {
-            let why = format!("it is not known how to stop and start {name}");
-            return Err(Refusal::new(RefusalRule::NoSite, why, situation.advise_to_declare(&member.name)));
-        }
-        if site.is_some() && chosen.client_url(member).is_empty() {
-            let why = format!("the address of the API of {name} is not known");
-            return Err(Refusal::new(
-                RefusalRule::NoSite,
-                why,
-                "Add `endpoint` of that member to the config file.",
-            ));
-        }
-        places.extend(site.map(|site| (member, site)));
-    }
+    let places: Vec<Place<'a>> = chosen.destination.list_sites(chosen.situation).collect();
+    let unaddressed =
+        places.iter().filter(|(member, _)| chosen.client_url(member).is_empty()).map(|(member, _)| {
+            let why = format!("the address of the API of {} is not known", member.label());
+            Err(Refusal::new(RefusalRule::NoSite, why, "Add `endpoint` of that member to the config file."))
+        });
+    Refusal::join(unaddressed.chain([chosen.check_can_stop(chosen.common.reachable_members())]))?;
     Ok(places)
 }
 
@@ -108,9 +99,13 @@ fn check_node_ids(places: &[Place<'_>], seed: &Member) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// That of its settings or its files, else the one that it had in the cluster.
+/// That of its settings or its files, else the one that it had in the cluster. A new server without one gets its name.
 fn find_node_id<'a>((member, site): Place<'a>) -> &'a str {
-    site.identity.known().and_then(Option::as_deref).unwrap_or(&member.id)
+    site.identity.known().and_then(Option::as_deref).unwrap_or(if member.id.is_empty() {
+        &member.name
+    } else {
+        &member.id
+    })
 }
 
 fn check_token(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
@@ -130,14 +125,14 @@ fn describe_source(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, position: &str) -
         Some((backup, data)) => (format!("the backup {}", backup.path.display()), data.seal.clone()),
         None => {
             let server =
-                chosen.situation.facts.native.vault().and_then(|vault| vault.find_answer(seed.member));
+                chosen.situation.facts.native.vault().and_then(|vault| vault.find_answer(seed.source.0));
             let seal = server.map(|server| server.seal.clone());
             let seal = seal.map(|seal| StoredSeal {
                 kind: seal.kind,
                 shares: seal.shares,
                 threshold: seal.threshold,
             });
-            (format!("that of {}", seed.member.label()), seal)
+            (format!("that of {}", seed.source.0.label()), seal)
         }
     };
     let keys = seal.map_or("its unseal keys".to_owned(), |seal| seal.describe_keys());
@@ -173,20 +168,28 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
     {
         notes.push("The servers show no common member list. Make sure that the cluster has no server but those of this plan.".to_owned());
     }
-    let is_listed = |name: &&String| members.iter().any(|member| member.name == **name);
-    notes.extend(chosen.situation.sites.keys().filter(|name| !is_listed(name)).map(|name| {
-format!("{name} is not in the member list, and is left as it is. `quorate member add` lets it join afterwards.")
-}));
+    notes.extend(chosen.destination.describe());
+    notes.extend(chosen.situation.is_copy().then(|| {
+        "WARNING: the copy has the leases of its original, and revokes each when it ends, in the database or cloud account that \
+         issued it. Keep it from reaching them."
+            .to_owned()
+    }));
     notes.extend(liveness::describe_liveness_probes(chosen.situation));
     notes.extend(describe_unusable_hosts(chosen.situation));
-    if have_quorum(chosen.common, chosen.left_out.iter().copied().filter(|member| member.voter)) {
+    if !chosen.situation.is_copy()
+        && have_quorum(chosen.common, chosen.left_out.iter().copied().filter(|member| member.voter))
+    {
         notes.push(
             "First detach the disks of the lost servers. If a majority of them is started and unsealed, they serve old data, and can \
              overwrite that of the recovered cluster."
                 .to_owned(),
         );
     }
-    let left_out = with_outcome(MemberOutcome::LeftOut).collect::<Vec<_>>().join(", ");
+    let is_replaced = |name: &&str| {
+        chosen.left_out.iter().any(|member| member.label() == *name && chosen.is_replaced(member))
+    };
+    let left_out =
+        with_outcome(MemberOutcome::LeftOut).filter(|name| !is_replaced(name)).collect::<Vec<_>>().join(", ");
     notes.extend((!left_out.is_empty()).then(|| {
         format!("Not recovered: {left_out}. Add each with `quorate member add`, without its old data.")
     }));

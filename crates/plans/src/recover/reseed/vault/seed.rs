@@ -5,15 +5,18 @@ use crate::facts::{FileFacts, Member, VaultData};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, RecoveryStart};
 use crate::recover::jump::WRITES_PER_SECOND;
-use crate::recover::lost_members::{ADVISE_TO_REPLACE, refuse_undecided};
+use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data, refuse_undecided};
 use crate::recover::reseed::ReseedChoice;
 use crate::recover::situation::GivenBackup;
 use crate::site::Site;
+use crate::site::UnusableData;
 use std::cmp::Reverse;
 
 pub(super) struct Seed<'a> {
     pub(super) member: &'a Member,
     pub(super) site: &'a Site,
+    /// Whose files it gets, without a backup: its own, unless the disk with the newest data is full.
+    pub(super) source: Place<'a>,
     pub(super) node_id: String,
     /// `HOST:PORT` of its cluster port.
     pub(super) address: String,
@@ -27,10 +30,12 @@ pub(super) struct Seed<'a> {
 pub(super) fn choose_seed<'a>(chosen: &ReseedChoice<'a>, places: &[Place<'a>]) -> Result<Seed<'a>, Refusal> {
     let situation = chosen.situation;
     let backup = situation.files_backup.as_ref().map(read_backup).transpose()?;
-    let ((member, site), end) = match backup {
+    let (from, end) = match backup {
         Some((_, data)) => choose_for_backup(chosen, places, data)?,
-        None => choose_survivor(chosen, places)?,
+        None => choose_survivor(chosen)?,
     };
+    let own = places.iter().find(|(member, _)| member.name == from.0.name);
+    let (member, site) = own.copied().map_or_else(|| choose_place(places), Ok)?;
     let terms = situation.copies.values().filter_map(|copy| Some(copy.position?.term));
     let term = situation.plan_term(terms.fold(end.term, u64::max));
     let jump = situation.plan_jump(end.index, WRITES_PER_SECOND, situation.bump).distance;
@@ -48,6 +53,7 @@ pub(super) fn choose_seed<'a>(chosen: &ReseedChoice<'a>, places: &[Place<'a>]) -
     Ok(Seed {
         member,
         site,
+        source: from,
         node_id,
         address,
         is_address_assumed: known.is_none(),
@@ -72,12 +78,11 @@ fn read_backup(backup: &GivenBackup) -> Result<(&GivenBackup, &VaultData), Refus
 }
 
 /// A sealed server tells nothing, so all are ranked by their files.
-fn choose_survivor<'a>(
-    chosen: &ReseedChoice<'a>,
-    places: &[Place<'a>],
-) -> Result<(Place<'a>, Position), Refusal> {
+fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Place<'a>, Position), Refusal> {
     let mut ranked = Vec::new();
-    for &(member, site) in places.iter().filter(|(member, _)| chosen.situation.answers_with_data(member)) {
+    let answering = chosen.common.members.iter().filter(|member| chosen.situation.answers_with_data(member));
+    for member in answering.chain(chosen.disks.iter().copied()) {
+        let Some(site) = chosen.situation.sites.get(&member.name) else { continue };
         let (name, dir) = (member.label(), site.data_dir.display());
         // Only a drill of readiness has no copies. A host that did not answer has been refused.
         let end =
@@ -85,7 +90,12 @@ fn choose_survivor<'a>(
         let has_files = matches!(site.disk.known(), Some(Some(_)))
             && site.vault.database_bytes.is_some()
             && site.raft.log_store().is_some();
-        let damage = site.raft.landmarks.as_ref().and_then(|read| read.as_ref().err()).map(String::as_str);
+        let damage = site
+            .raft
+            .landmarks
+            .as_ref()
+            .and_then(|read| read.as_ref().err())
+            .map(|(UnusableData::Damaged(why) | UnusableData::Unread(why))| why.as_str());
         let Some(end) = end.filter(|_| has_files && damage.is_none()) else {
             return Err(Refusal::new(
                 RefusalRule::Undecided,
@@ -101,7 +111,9 @@ fn choose_survivor<'a>(
         };
         ranked.push(((member, site), end));
     }
-    let best = ranked.into_iter().min_by_key(|((member, _), end)| (Reverse(*end), !member.voter));
+    let best = ranked.into_iter().min_by_key(|((member, _), end)| {
+        (Reverse(*end), chosen.destination.find_place(&member.name).is_none(), !member.voter)
+    });
     best.ok_or_else(|| refuse_undecided("no server that answers has data"))
 }
 
@@ -113,20 +125,24 @@ fn choose_for_backup<'a>(
     let end = Position { term: data.term, index: data.index };
     for (member, site) in places {
         // After a recovery from a survivor that lagged, an old backup can have the higher index.
-        if member.reachable
+        if (member.reachable || chosen.disks.iter().any(|other| other.name == member.name))
             && chosen.situation.copies.get(&member.name).is_some_and(|copy| copy.position > Some(end))
         {
             let why = format!("{} is left, and has data of a later term than the snapshot", member.label());
             return Err(Refusal::new(
                 RefusalRule::OlderSnapshot,
                 why,
-                format!("Recover from it: leave out --snapshot. {ADVISE_TO_REPLACE}"),
+                advise_to_omit_backup("Recover from it: ").and(advise_to_replace_data()),
             ));
         }
         check_seal(chosen, (member, site), data)?;
     }
+    Ok((choose_place(places)?, end))
+}
+
+fn choose_place<'a>(places: &[Place<'a>]) -> Result<Place<'a>, Refusal> {
     let first = places.iter().min_by_key(|place| find_address(**place).is_none());
-    Ok((*first.ok_or_else(|| refuse_undecided("no host of a server is known"))?, end))
+    first.copied().ok_or_else(|| refuse_undecided("no host of a server is known"))
 }
 
 /// A server with another seal than its data does not start, or begins to migrate it.

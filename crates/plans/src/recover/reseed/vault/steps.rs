@@ -1,8 +1,12 @@
 //! All files are in place before the first server starts. So a rollback has stopped all servers before it renames anything.
 use super::Place;
+use super::find_node_id;
 use super::seed::Seed;
 use crate::facts::ConsulLogStore;
 use crate::format::vault::DATABASE_FILE;
+use crate::plan::FetchFile;
+use crate::plan::FetchTree;
+use crate::plan::SendTree;
 use crate::plan::run_files::{RESTORED, run_path};
 use crate::plan::{
     AnyCondition, AnyOperation, AwaitUnseal, CopyTree, LOCAL_HOST, MakeVaultLog, NoClientWrite, Ownership,
@@ -47,7 +51,7 @@ pub(super) fn build_steps<'a>(
     let mut all = steps.list.steps.0;
     chosen.situation.guard_positions(
         &mut all,
-        steps.places.iter().map(|(member, _)| *member),
+        steps.places.iter().chain(&chosen.held).map(|(member, _)| *member),
         Some(seed.start.term),
     );
     all
@@ -59,7 +63,7 @@ impl VaultSteps<'_> {
     }
 
     fn find_owner(&self, site: &Site) -> Option<Ownership> {
-        site.owner().or(site.vault.dir_owner.filter(|owner| owner.uid != 0)).or(self.seed.site.owner())
+        site.owner().or(site.vault.dir_owner.filter(|owner| owner.uid != 0)).or(self.seed.source.1.owner())
     }
 
     fn list_voters(&self) -> BTreeMap<String, String> {
@@ -68,11 +72,12 @@ impl VaultSteps<'_> {
 
     /// What can fail for lack of space does so before a server is stopped.
     fn begin(&mut self) {
-        let (chosen, site) = (self.list.chosen, self.seed.site);
+        let (chosen, (_, site)) = (self.list.chosen, self.seed.source);
         let log_bytes = site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes);
         let (bytes, local_bytes) = match self.seed.backup {
             // A page of bbolt can be half empty.
             Some((_, data)) => (data.entries.total.bytes * 2, data.entries.total.bytes * 2),
+            None if self.is_transferred() => (site.data_bytes() + log_bytes, site.data_bytes() + log_bytes),
             None => (site.vault.database_bytes.unwrap_or_default() + log_bytes, log_bytes),
         };
         self.list.steps.keep_evidence(
@@ -113,11 +118,57 @@ impl VaultSteps<'_> {
     }
 
     fn set_all_aside(&mut self) {
-        for (member, site) in &self.places {
+        for (member, site) in self.list.chosen.held.iter().chain(&self.places) {
             self.list.hold_server(member, site, "Its files can only be exchanged while it is stopped.");
         }
         self.list.require(self.list.chosen.lost_ports_closed());
+        if self.is_transferred() {
+            self.transfer_files();
+        }
         self.places.iter().for_each(|(member, site)| self.list.set_old_data_aside(member, site));
+    }
+
+    fn is_transferred(&self) -> bool {
+        self.seed.source.0.name != self.seed.member.name
+    }
+
+    /// From a disk that has no room for the copy.
+    fn transfer_files(&mut self) {
+        let ((member, source), site) = (self.seed.source, self.seed.site);
+        for (part, from, to) in [
+            ("log", source.data_part(), site.data_part()),
+            ("database", source.data_dir.join(DATABASE_FILE), site.data_dir.join(DATABASE_FILE)),
+        ] {
+            let (here, to) = (
+                self.list.evidence_dir().join(format!("{part}-{}", member.label())),
+                self.run_path(&to, RESTORED),
+            );
+            let what =
+                format!("Copy {} of {} to {} on this machine", from.display(), source.host, here.display());
+            let fetch: AnyOperation = match from == source.data_part() {
+                true => FetchTree { host: source.host.clone(), from, to: here.clone() }.into(),
+                false => FetchFile { host: source.host.clone(), from, to: here.clone() }.into(),
+            };
+            self.list.steps.add(&format!("fetch-{part}"), Phase::Restore, &source.host, fetch, |step| {
+                step.what = what;
+                step.why = "That host has no room for a copy. The hashes are compared.".into();
+                step.pre = source.unused_conditions();
+                step.effect = vec![path_exists(LOCAL_HOST, &here)];
+            });
+            let send = SendTree {
+                host: site.host.clone(),
+                from: here,
+                to: to.clone(),
+                owner: self.find_owner(site),
+                voters: BTreeMap::new(),
+            };
+            self.list.steps.add(&format!("send-{part}"), Phase::Restore, &site.host, send, |step| {
+                step.what = format!("Copy it to {}", to.display());
+                step.why =
+                    format!("{} starts with the data of {}.", self.seed.member.label(), member.label());
+                step.effect = vec![path_exists(&site.host, &to)];
+            });
+        }
     }
 
     /// The server would make both by itself. With these steps, a rollback moves them out of the way of the old ones.
@@ -138,10 +189,14 @@ impl VaultSteps<'_> {
     fn prepare_seed(&mut self) {
         let &Seed { member, site, ref node_id, backup, start, .. } = self.seed;
         let (raft, database) = (site.data_part(), site.data_dir.join(DATABASE_FILE));
-        let from = self.run_path(&database, if backup.is_some() { RESTORED } else { "" });
+        let is_own = backup.is_none() && !self.is_transferred();
+        let suffix = if is_own { "" } else { RESTORED };
+        let from = self.run_path(&database, suffix);
         let paths = format!("{} to {}", from.display(), database.display());
-        if backup.is_some() {
+        if !is_own {
             self.list.write_node_id(member, site, node_id, self.find_owner(site));
+        }
+        if backup.is_some() {
             self.make_database(
                 (member, site),
                 site.rename(&from, &database).into(),
@@ -151,7 +206,7 @@ impl VaultSteps<'_> {
             let copy = CopyTree { host: site.host.clone(), from, to: database, below: PathBuf::new() };
             self.make_database((member, site), copy.into(), format!("Copy {paths}"));
         }
-        let from = backup.is_none().then(|| self.run_path(&raft, ""));
+        let from = backup.is_none().then(|| self.run_path(&raft, suffix));
         let log = if from.is_some() { "a copy of its log" } else { "an empty log" };
         let what = format!(
             "Create {} with {log} in term {}, and a peers.json of {node_id} alone",
@@ -295,7 +350,15 @@ impl VaultSteps<'_> {
     }
 
     fn finish(&mut self, serving: &[String]) {
-        let except = self.list.chosen.left_out.iter().map(|member| member.id.clone()).collect();
+        let is_reused = |id: &String| self.places.iter().any(|place| find_node_id(*place) == id);
+        let except = self
+            .list
+            .chosen
+            .left_out
+            .iter()
+            .map(|member| member.id.clone())
+            .filter(|id| !is_reused(id))
+            .collect();
         let to = self.list.evidence_dir().join("after");
         let save = SaveBackup { endpoint: serving[0].clone(), files: None, complete: true, to: to.clone() };
         self.list.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {

@@ -1,0 +1,144 @@
+//! Whether the lost servers can start in their old places, or the cluster has to be rebuilt.
+//!
+//! In their old places, no survivor stops, and no setting changes. That needs a source that keeps running, and a quorum of the old
+//! member list. A rebuild needs neither. With one server in the destination it is the recovery of a lone survivor.
+
+use super::ReseedChoice;
+use super::alone::check_survivor;
+use crate::advice::Advice;
+use crate::facts::{BackendKind, Member};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::recover::destination::is_same_host;
+use crate::site::Site;
+use crate::site::joining::is_node_id;
+
+impl<'a> ReseedChoice<'a> {
+    /// `source`: `None` for a backup.
+    pub(super) fn choose_shape(&mut self, source: Option<&'a Member>) -> Result<(), Refusal> {
+        let situation = self.situation;
+        let mut places: Vec<(&Member, &Site)> = self.destination.list_sites(situation).collect();
+        if self.fits_old_places(source) {
+            return Ok(());
+        }
+        let is_source = |member: &Member| source.is_some_and(|source| source.name == member.name);
+        places.sort_by_key(|(member, _)| !is_source(member));
+        // A server that went on would be a part of the old cluster, and could vote with lost ones that return.
+        self.check_can_stop(
+            self.common.reachable_members().filter(|member| member.voter || is_source(member)),
+        )?;
+        let is_lone = situation.alone || places.len() == 1;
+        if let Some((member, site)) =
+            places.first().copied().filter(|(member, _)| is_lone && is_source(member))
+        {
+            self.retired = places.split_off(1);
+            self.joiners.clear();
+            self.alone = Some(check_survivor(self, member, site)?);
+        } else {
+            self.retired = places.split_off(if is_lone { places.len().min(1) } else { places.len() });
+            (self.joiners, self.is_rebuilt) = (places, true);
+        }
+        if self.alone.is_none() && self.joiners.iter().all(|(member, _)| !member.voter) {
+            return Err(self.refuse_without_voter());
+        }
+        self.left_out.extend(self.retired.iter().map(|(member, _)| *member));
+        Ok(())
+    }
+
+    pub(super) fn check_can_stop(&self, running: impl Iterator<Item = &'a Member>) -> Result<(), Refusal> {
+        let situation = self.situation;
+        let undeclared = running.filter(|member| {
+            situation.sites.get(&member.name).is_none_or(|site| site.running.known() != Some(&true))
+        });
+        Refusal::join(undeclared.map(|member| {
+            let why = format!("it is not known how to stop and start {}", member.label());
+            Err(Refusal::new(RefusalRule::NoSite, why, situation.advise_to_declare(&member.name)))
+        }))
+    }
+
+    fn fits_old_places(&self, source: Option<&Member>) -> bool {
+        let situation = self.situation;
+        if situation.alone || situation.ends_quorum || self.destination.is_reshaped() || !self.held.is_empty()
+        {
+            return false;
+        }
+        match (source, self.common.backend) {
+            // The restored cluster consists of the servers that start.
+            (None, BackendKind::Consul) => self.joiners.len() == self.voters,
+            // ZooKeeper gives the lost servers a copy of any files. The others get their data from a server that runs.
+            (Some(source), BackendKind::Consul) if !source.reachable => false,
+            // Raft knows a voter by its node id.
+            (Some(_), BackendKind::Consul)
+                if self.joiners.iter().any(|(member, _)| !is_node_id(&member.id)) =>
+            {
+                false
+            }
+            (Some(_), BackendKind::Zookeeper)
+                if self.survivors.is_empty() && self.common.reachable_members().next().is_none() =>
+            {
+                false
+            }
+            (_, BackendKind::Zookeeper | BackendKind::Consul) => {
+                self.joiners.len() >= self.first_joiners().max(1)
+            }
+            (_, BackendKind::Etcd | BackendKind::Vault) => false,
+        }
+    }
+
+    /// Whether lost members that return are no longer on the member list.
+    pub(super) fn has_new_list(&self) -> bool {
+        let is_whole = self.left_out.is_empty() && !self.destination.is_reshaped();
+        self.alone.is_some() || self.is_rebuilt && !is_whole
+    }
+
+    /// Whether a new member takes its place, by its name or by their number.
+    pub(super) fn is_replaced(&self, member: &Member) -> bool {
+        let is_undeclared =
+            !self.situation.sites.contains_key(&member.name) && self.situation.replacements.is_empty();
+        self.situation.replacements.iter().any(|one| one.old == member.name)
+            || is_undeclared && self.destination.list_new().next().is_some()
+    }
+
+    fn refuse_without_voter(&self) -> Refusal {
+        Refusal::new(
+            RefusalRule::NoSite,
+            "the host of no voter can be used",
+            Advice::by_hand(
+                "Install the server on a host, and add `host`, `data_dir` and `service` of that member to the config file.",
+            ),
+        )
+    }
+
+    /// A copy has the keys, and for Consul the node ids, of its original. Settings that were copied too would join the two.
+    pub(super) fn check_original_is_left_alone(&self) -> Result<(), Refusal> {
+        if !self.situation.is_copy() {
+            return Ok(());
+        }
+        let places: Vec<(&Member, &Site)> = self.destination.list_sites(self.situation).collect();
+        let saved = self.situation.list_backup_members();
+        let is_own = |url: &str| {
+            places.iter().any(|(member, _)| {
+                member.endpoint.iter().chain(&member.peer_urls).any(|own| is_same_host(own, url))
+            })
+        };
+        let is_original = |url: &&String| {
+            !is_own(url)
+                && saved.iter().flat_map(|member| &member.peer_urls).any(|theirs| is_same_host(theirs, url))
+        };
+        Refusal::join(places.iter().filter_map(|(member, site)| {
+            let of_consul = site.consul.setup.iter().flat_map(|setup| &setup.joins);
+            let url =
+                of_consul.chain(site.vault.setup.iter().flat_map(|setup| &setup.joins)).find(is_original)?;
+            Some(Err(Refusal::new(
+                RefusalRule::CannotStart,
+                format!(
+                    "{} would join {url}, a server of the cluster that the backup is from",
+                    member.label()
+                ),
+                Advice::by_hand(format!(
+                    "Give its `retry_join` on {} only addresses of the new servers.",
+                    site.host
+                )),
+            )))
+        }))
+    }
+}

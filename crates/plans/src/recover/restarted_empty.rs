@@ -1,0 +1,212 @@
+//! Members that lost their disks, and that their services have started again.
+//!
+//! One that has no write is only in the way: the plan stops it first. But a majority of them elects a leader, and serves an empty
+//! cluster, often under the old id. That looks like a quorum. What gives it away is a member outside that quorum whose disk goes
+//! further than theirs, which cannot be in one history. Clients may have written to them since, so the operator has to name them.
+//! Then no answer of any server is believed, and the plan is made from the disks.
+
+use super::disks::DiskContent;
+use super::situation::Situation;
+use crate::advice::{Advice, QuorateCommand};
+use crate::facts::{BackendKind, EtcdFiles, NativeFacts, Observed, Trouble, TroubleKind};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::quorum::{assess_quorum, list_serving_voters};
+use crate::site::Site;
+
+impl Situation {
+    /// The situation as it is once those members are stopped.
+    pub(super) fn without_empty_members(&self) -> Result<Situation, Refusal> {
+        let mut situation = self.clone();
+        // A host that hangs is lost if the operator says so.
+        for (_, site) in situation.sites.iter_mut().filter(|(name, _)| self.assumed_dead.contains(name)) {
+            if let Some(why) = site.timed_out.take() {
+                (site.running, site.disk) = (Observed::unknown(&why), Observed::unknown(why));
+            }
+        }
+        // Containers are stopped before there is a situation, and `--replace-data` stops all members.
+        if self.replaces_data || self.sites.values().any(Site::is_container) {
+            return Ok(situation);
+        }
+        let serving = self.list_serving_names();
+        let rivals = self.find_newest_idle(&serving).map(|best| (best, self.list_rivals(best, &serving)));
+        if let Some((best, rivals)) = rivals.filter(|(_, rivals)| !rivals.is_empty()) {
+            let answers = |name: &&String| {
+                self.sites[*name].has_process != Some(false)
+                    && self.sites[*name].running.known() == Some(&true)
+            };
+            if !rivals.iter().all(|name| self.assumed_dead.contains(name)) {
+                return Err(self.refuse_rivals(best, &rivals));
+            }
+            if rivals.iter().any(|name| answers(&name)) {
+                situation.forget_answers();
+            }
+            rivals.iter().for_each(|name| situation.give_up(name));
+        }
+        for (name, site) in self.sites.iter().filter(|(name, _)| !serving.contains(name)) {
+            if site.running.known() == Some(&true) && self.is_proven_empty(name, site) {
+                situation.give_up(name);
+            }
+        }
+        Ok(situation)
+    }
+
+    fn list_serving_names(&self) -> Vec<&String> {
+        let common = &self.facts.common;
+        let has_quorum = assess_quorum(common).state.is_serving();
+        list_serving_voters(common).filter(|_| has_quorum).map(|member| &member.name).collect()
+    }
+
+    /// A server that answers with data while its directory is empty uses another directory.
+    fn is_proven_empty(&self, name: &String, site: &Site) -> bool {
+        let common = &self.facts.common;
+        let member = common.members.iter().find(|member| member.name == *name);
+        let has_files = matches!(site.disk.known(), Some(Some(_)));
+        self.copies.contains_key(name)
+            && self.judge_disk(name, site) == DiskContent::Empty
+            && site.other_data_dir.is_none()
+            && site.foreign_entry.is_none()
+            && (has_files || site.has_process == Some(false))
+            && member.is_none_or(|member| !member.reachable || has_files)
+    }
+
+    /// The member with the most data among those that certainly take no writes.
+    fn find_newest_idle(&self, serving: &[&String]) -> Option<&String> {
+        let common = &self.facts.common;
+        let is_idle = |name: &String, site: &Site| {
+            let member = common.members.iter().find(|member| member.name == *name);
+            let has_no_leader = member.is_some_and(|member| member.leader.known() == Some(&None));
+            site.running.known() == Some(&false)
+                || site.is_in_crash_loop()
+                || has_no_leader
+                || common.cluster_ids.len() > 1
+        };
+        let idle = self.sites.iter().filter(|(name, site)| {
+            !serving.contains(name) && !self.assumed_dead.contains(name) && is_idle(name, site)
+        });
+        let newest =
+            idle.max_by_key(|(name, site)| (site.etcd_files().map(read_revision), self.find_position(name)));
+        newest.map(|(name, _)| name)
+    }
+
+    /// Members whose history has begun again since that of `best` ended, and who would be preferred to it.
+    fn list_rivals(&self, best: &String, serving: &[&String]) -> Vec<String> {
+        let end = self.find_position(best);
+        let is_ahead = |name: &&String| self.find_position(name).is_some_and(|own| Some(own) < end);
+        let began_again = self.zookeeper.other_histories.contains(best) || serving.iter().all(is_ahead);
+        let is_rival = |name: &String, site: &Site| match site.backend {
+            BackendKind::Etcd
+                if let Some((own, old)) = site.etcd_files().zip(self.sites[best].etcd_files()) =>
+            {
+                let cluster = |files: &EtcdFiles| files.identity.as_ref().map(|own| own.cluster.clone());
+                let is_other = cluster(own) != cluster(old);
+                let common = &self.facts.common;
+                let is_preferred = serving.contains(&name)
+                    || is_other
+                        && common.cluster_ids.len() > 1
+                        && common.cluster_ids.iter().any(|id| Some(id) == cluster(own).as_ref())
+                    || self.find_position(name) > end
+                        && (!is_other || common.reachable_members().next().is_none());
+                is_preferred
+                    && own.damage.is_empty()
+                    && find_highest_revision(own).is_some_and(|own| own < read_revision(old))
+            }
+            BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+                began_again && serving.contains(&name)
+            }
+        };
+        let rivals: Vec<String> = self
+            .sites
+            .iter()
+            .filter(|(name, site)| is_rival(name, site))
+            .map(|(name, _)| name.clone())
+            .collect();
+        // A member that quorate cannot stop would go on serving.
+        if serving.iter().all(|name| rivals.contains(name)) { rivals } else { Vec::new() }
+    }
+
+    fn refuse_rivals(&self, best: &str, rivals: &[String]) -> Refusal {
+        let has = if rivals.len() == 1 { "has" } else { "have" };
+        let why = format!("{} {has} begun again without the data that {best} has", rivals.join(" and "));
+        let instead = Advice::offer(
+            format!(
+                "Do not start {best} beside them. To continue with the data of {best}, and set aside what clients have written to \
+                 the others since: "
+            ),
+            self.repeat_with_dead(rivals),
+        );
+        let replace = Advice::offer(
+            "To keep their data instead: ",
+            QuorateCommand::new("member replace").operand(best),
+        );
+        let rule = if self.list_serving_names().is_empty() {
+            RefusalRule::Undecided
+        } else {
+            RefusalRule::HasQuorum
+        };
+        let instead = if rule == RefusalRule::HasQuorum { instead.say(".").and(replace) } else { instead };
+        Refusal::new(rule, why, instead.say("."))
+    }
+
+    fn forget_answers(&mut self) {
+        self.ends_quorum = true;
+        let common = &mut self.facts.common;
+        (common.relayed_leader, common.forming) = (None, None);
+        common.cluster_ids.truncate(1);
+        common.endpoints.iter_mut().for_each(|endpoint| endpoint.cluster_id = None);
+        common.members.iter_mut().for_each(|member| show_as_silent(member, "it is stopped first"));
+        match &mut self.facts.native {
+            NativeFacts::Etcd(etcd) => etcd.members.clear(),
+            NativeFacts::Consul(consul) => consul.members.clear(),
+            NativeFacts::Zookeeper(_) | NativeFacts::Vault(_) => {}
+        }
+        self.zookeeper.other_histories.clear();
+    }
+
+    /// A rollback does not start it again.
+    fn give_up(&mut self, name: &String) {
+        if self.given_up.contains(name) {
+            return;
+        }
+        self.given_up.push(name.clone());
+        self.copies.remove(name);
+        self.zookeeper.server_files.remove(name);
+        if let Some(site) = self.sites.get_mut(name) {
+            site.show_as_stopped_and_empty();
+        }
+        let members = self.facts.common.members.iter_mut();
+        for member in members.filter(|member| member.name == *name) {
+            show_as_silent(member, "it has no data");
+            if let NativeFacts::Etcd(etcd) = &mut self.facts.native {
+                etcd.members.retain(|native| native.id != member.id);
+            }
+        }
+    }
+}
+
+impl Site {
+    /// Its directories are still there, to be set aside.
+    pub(super) fn show_as_stopped_and_empty(&mut self) {
+        (self.running, self.is_in_use) = (Observed::Known(false), Observed::Known(false));
+        (self.about_to_start_s, self.raft.landmarks) = (None, None);
+        if let Observed::Known(Some(disk)) = &mut self.disk {
+            (disk.db_bytes, disk.copy) = (0, Observed::Known(Box::default()));
+        }
+    }
+}
+
+/// It counts as a server that does not run.
+pub(super) fn show_as_silent(member: &mut crate::facts::Member, why: &str) {
+    (member.reachable, member.is_vouched_for) = (false, false);
+    (member.leader, member.quorum_read) = Default::default();
+    member.trouble = Some(Trouble::new(TroubleKind::ConnectionRefused, why));
+}
+
+fn read_revision(files: &EtcdFiles) -> u64 {
+    files.database.as_ref().map_or(0, |database| database.revision.cast_unsigned())
+}
+
+/// With its whole log applied: an entry adds one revision at most.
+fn find_highest_revision(files: &EtcdFiles) -> Option<u64> {
+    let applied = files.database.as_ref()?.consistent_index?;
+    Some(read_revision(files).saturating_add(files.last_entry()?.index.saturating_sub(applied)))
+}
