@@ -1,6 +1,7 @@
 //! Everything the process receives from outside: environment, clock, terminal. It is passed as an argument, so that
 //! runs can be replayed and tests need no global state.
 
+use super::heartbeat::Writing;
 use super::suggest::complete_commands;
 use super::{ColorChoice, GlobalArgs, OutputFormat};
 use crate::address::redact_urls;
@@ -174,6 +175,7 @@ impl Context {
         if !self.stdin_terminal {
             return Ok(None);
         }
+        let _writing = Writing::begin();
         // Not locked while it waits: other threads may write the diagnostic log.
         let mut err = io::stderr();
         write!(err, "{}", escape_lines(question))?;
@@ -186,6 +188,7 @@ impl Context {
     /// Writes a part of the output. Unlike [`Context::print`], it reports a reader that went away, so that the command
     /// can end.
     pub fn print_part(&self, data: &[u8]) -> io::Result<()> {
+        let _writing = Writing::begin();
         let mut out = io::stdout().lock();
         out.write_all(data).and_then(|()| out.flush())
     }
@@ -193,6 +196,12 @@ impl Context {
     /// Writes a message to stderr. Text from servers and files is escaped here; only line ends are kept. Credentials in
     /// URLs are removed.
     pub fn notify(&self, text: &str) {
+        let _writing = Writing::begin();
+        self.write_message(text);
+    }
+
+    /// For the heartbeat, which has the screen to itself.
+    pub(super) fn write_message(&self, text: &str) {
         let text = complete_commands(&redact_urls(text), None, self.options.config.as_deref());
         let width = self.stderr_terminal.then(|| Some(find_size(io::stderr())?.0)).flatten();
         let _ =

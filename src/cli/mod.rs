@@ -16,6 +16,7 @@ mod failure;
 mod fence;
 mod files;
 mod fleet;
+mod heartbeat;
 mod help;
 mod inspect;
 mod lab;
@@ -166,6 +167,23 @@ enum Command {
     Doctor(doctor::DoctorArgs),
 }
 
+impl Command {
+    /// Not a service, which is silent by design, nor a wrapper, whose stderr belongs to the user's program.
+    fn has_heartbeat(&self, context: &Context) -> bool {
+        match self {
+            Command::Serve(_)
+            | Command::Lock(lock::LockCommand::Exec(_))
+            | Command::Elect(elect::ElectCommand::Run(_))
+            | Command::Runbook(_)
+            | Command::Snapshot(snapshot::SnapshotCommand::Follow(_)) => false,
+            Command::Status(args) => !args.is_watch(),
+            // On a terminal, it draws a bar of its keys.
+            Command::Snapshot(snapshot::SnapshotCommand::Restore(_)) => !context.stderr_terminal,
+            _ => true,
+        }
+    }
+}
+
 /// Parses, runs, and returns the exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     let mut args: Vec<OsString> = args.into_iter().collect();
@@ -206,6 +224,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     };
     let arguments = args.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let context = &Context { options: app.global, kubectl, arguments, ..context.clone() };
+    // A monitoring system takes all output of a plugin for its result.
+    let has_heartbeat = !plugin && app.command.has_heartbeat(context);
+    let _heartbeat = has_heartbeat.then(|| heartbeat::Heartbeat::start(context));
     match dispatch(&app.command, context) {
         Ok(code) => code,
         Err(failure) if plugin => print_plugin_unknown(&failure.message, context),

@@ -48,6 +48,12 @@ pub(super) struct StatusArgs {
     count: Option<u64>,
 }
 
+impl StatusArgs {
+    pub(super) fn is_watch(&self) -> bool {
+        self.watch.is_some()
+    }
+}
+
 /// Shorter intervals would be a load test of the servers.
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
 

@@ -2,6 +2,10 @@
 //!
 //! The log has no secrets because it gets none: no header, body, query, argument, output or error text is passed to it.
 
+mod waits;
+
+pub use waits::{Wait, describe_open_waits, record_waits};
+
 use crate::deadline::Deadline;
 use std::fmt::Display;
 use std::panic::Location;
@@ -16,7 +20,10 @@ pub fn is_enabled() -> bool {
 
 /// Is logged when it is dropped, so also when a deadline ends the work.
 #[must_use]
-pub struct Activity(Option<Box<Entry>>);
+pub struct Activity {
+    entry: Option<Box<Entry>>,
+    _wait: Wait,
+}
 
 struct Entry {
     what: String,
@@ -25,24 +32,32 @@ struct Entry {
 }
 
 impl Activity {
-    /// `describe` is called only if the log is on.
-    pub fn begin(describe: impl FnOnce() -> String) -> Activity {
-        Activity(is_enabled().then(|| {
+    /// `describe` is called only if the log is on, or if waits are recorded.
+    pub fn begin(describe: impl Fn() -> String) -> Activity {
+        Activity::begin_with_wait(Wait::begin_call(&describe), describe)
+    }
+
+    fn begin_with_wait(wait: Wait, describe: impl FnOnce() -> String) -> Activity {
+        let entry = is_enabled().then(|| {
             // Names and addresses can come from a server.
             let what = describe().escape_debug().to_string();
             tracing::trace!(target: TARGET, "{what}: begins");
             Box::new(Entry { what, began: Deadline::after(Duration::ZERO), outcome: None })
-        }))
+        });
+        Activity { entry, _wait: wait }
     }
 
     /// Without the login and the query of the URL.
     pub fn begin_request(request: &reqwest::Request) -> Activity {
-        Activity::begin(|| describe_request(request))
+        // A path can contain a key or a session, which only the user who turns on the log has asked to see.
+        let wait =
+            Wait::begin_call(|| format!("request to {}", request.url().origin().ascii_serialization()));
+        Activity::begin_with_wait(wait, || describe_request(request))
     }
 
     /// `outcome`: a status or a code, never the text of an error.
     pub fn end(mut self, outcome: impl Display) {
-        if let Some(entry) = &mut self.0 {
+        if let Some(entry) = &mut self.entry {
             entry.outcome = Some(outcome.to_string());
         }
     }
@@ -56,7 +71,7 @@ impl Activity {
 
 impl Drop for Activity {
     fn drop(&mut self) {
-        if let Some(entry) = &self.0 {
+        if let Some(entry) = &self.entry {
             let outcome = entry.outcome.as_deref().unwrap_or("no result");
             tracing::debug!(target: TARGET, "{}: {outcome} ({:.1} ms)", entry.what, entry.began.elapsed_ms());
         }
@@ -77,7 +92,7 @@ fn describe_request(request: &reqwest::Request) -> String {
 pub fn pause(duration: Duration) -> impl Future<Output = ()> {
     let place = Location::caller();
     async move {
-        let activity = Activity::begin(|| {
+        let activity = Activity::begin_with_wait(Wait::none(), || {
             format!("wait at {}:{}", place.file().rsplit("src/").next().unwrap_or_default(), place.line())
         });
         tokio::time::sleep(duration).await;

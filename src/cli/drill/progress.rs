@@ -1,6 +1,7 @@
 //! What a drill says while it runs, on stderr: a spinner with the last line on a terminal, all lines elsewhere.
 
 use crate::cli::Context;
+use crate::cli::heartbeat::yield_to_bar;
 use crate::drill::ProgressMessage;
 use crate::drill::timeline::DrillClock;
 use crate::render;
@@ -16,7 +17,7 @@ pub(super) struct ProgressDisplay<'w> {
 impl<'w> ProgressDisplay<'w> {
     pub(super) fn new(context: &'w Context) -> ProgressDisplay<'w> {
         let bar = (context.stderr_terminal && !context.is_dumb_terminal()).then(|| {
-            let bar = ProgressBar::new_spinner();
+            let bar = yield_to_bar(ProgressBar::new_spinner());
             bar.enable_steady_tick(Duration::from_millis(120));
             match ProgressStyle::with_template("{spinner} {elapsed}  {wide_msg}") {
                 Ok(style) => bar.with_style(style),

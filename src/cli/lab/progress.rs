@@ -1,6 +1,7 @@
 //! Progress of a start on stderr: a bar on a terminal, else a line for each change.
 
 use crate::cli::Context;
+use crate::cli::heartbeat::yield_to_bar;
 use crate::lab::StartProgress;
 use indicatif::{ProgressBar, ProgressStyle};
 
@@ -44,5 +45,5 @@ impl<'a> ProgressDisplay<'a> {
 fn progress_bar(members: u64) -> ProgressBar {
     // The template is a constant: a wrong one would show in the first run.
     let style = ProgressStyle::with_template("{bar:20} {pos} of {len} members ready  {elapsed}  {msg}");
-    ProgressBar::new(members).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+    yield_to_bar(ProgressBar::new(members)).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }

@@ -2,6 +2,7 @@
 
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
 use crate::backend::{Backend, ObserveOptions, choose_voter};
+use crate::cli::heartbeat::yield_to_bar;
 use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
@@ -217,7 +218,7 @@ fn progress_bar(plan: CommitPlan, context: &Context) -> ProgressBar {
     if !context.stderr_terminal {
         return ProgressBar::hidden();
     }
-    let bar = ProgressBar::new(plan.writes);
+    let bar = yield_to_bar(ProgressBar::new(plan.writes));
     match ProgressStyle::with_template("{bar:40} {pos}/{len} writes, {per_sec}, {eta} left") {
         Ok(style) => bar.with_style(style),
         Err(_) => bar,

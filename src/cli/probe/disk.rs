@@ -1,5 +1,6 @@
 //! `quorate probe disk`: is this disk fast enough for a write-ahead log?
 
+use crate::cli::heartbeat::yield_to_bar;
 use crate::cli::{Context, OutputFormat, block_on, settings};
 use crate::config::parse_bytes;
 use crate::config::values::duration;
@@ -169,7 +170,7 @@ fn progress_bar(plan: &DiskPlan, context: &Context) -> ProgressBar {
         ));
         return ProgressBar::hidden();
     }
-    let bar = ProgressBar::new(plan.write_count());
+    let bar = yield_to_bar(ProgressBar::new(plan.write_count()));
     match ProgressStyle::with_template("{bar:40} {pos}/{len} fdatasyncs, {per_sec}, {eta} left") {
         Ok(style) => bar.with_style(style),
         Err(_) => bar,

@@ -1,6 +1,7 @@
 //! Progress of a stream on stderr: a bar on a terminal, else a line every few seconds.
 
 use crate::cli::Context;
+use crate::cli::heartbeat::yield_to_bar;
 use crate::render::escape;
 use crate::snapshot::save::{SaveEvent, SaveWatcher};
 use crate::transport::Deadline;
@@ -9,8 +10,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
 use std::time::Duration;
 
-/// Between two lines.
-const LINE_INTERVAL: Duration = Duration::from_secs(5);
+/// Between two lines: before the heartbeat, which says less.
+const LINE_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Shows the saving of snapshots on stderr.
 pub(super) struct SaveDisplay<'w> {
@@ -80,7 +81,7 @@ struct Progress<'w> {
 impl<'w> Progress<'w> {
     fn new(context: &'w Context) -> Progress<'w> {
         let bar = context.stderr_terminal.then(|| {
-            let bar = ProgressBar::new(0);
+            let bar = yield_to_bar(ProgressBar::new(0));
             let template = "{bar:30} {bytes}/{total_bytes}, {bytes_per_sec}, {eta} left {msg}";
             match ProgressStyle::with_template(template) {
                 Ok(style) => bar.with_style(style),

@@ -11,7 +11,7 @@ use crate::backend::vault::Vault;
 use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
-use crate::diagnostic;
+use crate::diagnostic::{self, Wait};
 use crate::facts::{BackendKind, Facts};
 use crate::host::{FileContent, FileKind, HOST_TIMEOUT, Host, HostError, HostSpec, Hosts};
 use crate::quorum::{self, Quorum};
@@ -91,6 +91,40 @@ impl Servers {
     }
 }
 
+/// The executor asks for a pause without naming the condition that it waits for: that is the last one that did not hold.
+#[derive(Default)]
+struct AwaitedCondition {
+    last_unmet: Option<String>,
+    wait: Option<(String, Wait)>,
+}
+
+impl AwaitedCondition {
+    fn note_result(&mut self, condition: &AnyCondition, result: &CheckResult) {
+        let reason = describe_awaited(condition);
+        match result {
+            CheckResult::Yes => drop(self.wait.take_if(|(awaited, _)| *awaited == reason)),
+            CheckResult::No(_) | CheckResult::Unknown(_) => self.last_unmet = Some(reason),
+        }
+    }
+
+    fn note_pause(&mut self) {
+        if let Some(reason) = self.last_unmet.take()
+            && self.wait.as_ref().is_none_or(|(awaited, _)| *awaited != reason)
+        {
+            self.wait = Some((reason.clone(), Wait::begin(reason)));
+        }
+    }
+}
+
+/// Without the result of its check, which can quote a command line of the config file.
+fn describe_awaited(condition: &AnyCondition) -> String {
+    let condition = condition.condition();
+    match condition.explain_delay() {
+        Some(delay) => format!("until {}; {delay}", condition.describe()),
+        None => format!("until {}", condition.describe()),
+    }
+}
+
 /// Hosts and servers of one plan.
 pub struct LiveDriver {
     hosts: BTreeMap<String, Rc<dyn Host>>,
@@ -118,6 +152,7 @@ pub struct LiveDriver {
     /// Whether a member that the run has stopped could bring the quorum back.
     pub(super) needs_member_back: Cell<bool>,
     has_named_busy_command: Cell<bool>,
+    awaited: RefCell<AwaitedCondition>,
     /// The service of the member that served until this process stopped it.
     pub(super) last_stopped: RefCell<Option<super::ServiceSpec>>,
 }
@@ -166,6 +201,7 @@ impl LiveDriver {
             has_lost_quorum: Cell::new(false),
             needs_member_back: Cell::new(false),
             has_named_busy_command: Cell::new(false),
+            awaited: RefCell::default(),
             last_stopped: RefCell::default(),
         })
     }
@@ -338,14 +374,18 @@ pub async fn free_space_near(host: &dyn Host, path: &Path, deadline: Deadline) -
 #[async_trait(?Send)]
 impl Driver for LiveDriver {
     async fn check(&self, condition: &AnyCondition) -> CheckResult {
-        condition.condition().check(self).await.unwrap_or_else(CheckResult::Unknown)
+        let result = condition.condition().check(self).await.unwrap_or_else(CheckResult::Unknown);
+        self.awaited.borrow_mut().note_result(condition, &result);
+        result
     }
 
     async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String> {
+        self.awaited.take();
         action.operation().apply(self, consent).await
     }
 
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
+        self.awaited.take();
         let idle = action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown);
         if let CheckResult::No(why) = &idle
             && !self.has_named_busy_command.replace(true)
@@ -356,8 +396,13 @@ impl Driver for LiveDriver {
     }
 
     async fn wait_for_retry(&self, deadline: Deadline) -> bool {
+        self.awaited.borrow_mut().note_pause();
         diagnostic::pause(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
-        !deadline.remaining().is_zero()
+        let has_time = !deadline.remaining().is_zero();
+        if !has_time {
+            self.awaited.take();
+        }
+        has_time
     }
 
     async fn watch(&self, watch: &StepWatch<'_>) -> String {
@@ -413,4 +458,38 @@ pub(super) fn met_or(is: bool, otherwise: impl FnOnce() -> String) -> CheckResul
 
 pub(super) fn error_text(error: impl std::fmt::Display) -> String {
     error.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::{ProcessSpec, ServiceRunning, ServiceSpec};
+    use crate::service::ServiceState;
+
+    fn running_condition(manager: serde_json::Value) -> AnyCondition {
+        let manager = serde_json::from_value(manager).expect("a service");
+        let trace = ProcessSpec { program: "etcd".into(), path: "/var/lib/etcd".into(), data_dir: None };
+        let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
+        ServiceRunning { host: "m1".to_owned(), service }.into()
+    }
+
+    #[test]
+    fn the_wait_for_a_static_pod_names_the_back_off_until_the_pod_runs() {
+        let condition = running_condition(serde_json::json!({ "static-pod": "/manifests/etcd.yaml" }));
+        let mut awaited = AwaitedCondition::default();
+        awaited.note_result(&condition, &CheckResult::No("it is starting".to_owned()));
+        assert!(awaited.wait.is_none(), "before its step, an effect is absent without a wait");
+        awaited.note_pause();
+        assert!(awaited.wait.as_ref().is_some_and(|(reason, _)| reason.contains("kubelet's back-off")));
+        awaited.note_result(&condition, &CheckResult::Yes);
+        assert!(awaited.wait.is_none());
+    }
+
+    #[test]
+    fn a_wait_names_no_command_of_the_config_file() {
+        let commands =
+            serde_json::json!({ "start": "up secret", "stop": "down secret", "status": "is secret" });
+        let condition = running_condition(serde_json::json!({ "commands": commands }));
+        assert_eq!(describe_awaited(&condition), "until the server of /var/lib/etcd runs");
+    }
 }

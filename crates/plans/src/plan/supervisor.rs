@@ -80,12 +80,18 @@ impl LiveDriver {
         let limit = Deadline::after(self.limits.ready);
         let mut surprised: Option<Deadline> = None;
         let mut reminder = Reminder::new(supervisor);
+        let mut wait = None;
         loop {
             let (why, until) = match look().await {
                 Ok(found) => return Ok(found),
-                Err(Delay::Expected(why)) => (why, limit),
+                Err(Delay::Expected(why)) => {
+                    wait.get_or_insert_with(|| diagnostic::Wait::begin(&why)).change_reason(&why);
+                    (why, limit)
+                }
                 // It is not reset: a server that crashes again and again runs in between.
                 Err(Delay::Surprise(why)) => {
+                    // Its text can quote a command line of the config file.
+                    wait = None;
                     (why, *surprised.get_or_insert(limit.limited_to(SURPRISE_LIMIT)))
                 }
             };

@@ -215,6 +215,11 @@ pub trait Manager: Sync {
         (Duration::ZERO, Duration::ZERO)
     }
 
+    /// Why a start can take that long, as a lower-case phrase.
+    fn explain_start_delay(&self) -> Option<&'static str> {
+        None
+    }
+
     /// Variables for a command of the user that runs while it is held.
     fn held_variables(&self) -> Vec<(&'static str, String)> {
         Vec::new()

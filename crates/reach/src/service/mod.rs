@@ -241,6 +241,8 @@ impl<'a> Service<'a> {
 
     async fn wait_until_stopped(&self, deadline: Deadline) -> Result<(), ServiceError> {
         let mut last = RunStatus::Unknown("its state could not be read".into());
+        let _wait =
+            diagnostic::Wait::begin(format!("the server on {} has not stopped yet", self.host.name()));
         loop {
             match self.status(deadline).await {
                 Ok(RunStatus::Stopped) => return Ok(()),

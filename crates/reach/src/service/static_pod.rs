@@ -215,6 +215,10 @@ impl Manager for Manifest {
         (USUAL_START_TIME, LONGEST_START_TIME)
     }
 
+    fn explain_start_delay(&self) -> Option<&'static str> {
+        Some("if it has failed before, the kubelet's back-off (CrashLoopBackOff) takes up to 5 min")
+    }
+
     fn commands(&self, verb: ServiceVerb, data: &ServerData) -> Vec<Vec<String>> {
         let moved = moved_manifest_path(&self.0).unwrap_or_default();
         let [manifest, dir, moved] =
@@ -285,6 +289,10 @@ async fn end_left_processes(
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
     let notice = if is_kubelet_stopped(service, deadline).await? { Duration::ZERO } else { NOTICE_TIME };
+    let _wait = diagnostic::Wait::begin(format!(
+        "the kubelet on {} has not stopped the pod yet",
+        service.host.name()
+    ));
     for (patience, signal) in [(notice, Signal::Term), (GRACE_TIME, Signal::Kill)] {
         let patience = deadline.limited_to(patience);
         let mut left = service.find_processes(deadline).await?.unwrap_or_default();

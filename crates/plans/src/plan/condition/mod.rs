@@ -101,6 +101,11 @@ pub trait Condition {
     /// What must be so, as a lower-case phrase. Paths and URLs are raw: the renderer escapes them.
     fn describe(&self) -> String;
 
+    /// Why it can take long to become true, as a lower-case phrase.
+    fn explain_delay(&self) -> Option<&'static str> {
+        None
+    }
+
     /// From where a script can check it.
     fn scope(&self) -> Scope<'_> {
         Scope::StepHost

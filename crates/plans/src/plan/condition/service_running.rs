@@ -19,6 +19,10 @@ impl Condition for ServiceRunning {
         format!("{} runs", self.service.describe())
     }
 
+    fn explain_delay(&self) -> Option<&'static str> {
+        self.service.manager.kind().explain_start_delay()
+    }
+
     fn scope(&self) -> Scope<'_> {
         Scope::Host(&self.host)
     }

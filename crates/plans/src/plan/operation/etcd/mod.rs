@@ -108,11 +108,16 @@ async fn retry_until_ready<F: Future<Output = Result<(), MemberChangeError>>>(
     ask: impl Fn() -> F,
 ) -> Result<(), String> {
     let deadline = Deadline::after(SERVER_TIMEOUT);
+    let mut wait = None;
     loop {
         match ask().await {
             Ok(()) => return Ok(()),
             Err(MemberChangeError::NotYet(why)) if deadline.remaining().is_zero() => return Err(why),
-            Err(MemberChangeError::NotYet(_)) => diagnostic::pause(POLL_INTERVAL / 2).await,
+            Err(MemberChangeError::NotYet(why)) => {
+                let reason = format!("etcd does not accept the change yet: {why}");
+                wait.get_or_insert_with(|| diagnostic::Wait::begin(&reason)).change_reason(&reason);
+                diagnostic::pause(POLL_INTERVAL / 2).await;
+            }
             Err(MemberChangeError::Refused(why)) => return Err(why),
             Err(MemberChangeError::InDoubt(trouble) | MemberChangeError::NotAsked(trouble)) => {
                 return Err(error_text(trouble));

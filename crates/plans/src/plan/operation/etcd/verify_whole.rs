@@ -69,6 +69,9 @@ impl VerifyWhole {
     async fn wait_until_all_serve(&self, driver: &LiveDriver) -> Result<(), String> {
         let limit = Deadline::after(SERVER_TIMEOUT);
         for endpoint in &self.endpoints {
+            let _wait = diagnostic::Wait::begin(format!(
+                "{endpoint} does not serve yet; after a join, etcd can take 7 s to open its client port"
+            ));
             while let Err(trouble) =
                 driver.etcd()?.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT)).await
             {
