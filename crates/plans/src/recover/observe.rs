@@ -43,7 +43,7 @@ pub(super) async fn observe_situation(
     let mut scratch = None;
     let (mut facts, mut sites) = if has_remote_hosts(target) {
         // What is on other hosts is copied here to be read: only where there may be something to recover.
-        let facts = backend.observe(&ask).await;
+        let (facts, ()) = tokio::join!(backend.observe(&ask), gather::log_in(hosts, &target.members));
         scratch = reads_data(&facts).then(|| run_dirs.create_scratch_dir()).transpose()?;
         let sites = gather::inspect_sites(
             hosts,

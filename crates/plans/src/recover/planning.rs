@@ -105,7 +105,7 @@ pub async fn plan_recovery(
         let failure = Failure::refused("a script cannot take a backup out of gzip, zstd, zip or tar");
         return Err(failure.hint("unpack it first, or use `quorate recover run`").into());
     }
-    let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
+    let hosts = Hosts::for_one_look(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
     let observe = async || {
         let Some(containers) = &target.containers else {
             let situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);

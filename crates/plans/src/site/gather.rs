@@ -27,6 +27,7 @@ pub use vault::read_vault_landmarks;
 pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::{MemberDisk, Site};
+use crate::diagnostic::Wait;
 use crate::discovery::start::{StartPlace, read_start};
 use crate::facts::{BackendKind, Observed};
 use crate::host::container::ProgramFiles;
@@ -93,6 +94,15 @@ pub async fn inspect_sites(
         })
     });
     join_all(looks).await.into_iter().collect()
+}
+
+/// Logs in to all hosts at the same time, so that those that are gone cost one timeout together. The next query of a host
+/// reports its error.
+pub async fn log_in(hosts: &Hosts, declared: &BTreeMap<String, DeclaredMember>) {
+    let with_site = declared.values().filter(|member| member.service.is_some() && member.data_dir.is_some());
+    let remote =
+        with_site.filter_map(|member| member.host.as_ref()).filter(|host| host.ssh_destination().is_some());
+    join_all(remote.map(async |spec| hosts.open(spec)?.user_id(Deadline::after(HOST_TIMEOUT)).await)).await;
 }
 
 /// What keeps [`inspect_sites`] from a member whose host is known.
@@ -404,6 +414,7 @@ async fn inspect_disk(
 
 /// Beside everything else that is waited for.
 async fn read_copy(dir: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles, String> {
+    let _wait = Wait::begin("quorate is verifying the database and the log of a member");
     let dir = dir.to_owned();
     let wal_dir = wal_dir.map(Path::to_owned);
     let read = tokio::task::spawn_blocking(move || offline::read_etcd_files(&dir, wal_dir.as_deref()));

@@ -19,11 +19,17 @@ pub struct Hosts {
     timeout: Duration,
     remote: RefCell<BTreeMap<HostSpec, Rc<dyn Host>>>,
     volumes: Option<Arc<VolumeHosts>>,
+    is_for_one_look: bool,
 }
 
 impl Hosts {
     pub fn new(timeout: Duration) -> Hosts {
-        Hosts { timeout, remote: RefCell::default(), volumes: None }
+        Hosts { timeout, remote: RefCell::default(), volumes: None, is_for_one_look: false }
+    }
+
+    /// See [`SshHost::for_one_look`]. Not for a run, which must notice a host that comes back.
+    pub fn for_one_look(timeout: Duration) -> Hosts {
+        Hosts { is_for_one_look: true, ..Hosts::new(timeout) }
     }
 
     /// For a cluster in pods or containers.
@@ -46,7 +52,8 @@ impl Hosts {
         }
         let options =
             SshOptions { host_timeout: Some(self.timeout), sudo: spec.uses_sudo(), ..SshOptions::default() };
-        let host: Rc<dyn Host> = Rc::new(SshHost::new(destination, options)?);
+        let host = SshHost::new(destination, options)?;
+        let host: Rc<dyn Host> = Rc::new(if self.is_for_one_look { host.for_one_look() } else { host });
         remote.insert(spec.clone(), Rc::clone(&host));
         Ok(host)
     }

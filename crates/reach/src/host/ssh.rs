@@ -5,10 +5,13 @@
 //! ([`script`]) with arguments. `timeout` stops them on the other side when quorate no longer waits.
 
 mod connection;
+mod copies;
 mod reply;
 mod script;
 mod shell;
 mod sudo;
+#[cfg(all(test, target_os = "linux"))]
+mod tests;
 mod transport;
 mod tunnel;
 
@@ -26,6 +29,7 @@ use async_trait::async_trait;
 use crate::deadline::Deadline;
 use crate::trust;
 use connection::SharedConnection;
+use copies::KeptCopies;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 
@@ -67,6 +71,7 @@ pub struct SshHost {
     destination: String,
     options: SshOptions,
     shared: SharedConnection,
+    kept_copies: Option<KeptCopies>,
 }
 
 impl SshHost {
@@ -76,7 +81,36 @@ impl SshHost {
             let operation = HostOperation::new(destination, "reach", "the host");
             return Err(operation.refused_error("not a valid ssh destination"));
         }
-        Ok(SshHost { destination: destination.to_owned(), options, shared: SharedConnection::default() })
+        Ok(SshHost {
+            destination: destination.to_owned(),
+            options,
+            shared: SharedConnection::default(),
+            kept_copies: None,
+        })
+    }
+
+    /// For one look at a cluster, in which several readers ask the same host: a file that has not changed is transferred once,
+    /// and a host that does not answer is waited for once.
+    #[must_use]
+    pub fn for_one_look(self) -> SshHost {
+        SshHost { shared: SharedConnection::giving_up(), kept_copies: Some(KeptCopies::default()), ..self }
+    }
+
+    /// A login that hangs is dropped at its time limit, so the connection does not see its result.
+    async fn run_unless_given_up(
+        &self,
+        operation: &HostOperation,
+        command: RemoteCommand<'_>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, HostError> {
+        if let Some(after) = self.shared.find_login_timeout() {
+            return Err(HostError::TimedOut { operation: operation.clone(), after });
+        }
+        let result = self.run_remote(operation, command, deadline).await;
+        if let Err(HostError::TimedOut { after, .. }) = &result {
+            self.shared.note_timeout(*after);
+        }
+        result
     }
 
     /// Runs a script and returns its output.
@@ -90,6 +124,7 @@ impl SshHost {
     ) -> Result<Vec<u8>, HostError> {
         self.run_script_into(operation, script, arguments, input, OutputSink::Kept(REPLY_LIMIT), deadline)
             .await
+            .map(|output| output.stdout)
     }
 
     async fn run_script_into(
@@ -100,14 +135,14 @@ impl SshHost {
         input: ChildInput,
         sink: OutputSink,
         deadline: Deadline,
-    ) -> Result<Vec<u8>, HostError> {
+    ) -> Result<CommandOutput, HostError> {
         let shell = ["env", "LC_ALL=C", "sh", "-c", script, "quorate"].map(OsStr::new);
         let words: Vec<&OsStr> = shell.iter().chain(arguments).copied().collect();
         let command = RemoteCommand { words: &words, input, sink, may_start_daemon: false };
-        let output = self.run_remote(operation, command, deadline).await?;
+        let output = self.run_unless_given_up(operation, command, deadline).await?;
         match output.code {
             0 if output.truncated => Err(operation.clone().refused_error("the output is too long")),
-            0 => Ok(output.stdout),
+            0 => Ok(output),
             124 => Err(TimeLimit::until_deadline(deadline).timeout_error(operation.clone())),
             // `timeout`, `env` or `sh` is missing.
             126 | 127 => Err(operation.clone().refused_error(String::from_utf8_lossy(&output.stderr).trim())),
@@ -174,7 +209,7 @@ impl SshHost {
         let words: Vec<&OsStr> = shell.into_iter().chain(argv.iter().map(OsString::as_os_str)).collect();
         let sink = OutputSink::choose(into).map_err(|error| operation.clone().error_from(error.into()))?;
         let command = RemoteCommand { words: &words, input, sink, may_start_daemon };
-        self.run_remote(&operation, command, deadline).await
+        self.run_unless_given_up(&operation, command, deadline).await
     }
 
     async fn compare_filesystems(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
@@ -256,12 +291,7 @@ impl Host for SshHost {
     async fn fetch_file(&self, path: &Path, into: &File, deadline: Deadline) -> Result<(), HostError> {
         let operation = HostOperation::on_path(&self.destination, "fetch", path);
         check_path(path, &operation)?;
-        let sink = into.try_clone().map_err(|error| operation.clone().error_from(error.into()))?;
-        let arguments = [path.as_os_str()];
-        let sink = OutputSink::File(sink);
-        self.run_script_into(&operation, script::FETCH, &arguments, ChildInput::Nothing, sink, deadline)
-            .await
-            .map(drop)
+        self.copy_file(&operation, path, into, deadline).await
     }
 
     async fn free_space(&self, path: &Path, deadline: Deadline) -> Result<u64, HostError> {

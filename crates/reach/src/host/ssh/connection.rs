@@ -4,6 +4,7 @@
 use super::shell::{RemoteShell, ShellError};
 use super::sudo::{self, SudoRefusal};
 use crate::deadline::Deadline;
+use crate::diagnostic::Wait;
 use crate::host::CommandOutput;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -19,6 +20,9 @@ const SOCKET_PATH_LIMIT: usize = crate::os::SOCKET_PATH_BYTES - 17;
 /// For so long, a sudo that has refused is not asked again: it logs each attempt, and may send a mail about it.
 const REFUSED_FOR: Duration = Duration::from_secs(5);
 
+/// A login that fails sooner was refused, not waited for: the next one costs little, and may succeed.
+const SLOW_FAILURE_MS: f64 = 900.0;
+
 /// Dropping it ends the login and removes the directory.
 #[derive(Debug, Default)]
 pub(super) struct SharedConnection {
@@ -30,6 +34,12 @@ pub(super) struct SharedConnection {
     has_no_shell: OnceLock<()>,
     refusal: Mutex<Option<(SudoRefusal, Deadline)>>,
     dir: OnceLock<Option<TempDir>>,
+    /// Whether a host that has not answered a login is left alone.
+    gives_up: bool,
+    /// What ssh printed then.
+    no_answer: OnceLock<CommandOutput>,
+    /// Or after which time its first login was ended.
+    login_timeout: OnceLock<Duration>,
 }
 
 /// What is needed to log in.
@@ -40,6 +50,20 @@ pub(super) struct Login<'a> {
 }
 
 impl SharedConnection {
+    pub(super) fn giving_up() -> SharedConnection {
+        SharedConnection { gives_up: true, ..SharedConnection::default() }
+    }
+
+    pub(super) fn note_timeout(&self, after: Duration) {
+        if self.gives_up && self.login_time.get().is_none() {
+            self.login_timeout.get_or_init(|| after);
+        }
+    }
+
+    pub(super) fn find_login_timeout(&self) -> Option<Duration> {
+        self.login_timeout.get().copied().filter(|_| self.login_time.get().is_none())
+    }
+
     /// Logs in, unless that has succeeded before. Returns how long it took then.
     pub(super) async fn log_in(&self, login: &Login<'_>) -> Result<Duration, ShellError> {
         if let Some(time) = self.login_time.get() {
@@ -80,6 +104,9 @@ impl SharedConnection {
         if self.has_no_shell.get().is_some() {
             return Ok(None);
         }
+        if let Some(output) = self.no_answer.get() {
+            return Err(ShellError::Ended(output.clone()));
+        }
         let mut last_refusal = self.refusal.lock().await;
         if let Some((refusal, _)) = last_refusal.as_ref().filter(|(_, until)| !until.remaining().is_zero()) {
             return Err(ShellError::Sudo(refusal.clone()));
@@ -94,6 +121,8 @@ impl SharedConnection {
         // It ends when quorate does, also if quorate is killed: the shell then reads the end of the pipe.
         let shell = if login.sudo { sudo::wrap_line(OsStr::new("sh")) } else { "sh".into() };
         command.arg("--").arg(login.destination).arg(shell);
+        let _wait = Wait::begin(format!("{} has not answered the SSH login", login.destination));
+        let began = Deadline::after(Duration::ZERO);
         match RemoteShell::start(command).await {
             Err(ShellError::Ended(mut output)) if output.code != 255 => {
                 if login.sudo && !sudo::take_root_mark(&mut output) {
@@ -103,6 +132,9 @@ impl SharedConnection {
                 }
                 let _ = self.has_no_shell.set(());
                 Ok(None)
+            }
+            Err(ShellError::Ended(output)) if self.gives_up && began.elapsed_ms() >= SLOW_FAILURE_MS => {
+                Err(ShellError::Ended(self.no_answer.get_or_init(|| output).clone()))
             }
             started => started.map(Some),
         }

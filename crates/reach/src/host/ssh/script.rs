@@ -38,10 +38,28 @@ if [ -e "$1" ] && [ ! -f "$1" ]; then echo "$1: not a regular file" >&2; exit 1;
 exec head -c "$2" -- "$1"
 "#;
 
+/// Prints a file until only zeros are left, and reports on standard error from where to where those go. Each piece is a quarter of
+/// what was sent, so a large file needs few processes. The rest is searched after a piece was sent: as with `cat`, no part of the
+/// copy is older than a part before it. A rest that cannot be read counts as data. `head` reports why a file cannot be opened.
 pub(super) const FETCH: &str = r#"
 if [ -e "$1" ] && [ ! -f "$1" ]; then echo "$1: not a regular file" >&2; exit 1; fi
-exec cat -- "$1"
+head -c 0 -- "$1" || exit 1
+exec 3<"$1"
+sent=0
+while :; do
+    blocks=$((sent / 262144 + 1))
+    dd bs=65536 count="$blocks" iflag=fullblock status=none <&3 || exit 1
+    sent=$((sent + blocks * 65536))
+    size=$(stat -c %s - <&3) || exit 1
+    [ "$sent" -lt "$size" ] || break
+    found=$({ { tail -c "+$((sent + 1))" /proc/self/fd/3 || echo x; } | tr -d '\000' || echo x; } 2>/dev/null | head -c 1 | wc -c)
+    [ "$found" != 0 ] || break
+done
+echo "quorate: zeros $sent $size" >&2
 "#;
+
+/// The time of the host, the time of the last change of a file, its size, and a word that each change alters.
+pub(super) const VERSION: &str = r#"date +%s && stat -L -c '%Z %s %d:%i:%.9Y:%.9Z' -- "$1""#;
 
 pub(super) const FREE_SPACE: &str = r#"stat -f -c '%a %S' -- "$1""#;
 

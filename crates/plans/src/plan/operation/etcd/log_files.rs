@@ -5,6 +5,8 @@ use crate::format::etcd::wal::{
 };
 use crate::plan::operation::partial_path::new_part_path;
 use crate::plan::prelude::*;
+use crate::plan::server_logs::fetch_copy;
+use std::io::Seek;
 
 /// Largest file of a log that is read: etcd cuts at 64 MB, and no request is larger than a few more.
 const SEGMENT_LIMIT: u64 = 256 << 20;
@@ -18,11 +20,22 @@ pub(super) async fn read_log(host: &dyn Host, log: &Path) -> Result<Vec<(u64, u6
     let mut files = Vec::new();
     for name in host.list_dir(log, deadline).await.map_err(error_text)? {
         let Some((sequence, first_index)) = name.to_str().and_then(parse_segment_name) else { continue };
-        let bytes = host.read_file(&log.join(&name), SEGMENT_LIMIT, deadline).await.map_err(error_text)?;
+        let bytes = read_segment(host, &log.join(&name), deadline).await?;
         files.push((sequence, first_index, bytes));
     }
     files.sort();
     Ok(files)
+}
+
+/// Of another host through a copy, for which the unused end is not transferred.
+async fn read_segment(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, String> {
+    if host.is_local() {
+        return host.read_file(path, SEGMENT_LIMIT, deadline).await.map_err(error_text);
+    }
+    let failed = |error: std::io::Error| format!("{}: {error}", path.display());
+    let mut copy = fetch_copy(host, path).await?;
+    copy.rewind().map_err(failed)?;
+    crate::trust::read_to_limit(copy, SEGMENT_LIMIT).map_err(failed)
 }
 
 /// Index of the last entry of a log.
