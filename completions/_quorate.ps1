@@ -1669,6 +1669,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;drill;run' {
             [CompletionResult]::new('--note', '--note', [CompletionResultType]::ParameterName, 'Text for the evidence, such as a ticket')
             [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Backup for `restore` or `readiness`; only read')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the token of TARGET, for Consul or Vault')
             [CompletionResult]::new('--cluster', '--cluster', [CompletionResultType]::ParameterName, 'With `restore`: as TARGET, but the cluster is not asked')
             [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'Moment of a repository [default: the newest]')
             [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')

@@ -2032,7 +2032,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --by-hand --note --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --unseal-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --by-hand --note --snapshot --token-file --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --unseal-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2043,6 +2043,10 @@ _quorate() {
                     return 0
                     ;;
                 --snapshot)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -1550,6 +1550,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;drill;run'= {
             cand --note 'Text for the evidence, such as a ticket'
             cand --snapshot 'Backup for `restore` or `readiness`; only read'
+            cand --token-file 'File that contains the token of TARGET, for Consul or Vault'
             cand --cluster 'With `restore`: as TARGET, but the cluster is not asked'
             cand --to-time 'Moment of a repository [default: the newest]'
             cand --to-revision 'With a repository: the last revision, raft index or zxid'

@@ -279,7 +279,7 @@ pub(super) fn check_due(args: &DueArgs, context: &Context) -> Result<u8, Failure
     // Only sealed evidence counts: verify every file.
     let shelved = args.evidence.open_evidence(context)?.read_drills(true)?;
     let now = context.now();
-    let target = args.target.as_deref().map(|name| DrillTarget::observe(name, context)).transpose()?;
+    let target = args.target.as_deref().map(|name| DrillTarget::observe(name, None, context)).transpose()?;
     let needs_shape = args
         .scenario
         .iter()

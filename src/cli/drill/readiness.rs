@@ -25,7 +25,7 @@ use jiff::SignedDuration;
 
 pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillReport, Failure> {
     refuse_lab_options(args)?;
-    let mut target = load_target(args.target.as_deref(), context)?;
+    let mut target = load_target(args.target.as_deref(), args.token_file.as_deref(), context)?;
     add_installed_members(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     refuse_unfinished_recovery(&run_dirs, &target, None, false)?;

@@ -143,8 +143,13 @@ pub(super) fn find_newest_backup(
 }
 
 /// A machine for restores need not have the cluster's credentials.
-fn observe_target(name: &str, has_backup: bool, context: &Context) -> Result<Option<DrillTarget>, Failure> {
-    match DrillTarget::observe(name, context) {
+fn observe_target(
+    name: &str,
+    args: &RunArgs,
+    has_backup: bool,
+    context: &Context,
+) -> Result<Option<DrillTarget>, Failure> {
+    match DrillTarget::observe(name, args.token_file.as_deref(), context) {
         Err(failure) if has_backup => {
             context.notify(&format!("warning: {name} was not asked for its version: {failure}"));
             Ok(None)
@@ -166,7 +171,7 @@ pub(super) fn prepare_drill(
     let target = args
         .target
         .as_deref()
-        .map(|name| observe_target(name, snapshot.is_some(), context))
+        .map(|name| observe_target(name, args, snapshot.is_some(), context))
         .transpose()?
         .flatten();
     let given = args.backend.as_deref().map(parse_backend).transpose()?;

@@ -75,6 +75,9 @@ pub(in crate::cli) struct RunArgs {
     /// Backup for `restore` or `readiness`; only read
     #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
     pub(super) snapshot: Option<PathBuf>,
+    /// File that contains the token of TARGET, for Consul or Vault
+    #[arg(long, value_name = "FILE", conflicts_with = "cluster", hide_short_help = true)]
+    pub(super) token_file: Option<PathBuf>,
     /// With `restore`: as TARGET, but the cluster is not asked
     #[arg(long, value_name = "NAME", hide = true)]
     pub(super) cluster: Option<String>,
@@ -156,7 +159,12 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     if args.by_hand && scenario.slug != BY_HAND {
         return Err(Failure::usage(format!("--by-hand works only with the scenario `{BY_HAND}`")));
     }
-    let (evidence, outcome) = match scenario.needs.contains(&Requirement::Cluster) {
+    let needs_cluster = scenario.needs.contains(&Requirement::Cluster);
+    if args.token_file.is_some() && args.target.is_none() && !needs_cluster {
+        return Err(Failure::usage("--token-file is for your own cluster, and a lab needs no token")
+            .hint("name your cluster after the scenario, or leave out --token-file"));
+    }
+    let (evidence, outcome) = match needs_cluster {
         true => {
             let store = args.evidence.open_evidence(context)?;
             let report = run_readiness(args, context)?;

@@ -13,6 +13,7 @@ use crate::lab::servers::ServerSearch;
 use crate::quorum::assess_quorum;
 use crate::target::Target;
 use crate::value::version_numbers;
+use std::path::Path;
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -25,8 +26,12 @@ pub(super) struct DrillTarget {
 }
 
 impl DrillTarget {
-    pub(super) fn observe(name: &str, context: &Context) -> Result<DrillTarget, Failure> {
-        let target = load_target(Some(name), context)?;
+    pub(super) fn observe(
+        name: &str,
+        token_file: Option<&Path>,
+        context: &Context,
+    ) -> Result<DrillTarget, Failure> {
+        let target = load_target(Some(name), token_file, context)?;
         let options =
             ObserveOptions { timeout: target.extend_timeout(TIMEOUT), ..observe_options(&target, context) };
         let facts = block_on(open_backend(&target)?.observe(&options))?.common;
@@ -65,8 +70,16 @@ impl DrillTarget {
     }
 }
 
-pub(super) fn load_target(name: Option<&str>, context: &Context) -> Result<Target, Failure> {
-    let args = TargetArgs { targets: name.map(str::to_owned).into_iter().collect(), ..TargetArgs::default() };
+pub(super) fn load_target(
+    name: Option<&str>,
+    token_file: Option<&Path>,
+    context: &Context,
+) -> Result<Target, Failure> {
+    let args = TargetArgs {
+        targets: name.map(str::to_owned).into_iter().collect(),
+        token_file: token_file.map(Path::to_owned),
+        ..TargetArgs::default()
+    };
     let Settings { targets, .. } = load_settings(&args, context)?;
     let Ok([target]) = <[Target; 1]>::try_from(targets) else {
         return Err(Failure::usage("a drill is about one cluster").hint("name one after the scenario"));

@@ -232,9 +232,8 @@ fn refuse_password(args: &TargetArgs, backend: BackendKind) -> Result<(), Failur
     if args.user.is_none() && args.password_file.is_none() {
         return Ok(());
     }
-    Err(Failure::usage(format!("{} takes a token, not a user and a password", backend.profile().title)).hint(
-        format!("give --token-file FILE, or {}", backend.profile().variables.token.unwrap_or_default()),
-    ))
+    Err(Failure::usage(format!("{} takes a token, not a user and a password", backend.profile().title))
+        .hint("give --token-file FILE"))
 }
 
 fn refuse_token(args: &TargetArgs, backend: BackendKind) -> Result<(), Failure> {

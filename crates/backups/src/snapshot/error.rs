@@ -89,11 +89,9 @@ impl From<SaveError> for Failure {
             | SaveError::Digest(_)
             | SaveError::Incomplete(_)
             | SaveError::TooLong { .. }
-            | SaveError::TooSlow { .. } => {
-                failure.hint("nothing was saved; try again, or another member with --from")
-            }
+            | SaveError::TooSlow { .. } => failure.hint("nothing was saved; try again"),
             SaveError::Damaged(_) => failure
-                .hint("nothing was saved; save from another member with --from, and check this one's disk")
+                .hint("nothing was saved; save from another member with --member, and check this one's disk")
                 .hint("to keep what it has as evidence, stop it and copy DATA-DIR/member"),
             SaveError::Trouble(_) | SaveError::Host(_) | SaveError::File { .. } => failure,
         }

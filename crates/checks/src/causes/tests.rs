@@ -194,7 +194,7 @@ fn list_common_groups(patterns: &[String]) -> BTreeSet<String> {
 #[test]
 fn every_entry_is_complete() {
     const OF_MACHINE: [&str; 4] = ["member", "data_dir", "user", "config"];
-    const READING: [&str; 12] = [
+    const READING: [&str; 11] = [
         "ss",
         "ls",
         "getent",
@@ -206,7 +206,6 @@ fn every_entry_is_complete() {
         "keytool",
         "dig",
         "quorate inspect",
-        "fuser",
     ];
     for (backend, least) in [
         (BackendKind::Etcd, 30),

@@ -45,6 +45,10 @@ const USUAL_START_TIME: Duration = Duration::from_secs(20);
 /// Before the kubelet starts a container that has ended several times, it waits up to 5 min (`CrashLoopBackOff`).
 const LONGEST_START_TIME: Duration = Duration::from_secs(300);
 
+/// Sends TERM to the processes that have one of the given files open, and succeeds if there is none. It needs only a shell: many
+/// nodes have no `fuser`.
+const END_USERS: &str = r#"for f; do for o in /proc/[0-9]*/fd/*; do [ ! "$o" -ef "$f" ] || { p=${o#/proc/}; kill "${p%%/*}"; }; done; done"#;
+
 /// Bytes of a manifest: it has a few thousand.
 const MANIFEST_LIMIT: u64 = 1 << 20;
 
@@ -227,13 +231,10 @@ impl Manager for Manifest {
             ServiceVerb::Stop => {
                 let mut commands =
                     vec![to_words(&["mkdir", "-p", &dir]), to_words(&["mv", "-nT", &manifest, &moved])];
-                let end = match data.databases.len() {
-                    1 => "sleep 25; fuser -k -TERM \"$1\"",
-                    _ => "sleep 25; fuser -k -TERM \"$@\"",
-                };
                 if !data.databases.is_empty() {
                     let files = data.databases.iter().map(|database| database.display().to_string());
-                    commands.push(to_words(&["sh", "-c", end, "sh"]).into_iter().chain(files).collect());
+                    let script = format!("sleep {}; {END_USERS}", NOTICE_TIME.as_secs());
+                    commands.push(to_words(&["sh", "-c", &script, "sh"]).into_iter().chain(files).collect());
                 }
                 commands
             }
@@ -347,4 +348,31 @@ pub fn moved_manifest_path(manifest: &Path) -> Option<PathBuf> {
 
 fn parent_dir(path: &Path) -> &Path {
     path.parent().unwrap_or(path)
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::END_USERS;
+    use std::os::unix::process::ExitStatusExt;
+    use std::process::Command;
+
+    #[test]
+    #[allow(clippy::disallowed_methods, reason = "the test starts the shell that a user would")]
+    fn the_printed_stop_needs_only_a_shell() {
+        let (file, path) = tempfile::NamedTempFile::new().expect("a file").into_parts();
+        // Only the child may have the file open.
+        let mut server = Command::new("sleep").arg("60").stdin(file).spawn().expect("a process");
+        let end_users = || {
+            let mut shell = Command::new("/bin/sh");
+            shell
+                .args(["-c", END_USERS, "sh"])
+                .arg(&path)
+                .env("PATH", "/nonexistent")
+                .status()
+                .expect("a shell")
+        };
+        assert!(end_users().success());
+        assert_eq!(server.wait().expect("it ends").signal(), Some(15));
+        assert!(end_users().success(), "no process is left");
+    }
 }

@@ -195,7 +195,7 @@ pub fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberChoice, 
         let member = found.iter().find(named).cloned();
         let member =
             member.ok_or_else(|| ChooseError::NotThere { wanted: wanted.to_owned(), there: there() })?;
-        return Ok(MemberChoice { member, why: "asked for with --from".into() });
+        return Ok(MemberChoice { member, why: "asked for with --member".into() });
     }
     let Some(member) = found.first().cloned() else { return Err(ChooseError::NoMemberAnswers(Vec::new())) };
     let behind = newest - member.applied;

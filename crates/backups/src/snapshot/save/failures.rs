@@ -53,13 +53,29 @@ impl SaveRun<'_> {
     }
 
     pub(super) fn save_failure(&self, choice: &MemberChoice, error: SaveError) -> Failure {
-        match error {
+        let may_be_member = matches!(
+            error,
+            SaveError::Trouble(_)
+                | SaveError::Cut { .. }
+                | SaveError::Digest(_)
+                | SaveError::Incomplete(_)
+                | SaveError::TooLong { .. }
+                | SaveError::TooSlow { .. }
+        );
+        let failure = match error {
             SaveError::Trouble(trouble) => {
                 let from = format!("{} at {}", choice.member.label, choice.member.endpoint);
                 Failure::failed(format!("the stream from {from} broke: {trouble}; nothing was saved"))
-                    .hint("try again, or another member with --from; --idle waits longer for a slow one")
+                    .hint("try again; --idle waits longer for a slow member")
             }
             other => other.into(),
+        };
+        match (may_be_member, self.target.backend.profile().backups.needs_leader) {
+            (false, _) => failure,
+            (true, false) => failure.hint("or save from another member with --member"),
+            (true, true) => {
+                failure.hint(format!("only the active server saves a snapshot; {}", check_hint(self.target)))
+            }
         }
     }
 

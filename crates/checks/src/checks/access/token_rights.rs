@@ -27,7 +27,8 @@ pub(super) const CHECK: Check = Check {
     ],
 };
 
-const PASS_TOKEN: &str = "Pass a token with --token-file FILE, CONSUL_HTTP_TOKEN, or auth.token_file in the config file. It \
+/// It names no variable: pods, containers and the clusters of a config file do not read one.
+const PASS_TOKEN: &str = "Pass a token with --token-file FILE, or auth.token_file in the config file. It \
                           needs read access to operator, keyring, agent_prefix \"\" and node_prefix \"\".";
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
@@ -68,7 +69,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 }
 
 fn judge_vault(vault: &VaultFacts, _: &CommonFacts, _: &Policy) -> Outcome {
-    let pass_token = "Pass a token with --token-file FILE, VAULT_TOKEN, or auth.token_file in the config file. Its policy \
+    let pass_token = "Pass a token with --token-file FILE, or auth.token_file in the config file. Its policy \
                     is in `quorate runbook show vault-hardening`.";
     let warn = |message| Problem::new(Severity::Warning, message);
     Outcome::from_problem(
