@@ -24,5 +24,6 @@ mod recordings;
 mod render;
 mod runbook;
 mod secrets;
+mod spelled_commands;
 mod stored_shapes;
 mod vault;
