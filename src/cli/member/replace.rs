@@ -60,6 +60,15 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     if member.reachable && member.role != Role::Uninitialized && !args.even_if_alive {
         return Err(live_member_failure(member, &subject));
     }
+    if let Some(leader) = find_leader_in_place(member, &subject).filter(|_| !args.even_if_alive) {
+        let label = member.label();
+        return Err(Failure::refused(format!(
+            "the leader answers at the declared endpoint of {label}, as {}",
+            leader.label()
+        ))
+        .hint(format!("correct `endpoint`, `host` and `service` of {label} in the config file"))
+        .hint("if they are right and the leader may be stopped, give --even-if-alive"));
+    }
     if member.reachable {
         subject.refuse_stop_obstacle()?;
     }
@@ -86,6 +95,19 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
         old: Some(member),
     };
     change_with_machine(&subject, &new, &args.machine, &args.how, context)
+}
+
+/// The plan would stop that server. An endpoint that several members declare is a load balancer.
+fn find_leader_in_place<'a>(member: &Member, subject: &'a ObservedCluster) -> Option<&'a Member> {
+    let (facts, declared) = (&subject.facts.common, &subject.target.members);
+    let url = declared.get(&member.name).filter(|own| own.service.is_some())?.endpoint.as_ref()?;
+    let is_own = declared.values().filter(|other| other.endpoint.as_ref() == Some(url)).count() == 1;
+    let endpoint = facts.endpoints.iter().find(|endpoint| endpoint.url == *url && !endpoint.is_shared())?;
+    if member.reachable || !is_own || endpoint.cluster_id.as_ref() != facts.cluster_ids.first() {
+        return None;
+    }
+    let leads = |server: &&Member| server.leader.known().and_then(Option::as_ref) == Some(&server.id);
+    facts.answering_servers().filter(leads).find(|server| server.endpoint.as_ref() == Some(url))
 }
 
 /// Consul's autopilot, or the hook of a pod, may have removed it already.

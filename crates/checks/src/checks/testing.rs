@@ -96,6 +96,7 @@ fn etcd_common_member(id: &str) -> Member {
         is_vouched_for: false,
         is_unjudged: false,
         fails_clients: false,
+        own_peer_url: None,
         peer_troubles: BTreeMap::new(),
         endpoint: Some(format!("https://10.0.0.{id}:2379")),
         trouble: None,

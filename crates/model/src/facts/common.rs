@@ -126,6 +126,9 @@ pub struct Member {
     pub client_urls: Vec<String>,
     /// Peer addresses, as in the membership.
     pub peer_urls: Vec<String>,
+    /// The peer address that it advertises or answers at, if the membership has another one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub own_peer_url: Option<String>,
     /// Peer addresses that this machine could not connect to, with the reason.
     pub peer_troubles: BTreeMap<String, Trouble>,
     /// The address it answered on, or the first one tried.
@@ -311,6 +314,13 @@ pub struct CommonFacts {
     /// Only `diagnose` measures it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub activity: Option<Box<super::activity::Activity>>,
+}
+
+/// The zxid or the raft index that an earlier check saw at the leader. No later leader of that cluster is behind it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RememberedPosition {
+    pub position: u64,
+    pub seen_at: Timestamp,
 }
 
 /// Which sets of voters are a quorum.

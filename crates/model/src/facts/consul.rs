@@ -34,6 +34,8 @@ pub struct ConsulFacts {
     pub term_growth: Vec<TermGrowth>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub departed: Vec<DepartedServer>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remembered: Option<super::RememberedPosition>,
 }
 
 /// Each election that a server starts raises raft's term.

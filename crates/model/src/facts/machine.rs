@@ -3,6 +3,7 @@
 use super::Observed;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -16,6 +17,9 @@ pub struct MemberMachine {
     /// The client URL in its settings, where it was found on the machine that looked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
+    /// Of its network interfaces; empty if they were not read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub addresses: Vec<IpAddr>,
     /// `None` if no service is declared.
     pub service: Option<ServiceRuns>,
     pub log: Observed<LogReading>,

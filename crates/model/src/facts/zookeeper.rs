@@ -22,6 +22,8 @@ pub struct ZookeeperFacts {
     pub root_digest: Observed<bool>,
     /// The leader's port for followers, as seen from this machine.
     pub quorum_port: Observed<ZookeeperQuorumPort>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remembered: Option<super::RememberedPosition>,
 }
 
 /// A leader's port for followers.
@@ -177,6 +179,11 @@ impl ZookeeperMember {
 }
 
 impl ZookeeperFacts {
+    pub fn find_leader_position(&self, common: &CommonFacts) -> Option<u64> {
+        let leaders = common.members.iter().filter(|member| member.role == super::Role::Leader);
+        leaders.filter_map(|leader| self.find_server(leader)?.zxid.known().copied()).max()
+    }
+
     /// Servers that said something, each once.
     pub fn responding_members(&self) -> impl Iterator<Item = &ZookeeperMember> {
         self.members.iter().enumerate().filter_map(|(at, member)| {

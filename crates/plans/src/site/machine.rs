@@ -30,6 +30,7 @@ use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use settings::ServerSettings;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 const UNKNOWN_LOG: &str = "it is not known where the log is: set `log` of the member in the config file";
@@ -227,12 +228,13 @@ async fn look_at_machine(
     let FoundServer { service, mut logs, settings, trace, pid } =
         find_server(backend, member, at, host, deadline).await?;
     let user = service.as_ref().and_then(|service| service.user.as_deref());
-    let (state, files, disk, run, start) = tokio::join!(
+    let (state, files, disk, run, start, addresses) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
         read_log_files(member, &settings, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
         runs::find_open_run(member, host, deadline),
         read_member_start(backend, member, settings.file.as_deref(), host, deadline),
+        read_addresses(host, deadline),
     );
     logs.splice(..0, files);
     let (activity, obstacle) = state;
@@ -243,6 +245,7 @@ async fn look_at_machine(
         uses_sudo: at.uses_sudo(),
         activity,
         endpoint: None,
+        addresses,
         log: Observed::unknown(unread),
         log_command: None,
         settings: settings.file.as_deref().map(to_text).or_else(|| service.as_ref()?.definition.clone()),
@@ -257,6 +260,14 @@ async fn look_at_machine(
         service.obstacle = service.obstacle.take().or(obstacle);
     }
     Ok(MachineLook { machine, logs: logs.into_iter().flatten().collect(), doubt: None })
+}
+
+/// A line of `ip` is `2: eth0    inet 10.0.0.1/24 …`.
+async fn read_addresses(host: &dyn Host, deadline: Deadline) -> Vec<IpAddr> {
+    let script = r#"PATH="$PATH:/usr/sbin:/sbin" ip -o address"#;
+    let output = run_script(host, script, &[], deadline).await.unwrap_or_default();
+    let parse_line = |line: &str| line.split_whitespace().nth(3)?.split('/').next()?.parse().ok();
+    String::from_utf8_lossy(&output).lines().filter_map(parse_line).collect()
 }
 
 async fn read_member_start(

@@ -2,7 +2,10 @@
 //! rates and remembered members.
 
 use super::samples::Sample;
-use crate::facts::{DepartedServer, EtcdMetrics, ListedMember, MembershipSource, VoteRule, ZookeeperMetrics};
+use crate::facts::{
+    DepartedServer, EtcdMetrics, ListedMember, Member, MembershipSource, RememberedPosition, VoteRule,
+    ZookeeperMetrics,
+};
 use crate::private;
 use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::target::Target;
@@ -30,7 +33,7 @@ pub struct LastRun {
     /// A lower revision later means that data was lost.
     #[serde(default)]
     pub highest_revision: u64,
-    /// The committed index. A lower one later means that a new log was started.
+    /// The committed index, or ZooKeeper's zxid. A lower one later means that a new log was started.
     #[serde(default)]
     pub raft_index: u64,
     #[serde(default)]
@@ -50,6 +53,18 @@ impl LastRun {
     pub fn membership_source(&self) -> Option<MembershipSource> {
         let seen_at = self.taken_at.unwrap_or_default();
         (!self.members.is_empty()).then_some(MembershipSource::Remembered { seen_at })
+    }
+
+    /// `None` if no member is where one was then: two config files can have the same name for different clusters.
+    pub fn remember_position(&self, members: &[Member]) -> Option<RememberedPosition> {
+        let is_in_place = |member: &Member| {
+            self.members.values().any(|old| match member.peer_urls.is_empty() {
+                true => member.endpoint.as_ref().is_some_and(|url| old.client_urls.contains(url)),
+                false => old.peer_urls == member.peer_urls,
+            })
+        };
+        Some(RememberedPosition { position: self.raft_index, seen_at: self.taken_at? })
+            .filter(|_| self.raft_index > 0 && members.iter().any(is_in_place))
     }
 
     pub fn client_urls(&self) -> impl Iterator<Item = &String> {
@@ -133,6 +148,21 @@ mod tests {
 
     fn run(id: &str) -> LastRun {
         LastRun { cluster_id: id.into(), ..LastRun::default() }
+    }
+
+    #[test]
+    fn a_position_is_remembered_only_for_servers_at_the_same_addresses() {
+        let old = ListedMember { peer_urls: vec!["a:8300".into()], ..ListedMember::default() };
+        let last = LastRun {
+            taken_at: Some(Timestamp::UNIX_EPOCH),
+            raft_index: 9,
+            members: [("1".into(), old)].into(),
+            ..run("")
+        };
+        let remember = |url: &str| {
+            last.remember_position(&[Member { peer_urls: vec![url.into()], ..Member::default() }])
+        };
+        assert_eq!((remember("a:8300").map(|earlier| earlier.position), remember("b:8300")), (Some(9), None));
     }
 
     #[test]

@@ -59,6 +59,7 @@ pub fn consul_cluster(n: usize) -> TestFacts {
         .collect();
     let servers = ids.iter().map(|id| (id.clone(), server_health())).collect();
     sample.0.native = NativeFacts::Consul(ConsulFacts {
+        remembered: None,
         members,
         autopilot: Observed::Known(AutopilotConfig {
             cleanup_dead_servers: true,

@@ -49,9 +49,18 @@ pub(super) fn merge_facts(
     };
     let mut native = to_consul_facts(consul, options, &responses);
     leader::drop_stale_leader(&mut common.members, &native.members);
+    for member in common.members.iter_mut().filter(|member| !member.peer_urls.is_empty()) {
+        let settings = native.find_answer(member).and_then(|own| own.settings.known());
+        let advertised = settings.map(|settings| settings.rpc_advertised.clone());
+        member.own_peer_url = advertised.filter(|own| !own.is_empty() && !member.peer_urls.contains(own));
+    }
     if common.unconfirmed_membership_reason().is_none() {
+        native.remembered = last.as_ref().and_then(|last| last.remember_position(&common.members));
+        let committed =
+            native.leader(&common).and_then(|(_, leader)| Some(leader.raft.known()?.commit_index));
+        let raft_index = committed.or(native.remembered.map(|earlier| earlier.position)).unwrap_or_default();
         let last = last.filter(|last| common.cluster_ids.first() == Some(&last.cluster_id));
-        let run = build_last_run(&common, last.as_ref(), options.now);
+        let run = LastRun { raft_index, ..build_last_run(&common, last.as_ref(), options.now) };
         let beginnings = consul.connection.list_window_beginnings(options, last.as_ref());
         native.term_growth =
             last.as_ref().map(|last| list_term_growth(last, &beginnings, &run)).unwrap_or_default();
@@ -249,6 +258,7 @@ impl MemberMerger<'_> {
             is_vouched_for: false,
             is_unjudged: false,
             fails_clients: false,
+            own_peer_url: None,
             peer_troubles: BTreeMap::new(),
             endpoint: tried
                 .map(|status| status.address.url())

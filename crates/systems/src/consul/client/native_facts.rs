@@ -21,6 +21,7 @@ pub(super) fn to_consul_facts(
     let relayed =
         responses.statuses.iter().filter_map(|status| Some(status.relayed.as_ref()?.health.clone()));
     ConsulFacts {
+        remembered: None,
         members: responses.statuses.iter().map(|status| to_consul_member(status, responses)).collect(),
         autopilot: first_known(details().map(|details| details.autopilot.clone())),
         health: first_known(details().filter_map(|details| details.health.clone()).chain(relayed)),

@@ -222,7 +222,9 @@ impl<'a> Collector<'a> {
         if let (Some(members), false) = (response.members(), self.has_member_list()) {
             // A presumed peer port may be that of another cluster on the same host.
             let mut known = self.etcd.connection.list_known_peers().flat_map(|peers| peers.members.values());
-            if !self.has_queried_member(members) && !known.any(|peer| peer.peer_urls.contains(&response.url))
+            if !self.has_queried_member(members)
+                && !self.has_ports_of_member(&response.url, members)
+                && !known.any(|peer| peer.peer_urls.contains(&response.url))
             {
                 return;
             }
@@ -238,6 +240,21 @@ impl<'a> Collector<'a> {
         let answers = self.responses.statuses.iter().filter_map(|status| status.answer.as_ref().ok());
         answers.into_iter().any(|answer| members.contains_key(&answer.member_id))
             || client_addresses(members).any(|(address, _)| self.progress.contains_key(&address))
+    }
+
+    /// Whether a member has both ports of the server that was asked. Another cluster on its host would have other ports, so
+    /// this list is its own, although it has another address of it.
+    fn has_ports_of_member(&self, peer_url: &str, members: &ListedMembers) -> bool {
+        let has_port = |urls: &[String], port: u16| {
+            urls.iter().any(|url| Address::parse(url, false, 0).is_ok_and(|listed| listed.port == port))
+        };
+        let mut asked =
+            self.progress.keys().filter_map(|client| Some((client, presume_peer_address(client)?)));
+        asked.find(|(_, peer)| peer.url() == peer_url).is_some_and(|(client, peer)| {
+            members.values().any(|member| {
+                has_port(&member.client_urls, client.port) && has_port(&member.peer_urls, peer.port)
+            })
+        })
     }
 
     fn query_members(&mut self, members: &ListedMembers) {
@@ -415,18 +432,20 @@ pub(super) fn client_addresses(members: &ListedMembers) -> impl Iterator<Item = 
     addresses.map(|address| (address, EndpointOrigin::Discovered))
 }
 
-/// The peer URLs of the member with this client address. If no list has it, the port after it: 2380 after 2379.
+/// The peer URLs of the member with this client address. If no list has it, the port after it.
 fn find_peer_urls<'l>(client: &Address, mut lists: impl Iterator<Item = &'l ListedMembers>) -> Vec<String> {
     let is_client =
         |url: &String| Address::parse(url, client.tls, 2379).is_ok_and(|address| address == *client);
     let listed = lists.find_map(|list| list.values().find(|member| member.client_urls.iter().any(is_client)));
     match listed {
         Some(member) => member.peer_urls.clone(),
-        None => {
-            let port = client.port.checked_add(1);
-            port.map(|port| Address { port, ..client.clone() }.url()).into_iter().collect()
-        }
+        None => presume_peer_address(client).iter().map(Address::url).collect(),
     }
+}
+
+/// 2380 after 2379.
+pub(super) fn presume_peer_address(client: &Address) -> Option<Address> {
+    Some(Address { port: client.port.checked_add(1)?, ..client.clone() })
 }
 
 /// Whether fewer voters answered than any of the lists requires.

@@ -1,5 +1,6 @@
 //! Merges the responses of all addresses into the facts of one cluster. Reports that differ are all kept, as views.
 
+use super::discover::presume_peer_address;
 use super::last_run::{build_last_run, remembered_revision};
 use super::listeners::{self, MemberListeners};
 use super::peer_port::{PeerResponse, PeerResponses};
@@ -246,6 +247,7 @@ impl MemberMerger<'_> {
             is_vouched_for: false,
             is_unjudged: false,
             fails_clients: false,
+            own_peer_url: self.find_own_peer_url(id, listed),
             endpoint: answered
                 .or(tried)
                 .map(|status| status.address.url())
@@ -270,6 +272,19 @@ impl MemberMerger<'_> {
                 .unwrap_or_default(),
             listeners: Vec::new(),
         }
+    }
+
+    /// The peer port on the machine that the member is declared on, if only that one answers for it.
+    fn find_own_peer_url(&self, id: &str, listed: &ListedMember) -> Option<String> {
+        if self.peers.connection_troubles(listed).len() < listed.peer_urls.len() {
+            return None;
+        }
+        let declared = self.etcd.find_declared_address(&listed.name);
+        let presumed = declared.as_ref().and_then(presume_peer_address).map(|address| address.url());
+        let known = self.etcd.connection.list_known_peers().flat_map(|peers| peers.members.values());
+        let in_settings =
+            known.filter(|peer| peer.name == listed.name).flat_map(|peer| peer.peer_urls.clone());
+        presumed.into_iter().chain(in_settings).find(|url| self.peers.has_member(url, self.main, id))
     }
 
     /// `tried`: the status of the member's client URL.

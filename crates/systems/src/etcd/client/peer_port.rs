@@ -145,6 +145,14 @@ impl PeerResponses {
         answers.filter_map(|answer| Some((answer.cluster_id.as_ref()?, &answer.members)))
     }
 
+    /// Whether a server of this cluster answers at the URL, and lists the member.
+    pub(super) fn has_member(&self, url: &str, cluster_id: Option<&str>, id: &str) -> bool {
+        let answer = self.0.get(url).and_then(|response| response.answer.as_ref().ok());
+        answer.is_some_and(|answer| {
+            answer.cluster_id.as_deref() == cluster_id && answer.members.contains_key(id)
+        })
+    }
+
     /// Peer URLs of a member that could not be connected to.
     pub(super) fn connection_troubles(&self, listed: &ListedMember) -> BTreeMap<String, Trouble> {
         let late =
@@ -187,7 +195,8 @@ impl PeerResponses {
             if trouble.kind == TroubleKind::NoAnswer && self.are_silent(&member.peer_urls) {
                 trouble.add_silent_peer_port();
             }
-            let Some(response) = self.find_running(&member.peer_urls, trouble.kind) else { continue };
+            let urls: Vec<String> = member.peer_urls.iter().chain(&member.own_peer_url).cloned().collect();
+            let Some(response) = self.find_running(&urls, trouble.kind) else { continue };
             let answers = if response.has_answered() { "answers" } else { "accepts connections" };
             let note = format!("; its peer port {} {answers}, so the process runs", response.url);
             add_running_note(trouble, &note);

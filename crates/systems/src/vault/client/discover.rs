@@ -93,9 +93,9 @@ async fn query_servers(
 
 fn list_further(vault: &Vault, answers: &[Answer], last: Option<&LastRun>) -> Vec<Address> {
     let (members, source) = list_members(vault, answers, last);
-    let unasked = members.values().filter(|member| find_answer(member, answers).is_none());
+    let unasked = members.iter().filter(|(id, _)| find_answer(id, &members, answers).is_none());
     let mut further: Vec<Address> =
-        unasked.filter_map(|member| parse_address(member.client_urls.first()?).ok()).collect();
+        unasked.filter_map(|(_, member)| parse_address(member.client_urls.first()?).ok()).collect();
     let is_listed =
         source.known() == Some(&MembershipSource::Cluster) || vault.connection.target.members.len() > 1;
     if !is_listed && further.is_empty() && answers.iter().all(|answer| answer.find_own_address().is_none()) {
@@ -118,7 +118,7 @@ async fn probe_cluster_ports(
     let dialer = &vault.connection.credentials.dialer;
     let is_refused =
         |answer: &Answer| answer.server.as_ref().is_err_and(|trouble| trouble.kind.proves_down());
-    let silent = members.iter().filter(|(_, member)| find_answer(member, answers).is_none_or(is_refused));
+    let silent = members.iter().filter(|(id, _)| find_answer(id, members, answers).is_none_or(is_refused));
     let probes = silent
         .filter_map(|(id, member)| Some((id, find_peer_address(member)?)))
         .take(MAX_ADDRESSES)

@@ -1,4 +1,4 @@
-//! Which member answers at an address. A server never tells its node id, and only the active one its cluster address.
+//! Which member answers at an address. Only the active server tells its cluster address, and its node id only to a token.
 
 use super::query::Answer;
 use super::{Vault, parse_address, parse_api_address, parse_cluster_address};
@@ -122,8 +122,14 @@ fn add_reported_addresses(members: &mut ListedMembers, answers: &[Answer], last:
     let leader = leader.and_then(|leader| {
         parse_api_address(&leader.api_address).zip(parse_cluster_address(&leader.cluster_address))
     });
+    let active_id = answers.iter().find_map(|answer| answer.details.active_id.as_ref());
+    let is_unlisted = |cluster: &&Address| {
+        members.values().all(|member| find_peer_address(member).as_ref() != Some(cluster))
+    };
+    let moved_active = leader.as_ref().map(|(_, cluster)| cluster).filter(is_unlisted);
     for (id, member) in members.iter_mut().filter(|(_, member)| member.client_urls.is_empty()) {
-        let Some(peer) = find_peer_address(member) else { continue };
+        let moved = moved_active.filter(|_| active_id == Some(id)).cloned();
+        let Some(peer) = moved.or_else(|| find_peer_address(member)) else { continue };
         let own = advertised.and_then(|all| {
             all.get(&peer.authority()).filter(|url| all.values().filter(|other| other == url).count() == 1)
         });
@@ -149,9 +155,38 @@ fn add_reported_addresses(members: &mut ListedMembers, answers: &[Answer], last:
     }
 }
 
+fn is_expected_at(member: &ListedMember, address: &Address) -> bool {
+    member.client_urls.iter().any(|url| parse_address(url).as_ref() == Ok(address))
+}
+
+/// The id of the active server that gave this answer. A member keeps the address with which it has joined, whatever its
+/// `cluster_addr` is now. The id in the list comes with a later request, and an election may lie between: so it counts first only
+/// where that member is expected.
+fn identify_active<'a>(answer: &Answer, members: &'a ListedMembers) -> Option<&'a String> {
+    let own = answer.find_own_address()?;
+    let own_list = answer.details.configuration.known();
+    // The servers of another cluster can have the same ids.
+    let is_same = |(id, member): &(&String, &ListedMember)| {
+        own_list.and_then(|list| list.get(*id)).is_some_and(|own| own.peer_urls == member.peer_urls)
+    };
+    let marked = answer.details.active_id.as_ref().and_then(|id| members.get_key_value(id)).filter(is_same);
+    let mut expected = members.iter().filter(|(_, member)| is_expected_at(member, &answer.address));
+    let only_expected = expected.next().filter(|_| expected.next().is_none());
+    let at_address = members.iter().find(|(_, member)| member.peer_urls.contains(own));
+    let certain = marked.filter(|marked| Some(*marked) == only_expected);
+    certain.or(at_address).or(marked).or(only_expected.filter(|_| own_list.is_none())).map(|(id, _)| id)
+}
+
 /// The answer of a member, or the failure at its address.
-pub(super) fn find_answer<'a>(member: &ListedMember, answers: &'a [Answer]) -> Option<&'a Answer> {
-    let is_own = |answer: &&Answer| answer.find_own_address().map(|own| member.peer_urls.contains(own));
+pub(super) fn find_answer<'a>(
+    id: &str,
+    members: &ListedMembers,
+    answers: &'a [Answer],
+) -> Option<&'a Answer> {
+    let member = members.get(id)?;
+    let is_own = |answer: &&Answer| {
+        answer.find_own_address().map(|_| identify_active(answer, members).is_some_and(|active| active == id))
+    };
     let addresses = member.client_urls.iter().filter_map(|url| parse_address(url).ok());
     let expected = addresses.filter_map(|address| answers.iter().find(|answer| answer.address == address));
     let expected: Vec<&Answer> =
@@ -160,4 +195,24 @@ pub(super) fn find_answer<'a>(member: &ListedMember, answers: &'a [Answer]) -> O
     // Of two ways to the active server, one may get no token.
     let active = active.min_by_key(|answer| answer.details.configuration.known().is_none());
     active.or_else(|| expected.into_iter().min_by_key(|answer| answer.server.is_err()))
+}
+
+/// Its `cluster_addr`, if no member is listed with that. The active server knows that of a standby, by its `api_addr`.
+pub(super) fn find_unlisted_address(
+    answer: &Answer,
+    members: &ListedMembers,
+    answers: &[Answer],
+) -> Option<String> {
+    let of_standby = || {
+        let view = answers.iter().find_map(|answer| answer.details.cluster.as_ref())?;
+        let mut own = view
+            .api_addresses
+            .iter()
+            .filter(|(_, api)| parse_api_address(api).as_ref() == Some(&answer.address));
+        own.next().filter(|_| own.next().is_none()).map(|(cluster, _)| cluster)
+    };
+    let own = answer.find_own_address().or_else(of_standby)?;
+    let is_other =
+        |member: &ListedMember| find_peer_address(member).is_some_and(|peer| peer.authority() != *own);
+    members.values().all(is_other).then(|| own.clone())
 }

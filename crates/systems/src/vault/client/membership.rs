@@ -19,7 +19,7 @@ const NO_CHOICE: &str = "Vault cannot hand leadership to a server of choice";
 #[async_trait(?Send)]
 impl Membership for Vault {
     async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble> {
-        let mut members = read_configuration(&self.open_api(through)?, deadline).await?;
+        let mut members = read_configuration(&self.open_api(through)?, deadline).await?.members;
         add_named_addresses(self, &mut members);
         members.values_mut().for_each(|member| member.client_urls.clear());
         Ok(members)

@@ -1,7 +1,7 @@
 //! Merges the answers of all addresses into the facts of one cluster.
 
 use super::discover::ClusterPorts;
-use super::identify::find_answer;
+use super::identify::{find_answer, find_unlisted_address};
 use super::query::Answer;
 use super::{Vault, parse_address, parse_api_address, parse_cluster_address};
 use crate::backend::ObserveOptions;
@@ -25,7 +25,7 @@ pub(super) fn merge_facts(
     let merger = MemberMerger { vault, answers, ports, list: &list, native: &native };
     let members: Vec<Member> = list
         .iter()
-        .map(|(id, listed)| merger.build_member(id, listed, find_answer(listed, answers)))
+        .map(|(id, listed)| merger.build_member(id, listed, find_answer(id, &list, answers)))
         .collect();
     let mut common = CommonFacts {
         endpoints: answers.iter().map(|answer| to_endpoint(answer, &members)).collect(),
@@ -145,6 +145,7 @@ impl MemberMerger<'_> {
             .filter(|_| server.state == VaultState::Active);
         Member {
             reachable: true,
+            own_peer_url: find_unlisted_address(answer, self.list, self.answers),
             role: match (server.state, &leader) {
                 (VaultState::Sealed | VaultState::Removed, _) => Role::Sealed,
                 (VaultState::Uninitialized, _) => Role::Uninitialized,
@@ -183,8 +184,8 @@ impl MemberMerger<'_> {
         let named = server.leader.as_ref().filter(|_| is_served || !server.is_cut_off)?;
         let api = parse_api_address(&named.api_address);
         let host = parse_cluster_address(&named.cluster_address)?.host;
-        let answers_as = |member: &ListedMember| {
-            find_answer(member, self.answers).and_then(Answer::find_own_address)
+        let answers_as = |id: &str| {
+            find_answer(id, self.list, self.answers).and_then(Answer::find_own_address)
                 == Some(&named.cluster_address)
         };
         let is_at = |member: &ListedMember| {
@@ -193,14 +194,14 @@ impl MemberMerger<'_> {
                 at != standby.address && (Some(&at) == api.as_ref() || at.host == host && !at.is_loopback())
             })
         };
-        let listed = self
-            .list
-            .iter()
-            .find(|(_, member)| member.peer_urls.contains(&named.cluster_address) || answers_as(member));
-        let listed = listed
+        let listed = (self.list.iter().find(|(id, _)| answers_as(id)))
+            .or_else(|| {
+                self.list.iter().find(|(_, member)| member.peer_urls.contains(&named.cluster_address))
+            })
+            .or_else(|| self.list.get_key_value(standby.details.active_id.as_ref()?))
             .or_else(|| self.list.iter().find(|(_, member)| member.peer_urls.is_empty() && is_at(member)));
         let answer = match listed {
-            Some((_, member)) => find_answer(member, self.answers),
+            Some((id, _)) => find_answer(id, self.list, self.answers),
             None => self
                 .answers
                 .iter()
@@ -218,8 +219,8 @@ impl MemberMerger<'_> {
 
     /// With `redact_addresses`, no server names the active one.
     fn find_redacted_leader(&self, standby: &VaultServer, is_served: bool) -> Option<String> {
-        self.list.iter().find_map(|(id, member)| {
-            let active = find_answer(member, self.answers)?.server.as_ref().ok()?;
+        self.list.keys().find_map(|id| {
+            let active = find_answer(id, self.list, self.answers)?.server.as_ref().ok()?;
             let is_followed = is_served || active.leader.is_none() && !standby.is_cut_off;
             (active.state == VaultState::Active && active.cluster_id == standby.cluster_id && is_followed)
                 .then(|| id.clone())
@@ -243,8 +244,9 @@ impl MemberMerger<'_> {
     }
 
     fn list_views(&self) -> Vec<MembershipView> {
-        let views = self.list.iter().filter_map(|(id, listed)| {
-            let mut members = find_answer(listed, self.answers)?.details.configuration.known()?.clone();
+        let views = self.list.keys().filter_map(|id| {
+            let mut members =
+                find_answer(id, self.list, self.answers)?.details.configuration.known()?.clone();
             for (id, member) in &mut members {
                 self.list.get(id).inspect(|known| member.name.clone_from(&known.name));
             }

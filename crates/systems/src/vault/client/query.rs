@@ -44,6 +44,8 @@ pub(super) struct Details {
     pub(super) listener: Option<Listener>,
     /// A standby passes the request on, so this is the list of its active server.
     pub(super) configuration: Observed<ListedMembers>,
+    /// The node id of the server that has made that list.
+    pub(super) active_id: Option<String>,
     pub(super) read: Observed<QuorumRead>,
     /// Whether its log is behind that of the active server, and does not grow.
     pub(super) is_stalled: bool,
@@ -242,7 +244,8 @@ async fn query_with_token(
             refused: trouble.kind == TroubleKind::ServerError,
         }),
     };
-    details.configuration = details.observe(CONFIGURATION, configuration);
+    details.active_id = configuration.as_ref().ok().and_then(|read| read.active_id.clone());
+    details.configuration = details.observe(CONFIGURATION, configuration.map(|read| read.members));
     if let Some(why) = details.configuration.reason() {
         server.metrics = Observed::unknown(why);
         return;
@@ -272,11 +275,17 @@ pub(super) async fn fetch_metrics(api: &ServerApi, deadline: Deadline) -> Result
     }
 }
 
-/// By node id, which is also the name.
+pub(super) struct RaftConfiguration {
+    /// By node id, which is also the name.
+    pub(super) members: ListedMembers,
+    /// Vault marks it by its node id, whatever its address (physical/raft/raft.go, GetConfiguration).
+    active_id: Option<String>,
+}
+
 pub(super) async fn read_configuration(
     api: &ServerApi,
     deadline: Deadline,
-) -> Result<ListedMembers, Trouble> {
+) -> Result<RaftConfiguration, Trouble> {
     #[derive(Deserialize)]
     struct Page {
         config: Servers,
@@ -290,16 +299,19 @@ pub(super) async fn read_configuration(
         node_id: String,
         address: String,
         voter: bool,
+        #[serde(default)]
+        leader: bool,
     }
     let servers = api.read_data::<Page>(CONFIGURATION, deadline).await?.config.servers;
     check_member_list(servers.len(), servers.len())?;
-    let listed = servers.into_iter().map(|Server { node_id, address, voter }| {
+    let active_id = servers.iter().find(|server| server.leader).map(|server| server.node_id.clone());
+    let listed = servers.into_iter().map(|Server { node_id, address, voter, .. }| {
         (
             node_id.clone(),
             ListedMember { name: node_id, voter, peer_urls: vec![address], client_urls: Vec::new() },
         )
     });
-    Ok(listed.collect())
+    Ok(RaftConfiguration { members: listed.collect(), active_id })
 }
 
 async fn read_api_addresses(

@@ -47,13 +47,6 @@ pub(super) fn merge_facts(
         votes: members.votes.clone(),
         ..zookeeper.connection.common_facts(members.source.clone())
     };
-    if common.unconfirmed_membership_reason().is_none() {
-        zookeeper.connection.save_last_run(
-            options,
-            build_last_run(options, members, &natives),
-            responses.last.clone(),
-        );
-    }
     let first_known = |select: fn(&SessionResponse) -> &Observed<bool>| {
         let reported = servers.iter().map(|server| select(&server.session).clone());
         Observed::first_known(reported, "no server answered")
@@ -72,7 +65,16 @@ pub(super) fn merge_facts(
         root_open: first_known(|session| &session.root_open),
         root_digest: first_known(|session| &session.root_digest),
         quorum_port: responses.quorum_port.clone(),
+        remembered: responses.last.as_ref().and_then(|last| last.remember_position(&common.members)),
     };
+    if common.unconfirmed_membership_reason().is_none() {
+        let zxid = native.find_leader_position(&common).or(native.remembered.map(|earlier| earlier.position));
+        let run = LastRun {
+            raft_index: zxid.unwrap_or_default(),
+            ..build_last_run(options, members, &native.members)
+        };
+        zookeeper.connection.save_last_run(options, run, responses.last.clone());
+    }
     zookeeper.connection.assemble_facts(options, duration_ms, common, NativeFacts::Zookeeper(native))
 }
 
@@ -142,6 +144,7 @@ impl MemberMerger<'_> {
             is_vouched_for: false,
             is_unjudged: false,
             fails_clients: false,
+            own_peer_url: None,
             trouble: match found.or(occupant) {
                 _ if server.is_some() => None,
                 Some(other) if other.state.is_ok() => Some(Trouble::new(
