@@ -160,10 +160,13 @@ fn fit_screen(rows: &mut RowCounter<'_>, entries: &mut Vec<Entry<'_>>) -> bool {
             }
         }
         for (at, entry) in entries.iter_mut().enumerate().filter(|(_, entry)| entry.concern >= concern) {
+            // The next check compares with this one, and no longer reports a history that went back.
+            let is_shown_once = entry.findings[0].check == "revision-divergence";
             let keeps_fix = entry.concern != Concern::Hardening
                 && entry.standing <= Standing::Warning
                 && (at == 0 && entry.concern == Concern::Availability
-                    || entry.standing == Standing::Critical);
+                    || entry.standing == Standing::Critical
+                    || is_shown_once);
             entry.detail = entry.detail.min(if keeps_fix { detail.max(Detail::FirstMember) } else { detail });
         }
     }

@@ -10,6 +10,7 @@ mod cli;
 mod client_certificates;
 mod compatibility;
 mod consul_answers;
+mod emergencies;
 mod file_verdicts;
 mod first_screen;
 mod gate_settings;

@@ -55,6 +55,7 @@ pages![
     "zookeeper-peer-tls",
     "consul-stuck-quorum",
     "consul-old-snapshot",
+    "consul-data-divergence",
     "consul-replace-member",
     "consul-membership-drift",
     "consul-hardening",

@@ -24,11 +24,15 @@ pub(super) fn write_entries(entries: &[Entry<'_>], cluster: &ClusterReport, page
         if is_long(entry) {
             write_long_entry(entry, page);
             let remedy = entry.findings[0].remedy.as_deref();
-            let was_said =
-                remedy.is_some_and(|remedy| said.contains(&remedy) && comes_after(remedy).is_some());
-            if page.style.verbose || shows_remedy(entry, &entries[..at], cluster) && !was_said {
+            let was_said = remedy.is_some_and(|remedy| said.contains(&remedy));
+            let is_wanted = shows_remedy(entry, &entries[..at], cluster);
+            if page.style.verbose || is_wanted && !was_said {
                 said.extend(remedy);
                 write_remedies(entry, page);
+            } else if let Some(more) =
+                find_more(entry).filter(|_| is_wanted && remedy.and_then(comes_after).is_none())
+            {
+                page.item(INDENT, &more);
             }
             continue;
         }

@@ -259,3 +259,75 @@ fn locks_and_single_keys_are_refused() {
         assert!([4, 64].contains(&ran.code), "{}", ran.describe());
     }
 }
+
+/// n1 is active. The list has another address of it, as after `vault operator migrate`, and also other members unless it is alone.
+fn start_with_moved_active(is_alone: bool) -> Replay {
+    let replay = Replay::start("healthy");
+    let mut shared = replay.shared.lock().expect("no server panics");
+    for (_, page) in shared.pages.iter_mut().filter(|((_, path), _)| path == "sys/storage/raft/configuration")
+    {
+        let mut body: Value = serde_json::from_slice(&page.body).expect("JSON");
+        let servers = body["data"]["config"]["servers"].as_array_mut().expect("servers");
+        servers.truncate(if is_alone { 1 } else { 3 });
+        servers[0]["address"] = format!("{}0:8201", replay.hosts[0]).into();
+        page.body = body.to_string().into_bytes();
+    }
+    drop(shared);
+    replay
+}
+
+#[test]
+fn an_active_server_at_another_cluster_address_is_one_member() {
+    for (is_alone, given) in [(true, 0..1), (false, 0..3), (false, 1..2)] {
+        let (home, replay) = (Home::new(), start_with_moved_active(is_alone));
+        let target = format!("vault://{}", replay.hosts[given].join(","));
+        let report = check(&home, &target, WITH_TOKEN);
+        let members = report["members"].as_array().expect("members");
+        assert_eq!(
+            (members.len(), &members[0]["role"]),
+            (if is_alone { 1 } else { 3 }, &"leader".into()),
+            "{report:#}"
+        );
+        assert_eq!(report["quorum"]["state"], "healthy", "{report:#}");
+        let findings = report["findings"].as_array().expect("findings");
+        let finding = findings.iter().find(|finding| finding["check"] == "peer-urls").expect("a finding");
+        assert_eq!(finding["evidence"]["new"], format!("{}:8201", replay.hosts[0]), "{finding:#}");
+        if !is_alone {
+            run(&home, &format!("member replace {target} n1 --dry-run"), WITH_TOKEN)
+                .exits(4)
+                .shows(&["still answers"]);
+        }
+    }
+}
+
+#[test]
+fn the_active_server_is_not_stopped_in_the_place_of_a_dead_one() {
+    let (home, replay) = (Home::new(), Replay::start("healthy"));
+    replay.shared.lock().expect("no server panics").pages.retain(|(host, _), _| *host != replay.hosts[2]);
+    write_private(&home, "token", TOKEN);
+    let config = format!(
+        "[clusters.c]\nbackend = \"vault\"\nendpoints = [\"{}\", \"{}\"]\nauth = {{ token_file = \"token\" }}\n\
+         [clusters.c.members.n3]\nendpoint = \"{0}\"\nhost = {{ local = true }}\ndata_dir = \"/nonexistent\"\n\
+         service = {{ start = \"false\", stop = \"false\", status = \"false\" }}\n",
+        replay.url(0),
+        replay.url(1),
+    );
+    write_private(&home, "quorate.toml", &config);
+    run(&home, "member replace --config quorate.toml c n3 --dry-run", &[])
+        .exits(4)
+        .shows(&["the leader answers at"]);
+}
+
+#[test]
+fn advice_names_only_options_that_work_for_vault() {
+    let (home, replay) = (Home::new(), Replay::start("healthy"));
+    replay.set_page(&replay.hosts[0], SNAPSHOT, Page { status: 200, location: None, body: b"cut".to_vec() });
+    let saved = run(&home, &format!("snapshot save --to a.snap {}", replay.target()), WITH_TOKEN).exits(2);
+    assert!(!saved.stderr.contains("another member"), "{}", saved.describe());
+    let checked = run(&home, &format!("check --timeout=8s {}", replay.target()), &[]);
+    assert!(!checked.shows(&["--token-file"]).stdout.contains("VAULT_TOKEN"));
+    replay.take_tokens();
+    write_private(&home, "token", "of-the-file");
+    run(&home, &format!("drill run readiness {} --token-file token", replay.target()), &[]);
+    assert!(replay.take_tokens().iter().any(|(_, token)| token == "of-the-file"));
+}

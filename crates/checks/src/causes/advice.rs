@@ -18,6 +18,8 @@ pub struct Placeholders<'a> {
 pub struct Advice {
     pub summary: String,
     pub fix: String,
+    /// The part of `fix` that can save its data.
+    pub repair: String,
     pub then: LastStep,
 }
 
@@ -29,7 +31,9 @@ pub fn advise(cause: &Cause, logged: &LoggedCause, known: &Placeholders<'_>) -> 
         "config" => Some(known.config.unwrap_or("CONFIG_FILE")),
         _ => logged.values.get(name).map(String::as_str),
     };
-    Advice { summary: fill(&cause.summary, find), fix: fill(&cause.fix, find), then: cause.then }
+    let repair = fill(&cause.fix, find);
+    let fix = format!("{repair} {}", cause.before_replace).trim().to_owned();
+    Advice { summary: fill(&cause.summary, find), fix, repair, then: cause.then }
 }
 
 /// Between backticks, a value is one word of a command and no option. It can never begin or end a command.

@@ -54,6 +54,8 @@ pub struct Cause {
     pub summary: String,
     #[serde(default)]
     pub fix: String,
+    #[serde(default)]
+    pub before_replace: String,
     pub then: LastStep,
     pub source: String,
 }

@@ -19,6 +19,7 @@ mod disk;
 mod hazards;
 mod longer_windows;
 mod membership;
+mod moved_voters;
 mod pods;
 mod quorum;
 mod remedies_without_quorum;
@@ -32,6 +33,7 @@ mod tests;
 mod transport;
 mod vault_helpers;
 mod versions;
+mod way_out;
 mod zookeeper_helpers;
 
 use crate::facts::{CommonFacts, Facts, FileFacts, MembershipSource, NO_LEADER_SINCE_START};
@@ -142,6 +144,7 @@ pub fn evaluate_checks(
     longer_windows::judge_longer_windows(&mut outcomes, facts, judge);
     let mut findings = collect_findings(outcomes, facts, waivers, selection);
     quorum::start_failure::mark_consequences(&mut findings, &facts.common);
+    way_out::fit_remedies(&mut findings, facts);
     pods::remedies::fit_remedies(&mut findings, &facts.common);
     let quorum = assess_quorum(&facts.common);
     // A cluster is also at risk if it is too small beside unlisted servers: then there is no voter to bring back first.

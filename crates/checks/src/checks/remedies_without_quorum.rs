@@ -46,7 +46,7 @@ const FIRST_AT_RISK: (&str, &str) = (
     "quorum-margin",
     "First bring back the missing voters: see quorum-margin. Until then, the loss of one more voter ends all writes.",
 );
-const FIRST_LOST: (&str, &str) = (
+pub(super) const FIRST_LOST: (&str, &str) = (
     "quorum-lost",
     "First get the quorum back: see quorum-lost. Until then, do not change the membership, and keep the members that \
      answer running.",

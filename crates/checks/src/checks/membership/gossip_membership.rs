@@ -53,6 +53,9 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     tally.into_outcome()
 }
 
+const WAIT_FOR_NEW_ID: &str = "A server with its name runs under a new node id, as after the loss of its data directory. The \
+    leader replaces the old entry within about a minute: check again. If the entry stays: `quorate member remove {id}`.";
+
 /// Differences between raft and gossip, each with the servers that report it.
 #[derive(Default)]
 struct GossipDifferences {
@@ -95,7 +98,12 @@ impl GossipDifferences {
             // A machine that is gone for good never refuses a connection.
             let may_be_gone =
                 voter.trouble.as_ref().is_some_and(|t| t.kind.proves_down() || t.kind.means_out_of_reach());
+            let has_started_empty =
+                facts.unlisted.iter().any(|server| server.name == voter.name && server.id != id);
             problems.push(match (may_be_gone, serving) {
+                (false, true) if has_started_empty => {
+                    problem.with_value("id", id.as_str()).with_remedy(WAIT_FOR_NEW_ID)
+                }
                 (false, _) => problem.with_remedy(JOIN_IT).with_hazards([Hazard::Removal(id)]),
                 (true, false) => problem.with_remedy(START_IT),
                 (true, true) => problem.with_remedy(START_OR_REMOVE),

@@ -1,8 +1,9 @@
 use crate::address::Address;
-use crate::facts::{CommonFacts, Member, TroubleKind};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::checks::moved_voters::find_address_change;
+use crate::checks::way_out::NEW_ADDRESSES;
+use crate::facts::{CommonFacts, EtcdFacts, Facts, Member, NativeFacts, TroubleKind};
+use crate::finding::{Basis, Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
-use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 pub(super) const CHECK: Check = Check {
@@ -18,7 +19,7 @@ pub(super) const CHECK: Check = Check {
         "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/#update-a-member",
         "a member that --force-new-cluster creates after its removal is listed at http://localhost:2380",
     ],
-    rules: &[Rule::Common {
+    rules: &[Rule::Whole {
         judge,
         remedy: Remedy {
             etcd: "Correct the URL while a quorum serves: `quorate member update MEMBER --peer-urls=URL`.",
@@ -32,7 +33,21 @@ pub(super) const CHECK: Check = Check {
     }],
 };
 
-fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
+const CORRECT_LONE_ADDRESS: &str = "Correct that before you add a server, which would connect to the listed address: stop it, \
+    write its node id and its cluster_addr into raft/peers.json, start it and unseal it. `quorate runbook show \
+    vault-stuck-quorum` has that file.";
+
+fn judge(all: &Facts, _: &Policy) -> Outcome {
+    let facts = &all.common;
+    if let Some(change) = find_address_change(facts) {
+        let message = "the addresses of {names} have changed to {new}, but the members still use {old}";
+        let problem = Problem::new(Severity::Critical, message)
+            .with_value("names", change.names)
+            .with_value("old", change.old)
+            .with_value("new", change.new);
+        let remedy = NEW_ADDRESSES.for_backend(facts.backend);
+        return Outcome::from_problem(problem.with_basis(Basis::Inferred).with_remedy(remedy));
+    }
     if let Some(why) = facts.unconfirmed_membership_reason() {
         return Outcome::unknown(format!("the current members: {why}"), Severity::Warning);
     }
@@ -42,7 +57,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         .flat_map(|member| member.peer_urls.iter().map(move |url| (member, url)))
         .filter_map(|(member, url)| Some((member, Address::parse(url, false, 2380).ok()?)))
         .collect();
-    if facts.members.len() == 1 {
+    let moved: Vec<Problem> =
+        facts.reachable_members().filter_map(|member| check_own_address(all, member)).collect();
+    if facts.members.len() == 1 && moved.is_empty() {
         return Outcome::NothingToCheck("there is only one member: no other member connects to it".into());
     }
     if listed.is_empty() {
@@ -50,6 +67,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         return Outcome::unknown(format!("the peer URLs: {why}"), Severity::Critical);
     }
     let mut tally = Tally::new();
+    tally.add_problems(moved);
     check_duplicate_addresses(&listed, &mut tally);
     for (member, address) in listed.iter().filter(|(_, address)| is_useless_to_others(address, &listed)) {
         if is_only_in_own_line(facts, member, address) {
@@ -70,6 +88,44 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     check_mixed_schemes(&listed, &mut tally);
     tally.add_evidence("peer_urls", listed.len());
     tally.into_outcome()
+}
+
+/// A member that uses another peer address than the one in the member list.
+fn check_own_address(facts: &Facts, member: &Member) -> Option<Problem> {
+    let (own, remedy) = match &facts.native {
+        NativeFacts::Etcd(etcd) => (find_unlisted_flag(etcd, member)?, None),
+        NativeFacts::Vault(_) => (
+            member.own_peer_url.as_deref()?,
+            (facts.common.members.len() == 1).then_some(CORRECT_LONE_ADDRESS),
+        ),
+        // Consul's leader corrects the list within seconds. The lists of ZooKeeper are compared by membership-drift.
+        NativeFacts::Consul(_) | NativeFacts::Zookeeper(_) => return None,
+    };
+    let listed = member.peer_urls.first()?;
+    // A name may lead to the same address.
+    let has_ip = |url: &str| Address::parse(url, false, 2380).is_ok_and(|address| address.has_ip());
+    let severity =
+        if has_ip(own) && has_ip(listed) || is_loopback(listed) { Severity::Warning } else { Severity::Info };
+    let problem =
+        Problem::new(severity, "it advertises the peer address {new}, but the member list has {old}")
+            .with_value("new", own)
+            .with_value("old", listed.as_str());
+    Some(Problem { remedy, ..problem.on_member(member.label()) })
+}
+
+/// etcd reads this flag only at its first start, so it may be out of date. It counts if the listed URL works neither from here, nor
+/// for a peer.
+fn find_unlisted_flag<'a>(etcd: &'a EtcdFacts, member: &Member) -> Option<&'a str> {
+    let vars =
+        etcd.members.iter().filter(|native| native.id == member.id).find_map(|native| native.vars.known())?;
+    let own = vars.flag_value("initial-advertise-peer-urls")?;
+    let peers = etcd.members.iter().filter(|native| native.id != member.id);
+    let is_cut_off = peers
+        .filter_map(|peer| peer.metrics.known())
+        .any(|metrics| metrics.active_peers.get(&member.id).is_none_or(|streams| *streams <= 0.0));
+    let is_replaced =
+        |url: &String| member.peer_troubles.contains_key(url) && own.split(',').all(|own| own != url);
+    (is_cut_off && member.peer_urls.iter().all(is_replaced)).then_some(own)
 }
 
 /// A ZooKeeper server only listens at the addresses of its own line.

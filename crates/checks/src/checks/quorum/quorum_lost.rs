@@ -14,6 +14,7 @@ macro_rules! loss_remedy {
 
 mod consul;
 
+use crate::checks::way_out::RECOVER_FROM_SURVIVORS;
 use crate::facts::{BackendKind, CommonFacts, Member, Role, Trouble, TroubleKind};
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
@@ -93,7 +94,7 @@ const CONNECT_UNSEALED: &str = "Enough voters are unsealed, and have their data.
 /// Whether this remedy of the check offers a recovery.
 pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {
     let losses = [START_LOST_MEMBERS, START_LOST_VOTERS, consul::START_LOST_SERVERS, START_AND_UNSEAL];
-    [START_ADDED_VOTER, VOTER_CANNOT_JOIN].contains(&remedy)
+    [START_ADDED_VOTER, VOTER_CANNOT_JOIN, RECOVER_FROM_SURVIVORS].contains(&remedy)
         || losses.iter().any(|loss| [loss.start, loss.log_in_first].contains(&remedy))
 }
 

@@ -1,4 +1,5 @@
-use crate::facts::{CommonFacts, Member, VaultFacts, VaultServer, VaultState, format_unseal_command};
+use super::start_failure::{DataLoss, find_data_loss};
+use crate::facts::{CommonFacts, Member, Role, VaultFacts, VaultServer, VaultState, format_unseal_command};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
@@ -37,8 +38,15 @@ const REPAIR_SEAL: &str = "Its log says why its {seal} seal fails: `quorate insp
                     for that service. If it was sealed by hand, restart it.";
 const REPLACE: &str = "Never run `vault operator init` on it: that makes a second cluster. If its disk is only not mounted, \
                     mount it. Otherwise give it the data of the others: `quorate runbook show vault-replace-member`.";
-const INITIALIZE: &str = "If this cluster has had data, do not run `vault operator init`: find its disks, its other servers or \
-                    a backup. If it is new, run that once, on one server, and let the others join.";
+const INITIALIZE: &str = "If this cluster has had data, do not initialize it again: find its disks or its other servers, or \
+                    restore a backup with `quorate recover run --snapshot FILE`. If it is new, run `vault operator init` once, on one \
+                    server, and let the others join.";
+const RECOVER: &str = "Too few voters have their data for a quorum. If its disk is only not mounted, mount it. Otherwise call the \
+                    key holders, and recover from the voters that are left: `quorate recover run` shows the plan and asks first. \
+                    Never initialize it: that makes a second cluster.";
+const RESTORE: &str = "No voter has its data. If their disks are only not mounted, mount them. Otherwise call the key holders, and \
+                    restore a backup: `quorate recover run --snapshot FILE` shows the plan and asks first. Do not initialize a \
+                    server: that makes an empty cluster.";
 const RETIRE: &str = "Stop it. It can join again only with an empty data directory: `quorate runbook show \
                     vault-replace-member`.";
 
@@ -46,7 +54,7 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let severity =
         if quorum::assess_quorum(facts).state.is_serving() { Severity::Warning } else { Severity::Critical };
     let mut tally = each_member(vault.list_answers(facts), Severity::Critical, |(member, server), tally| {
-        tally.add_problems(describe_server(vault, facts, member, server, severity));
+        tally.add_problems(describe_server(facts, member, server, severity));
     });
     if let Some(server) = vault.servers.first() {
         tally.add_evidence("seal", server.seal.kind.as_str());
@@ -54,8 +62,17 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     tally.into_outcome()
 }
 
+/// For a server that is not initialized. `None` if the others can give it their data.
+pub(super) fn advise_without_data(facts: &CommonFacts) -> Option<&'static str> {
+    let is_empty = |server: &Member| server.role == Role::Uninitialized;
+    match find_data_loss(facts) {
+        Some(DataLoss::Majority) => Some(RECOVER),
+        Some(DataLoss::All) => Some(RESTORE),
+        None => facts.answering_servers().all(is_empty).then_some(INITIALIZE),
+    }
+}
+
 fn describe_server(
-    vault: &VaultFacts,
     facts: &CommonFacts,
     member: &Member,
     server: &VaultServer,
@@ -63,7 +80,6 @@ fn describe_server(
 ) -> Option<Problem> {
     let seal = &server.seal;
     let is_in_recovery = facts.list_open_runs().iter().any(|run| run.is_recovery);
-    let is_new = vault.servers.iter().all(|other| other.state == VaultState::Uninitialized);
     let (message, remedy) = match server.state {
         VaultState::Active | VaultState::Standby => return None,
         VaultState::Sealed if seal.is_migrating => {
@@ -81,7 +97,7 @@ fn describe_server(
         ),
         VaultState::Uninitialized => (
             "not initialized: it has no data, and has joined no cluster",
-            if is_new { INITIALIZE } else { REPLACE },
+            advise_without_data(facts).unwrap_or(REPLACE),
         ),
         VaultState::Removed => ("sealed: it was removed from the cluster", RETIRE),
     };

@@ -5,7 +5,9 @@ mod tests;
 
 use crate::causes::LastStep;
 use crate::checks::next_start::judge_next_start;
-use crate::facts::{CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity};
+use crate::facts::{
+    CommonFacts, ConsulFacts, Member, MemberMachine, MembershipSource, Observed, Role, ServerActivity,
+};
 use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
 use crate::quorum::{self, QuorumState};
 use crate::quote::{command_line, shell_join};
@@ -38,6 +40,9 @@ pub(in crate::checks) const FOLLOWS: &str = "This follows from start-failure: ap
 const SERVES_ALONE: &str = "Decide which cluster has the data that you want to keep: run quorate on the machines of the other \
     members too. If it is theirs, save a snapshot of this member, stop it, and replace it from there. If it is this one, stop the \
     other members, and keep their data.";
+
+const MAY_NEED_RECOVERY: &str =
+    "If too few other voters can start: `quorate recover run` shows the plan and asks first.";
 
 /// In the evidence of a member that must not start.
 const UNSAFE_START: &str = "unsafe_start";
@@ -95,6 +100,43 @@ fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
     Outcome::Judged { problems, gaps }
 }
 
+/// How many voters cannot take part with the data that they have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::checks) enum DataLoss {
+    /// The others are no quorum, also if all of them start.
+    Majority,
+    All,
+}
+
+/// `None` also for a cluster that may be new. The volumes of pods have their own check.
+pub(in crate::checks) fn find_data_loss(facts: &CommonFacts) -> Option<DataLoss> {
+    let is_in_pods = facts.workload.as_ref().is_some_and(|workload| workload.stateful_set.is_some());
+    if is_in_pods || facts.forming.is_some() || quorum::assess_quorum(facts).state != QuorumState::Lost {
+        return None;
+    }
+    let find_machine = |voter: &Member| facts.machines.get(&voter.name).and_then(Observed::known);
+    let needs_data = |voter: &Member| {
+        let found = find_machine(voter).and_then(|machine| diagnose(facts, None, &voter.name, machine));
+        voter.role == Role::Uninitialized || found.is_some_and(|found| found.then == LastStep::Replace)
+    };
+    let has_run = |voter: &Member| match voter.role {
+        // A first server is sealed until it gets its keys, and then the others join.
+        Role::Sealed | Role::Uninitialized => false,
+        _ => {
+            voter.reachable
+                || find_machine(voter)
+                    .and_then(|machine| machine.disk.known())
+                    .is_some_and(|disk| disk.has_data)
+        }
+    };
+    let was_seen = matches!(facts.membership.known(), Some(MembershipSource::Remembered { .. }));
+    let left: Vec<&Member> = facts.voters().filter(|voter| !needs_data(voter)).collect();
+    if quorum::have_quorum(facts, left.iter().copied()) || !was_seen && !facts.voters().any(has_run) {
+        return None;
+    }
+    Some(if left.is_empty() { DataLoss::All } else { DataLoss::Majority })
+}
+
 fn describe(
     mut found: Diagnosis,
     name: &str,
@@ -114,6 +156,18 @@ fn describe(
                 .map(|next| format!(" If that run has ended: {next}")),
         );
     }
+    let loss = find_data_loss(facts);
+    let is_uninitialized =
+        facts.members.iter().any(|member| member.name == name && member.role == Role::Uninitialized);
+    if is_uninitialized && found.id == "join-peer-sealed" {
+        // Its log cannot tell a peer that is sealed from one that has no data either.
+        if let Some(fix) = super::seal::advise_without_data(facts) {
+            found.fix = fix.to_owned();
+        }
+    }
+    if let Some(repair) = found.repair.take().filter(|_| loss.is_some() && found.then == LastStep::Replace) {
+        found.fix = repair;
+    }
     let is_harmful = start.as_ref().is_some_and(|problem| fit_to_start(&mut found, problem, machine));
     let is_stranger = |member: &Member| {
         member.other_cluster_id.is_some() && (member.name == name || member.name.is_empty())
@@ -131,7 +185,8 @@ fn describe(
         LastStep::Replace => describe_replacement(name, machine, facts),
         LastStep::Nothing => String::new(),
     };
-    let is_on_machine = !found.fix.is_empty() || found.then == LastStep::Start;
+    let is_on_machine =
+        !found.fix.is_empty() && !(is_uninitialized && loss.is_some()) || found.then == LastStep::Start;
     let user = if machine.uses_sudo { " as root" } else { "" };
     let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}{user}:"));
     let steps: Vec<String> =
@@ -285,10 +340,10 @@ fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts
             format!("{give} it new data from the other members: `{command}`. Its old data is kept.")
         }
         state if state.is_serving() => format!("It is not a member of the cluster that serves. To add it with new data: `quorate runbook show {}-replace-member`.", facts.backend.name()),
-QuorumState::Lost => format!(
-            "Keep its files, and do not start it with an empty data directory.{} If too few other voters can start: `quorate \
-             recover run` shows the plan and asks first.",
-            if facts.backend.profile().members.can_adopt_empty_history { " Empty voters can outvote those with data." } else { "" }
+        QuorumState::Lost => format!(
+            "Keep its files, and do not start it with an empty data directory.{} {}",
+            if facts.backend.profile().members.can_adopt_empty_history { " Empty voters can outvote those with data." } else { "" },
+            find_data_loss(facts).map_or(MAY_NEED_RECOVERY, DataLoss::remedy)
         ),
         _ => "Keep its files. It needs new data, which only a quorum can give it: first find out whether there is one, see \
               quorum-lost."

@@ -1,5 +1,7 @@
 use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
-use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member};
+use crate::facts::{
+    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RememberedPosition, ZookeeperFacts,
+};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use std::collections::BTreeMap;
@@ -13,7 +15,7 @@ const REVISION_SLACK: Threshold = Threshold {
 pub(super) const CHECK: Check = Check {
     slug: "revision-divergence",
     family: Family::Replication,
-    question: "Are members that applied the same log at the same revision?",
+    question: "Are members that applied the same log at the same revision, and has the cluster kept its history?",
     why: "Members that applied the same log entries must be at the same revision. If one is not, it holds \
           other data and returns it to clients. If the revision of the cluster goes back, the cluster was \
           restored or lost writes, and watchers do not notice.",
@@ -23,8 +25,53 @@ pub(super) const CHECK: Check = Check {
         "https://etcd.io/docs/v3.6/op-guide/data_corruption/",
         "etcd CHANGELOG-3.5: 3.5.0 to 3.5.5 could diverge after a crash",
     ],
-    rules: &[Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES }],
+    rules: &[
+        Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES },
+        Rule::Zookeeper { judge: judge_zookeeper, remedy: RESTORE_LOST_DATA },
+        Rule::Consul { judge: judge_consul, remedy: RESTORE_LOST_DATA },
+    ],
 };
+
+const RESTORE_LOST_DATA: &str = "If this was not intended, stop the clients, and do not start a server that still has the old data. \
+    If there is one, recover from it: `quorate recover run --assume-dead=NAMES`, with the names of the empty servers. Otherwise \
+    restore a backup: `quorate recover run --snapshot FILE --replace-data`.";
+
+fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    compare_positions("zxid", zookeeper.remembered, zookeeper.find_leader_position(facts), |zxid| {
+        format!("{zxid:#x}")
+    })
+}
+
+/// A leader that has just started does not know yet what is committed, but has all of it in its log or its snapshot.
+fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let raft = consul.leader(facts).and_then(|(_, leader)| leader.raft.known());
+    let now = raft.map(|raft| raft.last_log_index.max(raft.applied_index));
+    compare_positions("raft index", consul.remembered, now, |index| index.to_string())
+}
+
+fn compare_positions(
+    what: &str,
+    before: Option<RememberedPosition>,
+    now: Option<u64>,
+    format: fn(u64) -> String,
+) -> Outcome {
+    let (Some(before), Some(now)) = (before, now) else {
+        return Outcome::NotApplicable(
+            "it needs a leader, and an earlier check from this machine to compare with".into(),
+        );
+    };
+    if now >= before.position {
+        return Outcome::clear();
+    }
+    let message = "the servers have started empty or with older data: the {what} was {before} (seen {seen_at}) and is now {now}";
+    Outcome::from_problem(
+        Problem::new(Severity::Warning, message)
+            .with_value("what", what)
+            .with_value("before", format(before.position))
+            .with_value("seen_at", Value::Time(before.seen_at))
+            .with_value("now", format(now)),
+    )
+}
 
 /// Applied index and revision of one member, from one reading.
 #[derive(Clone)]
@@ -214,8 +261,8 @@ fn lost_revision_problem(etcd: &EtcdFacts, facts: &CommonFacts) -> Option<Proble
         .with_value("seen_at", Value::Time(remembered.seen_at))
         .with_value("now", latest.revision);
     Some(problem.with_remedy(
-        "If this was not intended, stop writing and keep every member's data directory. If it was, restart \
-         every client that watches: it holds a revision that no longer exists. Give each new cluster its own \
+        "If this was not intended, stop writing and keep every member's data directory. A backup brings the data \
+         back: `quorate recover run --snapshot FILE --replace-data`. If it was intended, restart every client that watches: it holds a revision that no longer exists. Give each new cluster its own \
          --initial-cluster-token.",
     ))
 }

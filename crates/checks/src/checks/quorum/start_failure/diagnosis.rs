@@ -27,12 +27,14 @@ pub(super) struct Diagnosis {
     /// Of the log.
     pub(super) line: Option<String>,
     pub(super) fix: String,
+    /// Stands for `fix` if only a recovery can give the member new data.
+    pub(super) repair: Option<String>,
     pub(super) then: LastStep,
 }
 
 impl Diagnosis {
     pub(super) fn new(id: &str, summary: String, fix: String, then: LastStep) -> Diagnosis {
-        Diagnosis { id: id.to_owned(), is_known: true, summary, line: None, fix, then }
+        Diagnosis { id: id.to_owned(), is_known: true, summary, line: None, fix, repair: None, then }
     }
 }
 
@@ -264,6 +266,7 @@ fn diagnose_log(
     };
     Some(Diagnosis {
         line: Some(logged.line.clone()),
+        repair: Some(advice.repair),
         ..Diagnosis::new(&cause.id, summary, fix, advice.then)
     })
 }

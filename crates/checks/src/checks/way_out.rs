@@ -1,0 +1,75 @@
+//! Where the facts show what brings a lost quorum back, all findings about that loss lead there.
+
+use super::moved_voters::{SYMPTOMS, find_address_change};
+use super::quorum::start_failure::{DataLoss, find_data_loss};
+use super::remedies_without_quorum::FIRST_LOST;
+use crate::facts::Facts;
+use crate::finding::{Finding, Remedy};
+
+/// No data is lost with any of these. Only etcd and Vault store the addresses where an operator cannot change them.
+pub(super) const NEW_ADDRESSES: Remedy = Remedy {
+    etcd: "The addresses of the voters have changed: see peer-urls. Keep all data directories. `quorate recover run` gives the \
+           cluster the new addresses: it shows the plan and asks first. If the old addresses are right, as behind NAT, repair the \
+           network instead.",
+    zookeeper: "The addresses of the voters have changed: see peer-urls. Write the new ones into the server.N lines of every \
+                server, in zoo.cfg or its dynamicConfigFile, and restart the servers: no data is lost. If they still elect no \
+                leader: `quorate recover run`. If the old addresses are right, as behind NAT, set quorumListenOnAllIPs=true and \
+                check the network instead.",
+    consul: "The addresses of the voters have changed: see peer-urls. Join them: `consul join ADDRESS` on one server, with the \
+             new address of each other one. No data is lost. Then set these addresses as retry_join on every server. If they \
+             still elect no leader: `quorate recover run`.",
+    vault: "The addresses of the voters have changed: see peer-urls. Keep all data directories, and call the key holders. \
+            `quorate recover run` gives the cluster the new addresses: it shows the plan and asks first. If the old addresses \
+            are right, as behind NAT, repair the network instead.",
+};
+
+pub(super) const RECOVER_FROM_SURVIVORS: &str = "Too few voters have their data for a quorum. Recover from those that are left: \
+    `quorate recover run` shows the plan and asks first.";
+
+pub(super) const RESTORE_BACKUP: &str = "No voter can start with its data. Restore a backup: `quorate recover run --snapshot FILE` \
+    shows the plan and asks first.";
+
+/// Checks that only report the symptoms.
+const FOLLOWERS: [&str; 3] = ["leader-agreement", "linearizable-read", "peer-urls"];
+
+impl DataLoss {
+    pub(super) fn remedy(self) -> &'static str {
+        match self {
+            DataLoss::Majority => RECOVER_FROM_SURVIVORS,
+            DataLoss::All => RESTORE_BACKUP,
+        }
+    }
+}
+
+pub(super) fn fit_remedies(findings: &mut [Finding], facts: &Facts) {
+    let common = &facts.common;
+    let is_moved = find_address_change(common).is_some();
+    let way_out = match find_data_loss(common) {
+        _ if facts.is_keeper() => return,
+        _ if is_moved => NEW_ADDRESSES.for_backend(common.backend),
+        Some(loss) => loss.remedy(),
+        None => return,
+    };
+    let has_lead =
+        findings.iter().any(|finding| finding.check.slug == "quorum-lost" && finding.remedy.is_some());
+    for finding in findings.iter_mut().filter(|finding| finding.remedy.is_some()) {
+        let mut causes = finding.evidence.iter().filter(|(name, _)| *name == "cause");
+        let is_symptom = is_moved && causes.any(|(_, cause)| SYMPTOMS.contains(&cause.to_text().as_str()));
+        match finding.check.slug {
+            "quorum-lost" => {}
+            "start-failure" if is_symptom => {}
+            slug if has_lead && FOLLOWERS.contains(&slug) => {
+                finding.remedy = Some(FIRST_LOST.1);
+                continue;
+            }
+            _ => continue,
+        }
+        finding.remedy = Some(way_out);
+        finding.evidence.retain(|(name, _)| *name != "follows_from");
+        finding
+            .evidence
+            .iter_mut()
+            .filter(|(name, _)| *name == "fix")
+            .for_each(|(_, fix)| *fix = way_out.into());
+    }
+}
