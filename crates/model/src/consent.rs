@@ -2,10 +2,15 @@
 
 use crate::failure::Failure;
 use std::io;
+use std::path::PathBuf;
+use std::sync::{Mutex, PoisonError};
 
 /// The user agreed to one change. It cannot be made without having asked.
 #[derive(Debug)]
-pub struct Consent(());
+pub struct Consent {
+    /// Hosts and files. Where one of them exists, another operator has taken over, and that host refuses every change.
+    ends_with: Mutex<Vec<(String, PathBuf)>>,
+}
 
 /// How consent may be given.
 #[derive(Debug, Clone, Copy)]
@@ -41,6 +46,16 @@ impl From<ConsentError> for Failure {
 }
 
 impl Consent {
+    /// Replaces the files that end it. The host looks for them together with the change: this process can be suspended in between.
+    pub fn end_with(&self, files: Vec<(String, PathBuf)>) {
+        *self.ends_with.lock().unwrap_or_else(PoisonError::into_inner) = files;
+    }
+
+    pub fn list_ending_files(&self, host: &str) -> Vec<PathBuf> {
+        let files = self.ends_with.lock().unwrap_or_else(PoisonError::into_inner);
+        files.iter().filter(|(name, _)| name == host).map(|(_, path)| path.clone()).collect()
+    }
+
     /// Asks, unless `--yes` was given. `ask` shows a question and returns the typed line; `None` if there is no
     /// terminal.
     pub fn obtain(
@@ -48,12 +63,14 @@ impl Consent {
         ask: impl FnOnce(&str) -> io::Result<Option<String>>,
     ) -> Result<Consent, ConsentError> {
         if question.yes {
-            return Ok(Consent(()));
+            return Ok(Consent { ends_with: Mutex::default() });
         }
         let prompt = format!("{}\nType `{}` to continue: ", question.what, question.word);
         match ask(&prompt)? {
             None => Err(ConsentError::NoTerminal),
-            Some(typed) if typed == question.word && !typed.is_empty() => Ok(Consent(())),
+            Some(typed) if typed == question.word && !typed.is_empty() => {
+                Ok(Consent { ends_with: Mutex::default() })
+            }
             Some(_) => Err(ConsentError::NotConfirmed),
         }
     }

@@ -11,6 +11,7 @@ pub use proc::{list_stats, read_process};
 
 use super::child::{self, ChildInput};
 use super::error::PathError;
+use super::takeover::check_here;
 use super::{
     CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostOperation, Owner, Process, ProcessId,
     Signal,
@@ -55,12 +56,13 @@ impl Host for LocalHost {
 
     async fn run(
         &self,
-        _: &Consent,
+        consent: &Consent,
         argv: &[OsString],
         stdin: Option<&[u8]>,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
+        check_here(consent, NAME)?;
         run_command(argv, input, None, deadline).await
     }
 
@@ -120,12 +122,13 @@ impl Host for LocalHost {
 
     async fn write_new_file(
         &self,
-        _: &Consent,
+        consent: &Consent,
         path: &Path,
         content: FileContent<'_>,
         mode: u32,
         deadline: Deadline,
     ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         let content = match content {
             FileContent::Bytes(bytes) => files::NewFileContent::Bytes(bytes.to_vec()),
             FileContent::File(file) => files::NewFileContent::File(file.to_owned()),
@@ -134,27 +137,36 @@ impl Host for LocalHost {
             .await
     }
 
-    async fn rename(&self, _: &Consent, from: &Path, to: &Path, deadline: Deadline) -> Result<(), HostError> {
+    async fn rename(
+        &self,
+        consent: &Consent,
+        from: &Path,
+        to: &Path,
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         on_two_paths("rename", from, to, deadline, |from, to| files::rename(&from, &to)).await
     }
 
     async fn copy_tree(
         &self,
-        _: &Consent,
+        consent: &Consent,
         from: &Path,
         to: &Path,
         deadline: Deadline,
     ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         on_two_paths("copy", from, to, deadline, move |from, to| tree::copy_tree(&from, &to, deadline)).await
     }
 
     async fn make_dir(
         &self,
-        _: &Consent,
+        consent: &Consent,
         path: &Path,
         mode: u32,
         deadline: Deadline,
     ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         on_path("make the directory", path, deadline, move |path| files::make_dir(&path, mode)).await
     }
 
@@ -164,26 +176,35 @@ impl Host for LocalHost {
 
     async fn chown_tree(
         &self,
-        _: &Consent,
+        consent: &Consent,
         path: &Path,
         owner: Owner,
         deadline: Deadline,
     ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         on_path("change the owner of", path, deadline, move |path| tree::chown_tree(&path, owner, deadline))
             .await
     }
 
-    async fn chmod(&self, _: &Consent, path: &Path, mode: u32, deadline: Deadline) -> Result<(), HostError> {
+    async fn chmod(
+        &self,
+        consent: &Consent,
+        path: &Path,
+        mode: u32,
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         on_path("change the mode of", path, deadline, move |path| files::chmod(&path, mode)).await
     }
 
     async fn send_signal(
         &self,
-        _: &Consent,
+        consent: &Consent,
         process: ProcessId,
         signal: Signal,
         deadline: Deadline,
     ) -> Result<(), HostError> {
+        check_here(consent, NAME)?;
         let operation = HostOperation::new(NAME, "signal", format_args!("process {}", process.pid));
         run_blocking(operation, deadline, move || proc::send_signal(process, signal)).await
     }

@@ -22,6 +22,7 @@ pub mod process;
 mod pool;
 pub mod ssh;
 pub mod trusted;
+mod takeover;
 pub mod volumes;
 
 pub use error::{HostError, HostOperation, LACKS_ROOT};

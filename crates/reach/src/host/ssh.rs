@@ -113,6 +113,10 @@ impl SshHost {
         result
     }
 
+    fn guard(&self, consent: &Consent, script: &str) -> String {
+        super::takeover::guard_script(consent, &self.destination, script)
+    }
+
     /// Runs a script and returns its output.
     async fn run_script(
         &self,
@@ -197,7 +201,7 @@ impl SshHost {
         argv: &[OsString],
         input: ChildInput,
         into: Option<&File>,
-        may_start_daemon: bool,
+        consent: Option<&Consent>,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
         let name = argv.first().map(|word| word.display().to_string()).unwrap_or_default();
@@ -205,10 +209,12 @@ impl SshHost {
         if argv.is_empty() {
             return Err(operation.refused_error("the command is empty"));
         }
-        let shell = ["sh", "-c", script::RUN, "quorate"].map(OsStr::new);
+        let script =
+            consent.map_or_else(|| script::RUN.to_owned(), |consent| self.guard(consent, script::RUN));
+        let shell = ["sh", "-c", &script, "quorate"].map(OsStr::new);
         let words: Vec<&OsStr> = shell.into_iter().chain(argv.iter().map(OsString::as_os_str)).collect();
         let sink = OutputSink::choose(into).map_err(|error| operation.clone().error_from(error.into()))?;
-        let command = RemoteCommand { words: &words, input, sink, may_start_daemon };
+        let command = RemoteCommand { words: &words, input, sink, may_start_daemon: consent.is_some() };
         self.run_unless_given_up(&operation, command, deadline).await
     }
 
@@ -239,7 +245,7 @@ impl Host for SshHost {
     }
 
     async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError> {
-        self.run_command(argv, ChildInput::Nothing, None, false, deadline).await
+        self.run_command(argv, ChildInput::Nothing, None, None, deadline).await
     }
 
     async fn run_into(
@@ -248,18 +254,18 @@ impl Host for SshHost {
         into: &File,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
-        self.run_command(argv, ChildInput::Nothing, Some(into), false, deadline).await
+        self.run_command(argv, ChildInput::Nothing, Some(into), None, deadline).await
     }
 
     async fn run(
         &self,
-        _: &Consent,
+        consent: &Consent,
         argv: &[OsString],
         stdin: Option<&[u8]>,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
-        self.run_command(argv, input, None, true, deadline).await
+        self.run_command(argv, input, None, Some(consent), deadline).await
     }
 
     async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {
@@ -338,7 +344,7 @@ impl Host for SshHost {
 
     async fn write_new_file(
         &self,
-        _: &Consent,
+        consent: &Consent,
         path: &Path,
         content: FileContent<'_>,
         mode: u32,
@@ -360,10 +366,18 @@ impl Host for SshHost {
         let length = length.to_string();
         let arguments =
             [path.as_os_str(), parent_dir(path).as_os_str(), OsStr::new(&mode), OsStr::new(&length)];
-        self.run_script(&operation, script::WRITE, &arguments, input, deadline).await.map(drop)
+        self.run_script(&operation, &self.guard(consent, script::WRITE), &arguments, input, deadline)
+            .await
+            .map(drop)
     }
 
-    async fn rename(&self, _: &Consent, from: &Path, to: &Path, deadline: Deadline) -> Result<(), HostError> {
+    async fn rename(
+        &self,
+        consent: &Consent,
+        from: &Path,
+        to: &Path,
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
         let operation = two_path_operation(&self.destination, "rename", from, to);
         let from = check_path(from, &operation)?;
         let to = check_path(to, &operation)?;
@@ -372,12 +386,20 @@ impl Host for SshHost {
             return Err(HostError::CrossDevice(operation));
         }
         let arguments = [&*from, &*to, parent_dir(&from), parent_dir(&to)].map(Path::as_os_str);
-        self.run_script(&operation, script::RENAME, &arguments, ChildInput::Nothing, deadline).await.map(drop)
+        self.run_script(
+            &operation,
+            &self.guard(consent, script::RENAME),
+            &arguments,
+            ChildInput::Nothing,
+            deadline,
+        )
+        .await
+        .map(drop)
     }
 
     async fn copy_tree(
         &self,
-        _: &Consent,
+        consent: &Consent,
         from: &Path,
         to: &Path,
         deadline: Deadline,
@@ -386,19 +408,29 @@ impl Host for SshHost {
         let from = check_path(from, &operation)?;
         let to = check_path(to, &operation)?;
         let arguments = [&*from, &*to, parent_dir(&to)].map(Path::as_os_str);
-        self.run_script(&operation, script::COPY, &arguments, ChildInput::Nothing, deadline).await.map(drop)
+        self.run_script(
+            &operation,
+            &self.guard(consent, script::COPY),
+            &arguments,
+            ChildInput::Nothing,
+            deadline,
+        )
+        .await
+        .map(drop)
     }
 
     async fn make_dir(
         &self,
-        _: &Consent,
+        consent: &Consent,
         path: &Path,
         mode: u32,
         deadline: Deadline,
     ) -> Result<(), HostError> {
         let mode = format_octal(mode);
         let more = [OsStr::new(&mode), parent_dir(path).as_os_str()];
-        self.run_on_path("make the directory", path, script::MAKE_DIR, &more, deadline).await.map(drop)
+        self.run_on_path("make the directory", path, &self.guard(consent, script::MAKE_DIR), &more, deadline)
+            .await
+            .map(drop)
     }
 
     async fn remove_empty_dir(&self, _: &Consent, path: &Path, deadline: Deadline) -> Result<(), HostError> {
@@ -407,26 +439,40 @@ impl Host for SshHost {
 
     async fn chown_tree(
         &self,
-        _: &Consent,
+        consent: &Consent,
         path: &Path,
         owner: Owner,
         deadline: Deadline,
     ) -> Result<(), HostError> {
         let owner = format!("{}:{}", owner.uid, owner.gid);
         let more = [OsStr::new(&owner), parent_dir(path).as_os_str()];
-        self.run_on_path("change the owner of", path, script::CHOWN, &more, deadline).await.map(drop)
-    }
-
-    async fn chmod(&self, _: &Consent, path: &Path, mode: u32, deadline: Deadline) -> Result<(), HostError> {
-        let mode = format_octal(mode);
-        self.run_on_path("change the mode of", path, script::CHMOD, &[OsStr::new(&mode)], deadline)
+        self.run_on_path("change the owner of", path, &self.guard(consent, script::CHOWN), &more, deadline)
             .await
             .map(drop)
     }
 
+    async fn chmod(
+        &self,
+        consent: &Consent,
+        path: &Path,
+        mode: u32,
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
+        let mode = format_octal(mode);
+        self.run_on_path(
+            "change the mode of",
+            path,
+            &self.guard(consent, script::CHMOD),
+            &[OsStr::new(&mode)],
+            deadline,
+        )
+        .await
+        .map(drop)
+    }
+
     async fn send_signal(
         &self,
-        _: &Consent,
+        consent: &Consent,
         process: ProcessId,
         signal: Signal,
         deadline: Deadline,
@@ -436,6 +482,14 @@ impl Host for SshHost {
         let pid = process.pid.to_string();
         let ticks = process.start_ticks.to_string();
         let arguments = [&pid, &ticks, signal.name()].map(OsStr::new);
-        self.run_script(&operation, script::SIGNAL, &arguments, ChildInput::Nothing, deadline).await.map(drop)
+        self.run_script(
+            &operation,
+            &self.guard(consent, script::SIGNAL),
+            &arguments,
+            ChildInput::Nothing,
+            deadline,
+        )
+        .await
+        .map(drop)
     }
 }

@@ -237,8 +237,17 @@ impl RunStore for BesideData {
 
     async fn write(&self, consent: &Consent, entry: &Entry, plan: &[u8]) -> Result<(), WriteError> {
         let places: Vec<&Place> = self.list_working().collect();
+        // This entry is written only if it is not there, which says the same.
+        consent.end_with(Vec::new());
         let results =
             join_all(places.iter().map(|place| place.write(self.backend, consent, entry, plan))).await;
+        let next = |place: &&Place| {
+            Some((
+                place.host.name().to_owned(),
+                place.dir.borrow().as_ref()?.join(name_entry(entry.number.saturating_add(1))),
+            ))
+        };
+        consent.end_with(places.iter().filter_map(next).collect());
         if results.iter().any(|result| matches!(result, Err(HostError::Exists(_)))) {
             return Err(WriteError::Taken);
         }
