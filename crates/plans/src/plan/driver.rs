@@ -1,5 +1,9 @@
 //! Hosts and servers of one plan: what operations and conditions work with.
 
+use super::EtcdOperation;
+use super::MemberPlan;
+use super::Resource;
+use super::access::RequestError;
 use super::executor::{CheckResult, Driver, StepWatch};
 use super::member_change::ChangeResult;
 use super::supervisor::Supervisor;
@@ -38,6 +42,9 @@ pub(super) const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
 /// What a server may take for its own work beside a stop or a start: to agree to a change, to serve after it.
 pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// A new leader refuses logins until it has applied its log.
+const LOGIN_DELAY: Duration = Duration::from_secs(10);
+
 /// How long hosts and servers are waited for, where it depends on them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
@@ -58,6 +65,41 @@ impl Default for Timeouts {
             idle: Duration::from_secs(30),
             host: HOST_TIMEOUT,
             ready: Duration::from_secs(300),
+        }
+    }
+}
+
+impl Timeouts {
+    /// The limit that ends an action, and the option that raises it.
+    fn find_limit(&self, action: &AnyOperation) -> Option<(Duration, &'static str)> {
+        use AnyOperation as Any;
+        match action {
+            Any::SaveBackup(_)
+            | Any::Etcd(EtcdOperation::SaveSnapshot(_) | EtcdOperation::KeepSnapshot(_)) => {
+                Some((self.idle, "--idle"))
+            }
+            Any::AwaitUnseal(_) | Any::AwaitMember(_) | Any::AwaitContainer(_) | Any::ChangeMembers(_) => {
+                Some((self.ready, "--timeout"))
+            }
+            _ => {
+                let mut resources = action.operation().resources().into_iter();
+                resources
+                    .any(|resource| matches!(resource, Resource::Servers(_)))
+                    .then_some((self.service, "--service-timeout"))
+            }
+        }
+    }
+
+    /// Names the option, if the action has failed after its whole time.
+    fn explain_failure(&self, action: &AnyOperation, why: String, took: Duration) -> String {
+        match self
+            .find_limit(action)
+            .filter(|(limit, option)| took >= limit.mul_f32(0.9) && !why.contains(option))
+        {
+            Some((limit, option)) => {
+                format!("{why} ({option} raises the limit of {})", humantime::format_duration(limit))
+            }
+            None => why,
         }
     }
 }
@@ -381,7 +423,9 @@ impl Driver for LiveDriver {
 
     async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String> {
         self.awaited.take();
-        action.operation().apply(self, consent).await
+        let began = std::time::Instant::now();
+        let applied = action.operation().apply(self, consent).await;
+        applied.map_err(|why| self.limits.explain_failure(action, why, began.elapsed()))
     }
 
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
@@ -409,6 +453,15 @@ impl Driver for LiveDriver {
         self.watch_step(watch).await
     }
 
+    fn extend_wait(&self, planned: Duration) -> Duration {
+        let is_raised = self.limits.service > Timeouts::default().service && !planned.is_zero();
+        if is_raised { planned.max(self.limits.service) } else { planned }
+    }
+
+    async fn remove_members(&self, lost: &[&MemberPlan], consent: &Consent) -> Result<(), String> {
+        self.remove_from_list(lost, consent).await
+    }
+
     async fn find_lost_quorum(&self) -> Option<String> {
         self.look_for_lost_quorum().await
     }
@@ -431,18 +484,23 @@ impl Driver for LiveDriver {
 pub(super) async fn try_endpoints<'a, T>(
     driver: &LiveDriver,
     endpoints: &'a [String],
-    request: impl AsyncFn(&str) -> Result<T, String>,
+    request: impl AsyncFn(&str) -> Result<T, RequestError>,
 ) -> Result<(&'a str, T), String> {
     let mut quiet = Some(Deadline::after(SERVER_TIMEOUT / 10));
     let limit = Deadline::after(SERVER_TIMEOUT);
-    let mut why = String::new();
-    while !limit.remaining().is_zero() {
+    let (mut why, mut refused) = (String::new(), None::<Deadline>);
+    while !limit.remaining().is_zero() && refused.is_none_or(|until| !until.remaining().is_zero()) {
+        let mut is_refused = true;
         for endpoint in endpoints {
             match request(endpoint).await {
                 Ok(answer) => return Ok((endpoint, answer)),
-                Err(error) => why = format!("{endpoint}: {error}"),
+                Err(error) => {
+                    why = format!("{endpoint}: {}", error.why);
+                    is_refused &= error.is_refused;
+                }
             }
         }
+        refused = is_refused.then(|| refused.unwrap_or_else(|| Deadline::after(LOGIN_DELAY)));
         if quiet.take_if(|quiet| quiet.remaining().is_zero()).is_some() {
             driver.notify(&format!("waiting: {why}"));
         }

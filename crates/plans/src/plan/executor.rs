@@ -76,6 +76,16 @@ pub trait Driver {
         None
     }
 
+    /// How long an effect is waited for, which the operator may have raised.
+    fn extend_wait(&self, planned: Duration) -> Duration {
+        planned
+    }
+
+    /// Takes members that were lost during the run off the list of the new cluster, where they would hinder the others.
+    async fn remove_members(&self, _: &[&MemberPlan], _: &Consent) -> Result<(), String> {
+        Ok(())
+    }
+
     /// Makes sure that the containers are still held as this operation has left them.
     async fn renew_hold(&self, _: &HoldContainers, _: &Consent) -> Result<(), String> {
         Ok(())
@@ -372,7 +382,8 @@ impl<'a> Executor<'a> {
     }
 
     async fn await_effect(&self, step: &Step, answer: Result<(), String>) -> Result<(), String> {
-        let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
+        let limit = self.driver.extend_wait(Duration::from_secs(u64::from(step.settle_s)));
+        let settled = Deadline::after(limit);
         loop {
             let not = match (self.find_unmet(step, &step.effect).await, &answer) {
                 (Ok(None), _) => return Ok(()),
@@ -384,8 +395,14 @@ impl<'a> Executor<'a> {
                 }
                 (Ok(Some(_)), Err(why)) => return Err(why.clone()),
             };
-            if step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
+            if step.settle_s == 0 {
                 return Err(not);
+            }
+            if !self.driver.wait_for_retry(settled).await {
+                return Err(format!(
+                    "{not} (--service-timeout raises the limit of {})",
+                    humantime::format_duration(limit)
+                ));
             }
         }
     }

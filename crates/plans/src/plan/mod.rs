@@ -3,6 +3,7 @@
 //! executor is the only code that makes its changes; the journal is what a killed run leaves for the next. None of the three
 //! knows the system: that is in the variants `Etcd(…)` of conditions and operations.
 
+pub(crate) mod access;
 pub(crate) mod advice;
 mod client_writes;
 pub(crate) mod own_keys;

@@ -7,6 +7,7 @@ use crate::backend::{ObserveOptions, open_backend};
 use crate::diagnostic;
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::plan::access::advise_on_certificate;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
 use crate::plan::{Plan, Resource};
@@ -110,12 +111,15 @@ pub async fn plan_recovery(
         let Some(containers) = &target.containers else {
             let situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
             let situation = situation.with_compacted(operator.compacted);
-            return Ok::<_, PlanningError>((super::plan_recovery(&situation), situation));
+            return Ok::<_, PlanningError>((
+                check_certificates(&situation).and_then(|()| super::plan_recovery(&situation)),
+                situation,
+            ));
         };
         let (situation, held) =
             super::containers::observe_containers(target, containers, operator, run_dirs, here).await?;
         let situation = backup.add_to(situation).with_compacted(operator.compacted);
-        Ok((held.plan_recovery(&situation), situation))
+        Ok((check_certificates(&situation).and_then(|()| held.plan_recovery(&situation)), situation))
     };
     let (mut planned, mut situation) = observe().await?;
     let patience = Deadline::after(ELECTION_WAIT);
@@ -146,6 +150,19 @@ fn may_change_soon(refusal: &Refusal, situation: &Situation) -> bool {
     let is_silent = situation.facts.common.members.iter().all(|member| !member.reachable)
         && situation.sites.values().any(|site| site.running.known() == Some(&true));
     refusal.rule == RefusalRule::RunsSilent || refusal.rule == RefusalRule::Undecided && is_silent
+}
+
+/// The run has to speak to each server that it starts. One that runs now shows whether it can, with data or without.
+fn check_certificates(situation: &Situation) -> Result<(), Refusal> {
+    let common = &situation.facts.common;
+    let mut members = common.members.iter().chain(&common.unlisted).filter(|member| !member.reachable);
+    let refusal = members.find_map(|member| {
+        situation.sites.get(&member.name)?.running.known()?;
+        let trouble = member.trouble.as_ref()?;
+        let why = format!("the run has to connect to {}, and cannot: {trouble}", member.label());
+        Some(Refusal::new(RefusalRule::CannotStart, why, advise_on_certificate(trouble.kind)?))
+    });
+    refusal.map_or(Ok(()), Err)
 }
 
 /// Refuses a plan that would need a login where none is sent: that must not show after the old cluster was stopped.

@@ -1,5 +1,6 @@
 use crate::backend::LOCK_EPOCH_KEY;
 use crate::facts::{BackendKind, TroubleKind};
+use crate::plan::access::RequestError;
 use crate::plan::prelude::*;
 
 /// Makes all fencing tokens invalid that ZooKeeper or Consul has given: the recovered cluster may give the same numbers again.
@@ -51,11 +52,14 @@ impl RaiseLockEpoch {
         endpoint: &str,
         driver: &LiveDriver,
         consent: &Consent,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, RequestError> {
+        let failed = |trouble| RequestError::new(&trouble, self.backend);
         let deadline = Deadline::after(QUERY_TIMEOUT);
         match self.backend {
-            BackendKind::Vault => Err("Vault has no fencing tokens".to_owned()),
-            BackendKind::Etcd => Err("etcd gets its epoch of fencing tokens in the restore".to_owned()),
+            BackendKind::Vault => Err("Vault has no fencing tokens".to_owned().into()),
+            BackendKind::Etcd => {
+                Err("etcd gets its epoch of fencing tokens in the restore".to_owned().into())
+            }
             BackendKind::Consul => {
                 let raise = driver.consul()?.raise_lock_epoch(
                     consent,
@@ -64,7 +68,7 @@ impl RaiseLockEpoch {
                     self.restored_index,
                     deadline,
                 );
-                raise.await.map(|()| true).map_err(error_text)
+                raise.await.map(|()| true).map_err(failed)
             }
             BackendKind::Zookeeper => {
                 let path = format!("/{LOCK_EPOCH_KEY}");
@@ -75,7 +79,7 @@ impl RaiseLockEpoch {
                     .await
                 {
                     Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(false),
-                    written => written.map(|()| true).map_err(error_text),
+                    written => written.map(|()| true).map_err(failed),
                 }
             }
         }

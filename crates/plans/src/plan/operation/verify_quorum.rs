@@ -1,4 +1,5 @@
 use crate::facts::{Trouble, TroubleKind};
+use crate::plan::access::RequestError;
 use crate::plan::prelude::*;
 use std::time::Duration;
 
@@ -54,23 +55,24 @@ pub(super) async fn write_once(
     endpoint: &str,
     driver: &LiveDriver,
     consent: &Consent,
-) -> Result<String, String> {
-    let probe = driver.backend().commit_probe().ok_or("it has no key for such a write")?;
+) -> Result<String, RequestError> {
+    let probe = driver.backend().commit_probe().ok_or("it has no key for such a write".to_owned())?;
+    let failed = |trouble: Trouble| RequestError::new(&trouble, driver.backend().kind());
     let deadline = Deadline::after(WRITE_TIMEOUT);
     if let Ok(zookeeper) = driver.zookeeper()
         && zookeeper.reports_no_service(endpoint, deadline).await
     {
-        return Err("it is not currently serving requests".to_owned());
+        return Err("it is not currently serving requests".to_owned().into());
     }
     let mut key = match probe.create_scratch_key(consent, endpoint, deadline).await {
         Ok(key) => key,
         // The leader of an ensemble has its refusal committed as it has a write.
         Err(refused) if is_committed_refusal(&refused, driver) => return Ok(format!("refused: {refused}")),
-        Err(trouble) => return Err(error_text(trouble)),
+        Err(trouble) => return Err(failed(trouble)),
     };
     let written = key.write(b"quorate recover", deadline).await;
     // It expires by itself.
     let _ = key.remove(deadline).await;
-    written.map_err(error_text)?;
+    written.map_err(failed)?;
     Ok(key.key().to_owned())
 }

@@ -1,5 +1,6 @@
 use crate::backend::etcd::EtcdError;
 use crate::backend::etcd::recovery::is_unreachable;
+use crate::plan::access::RequestError;
 use crate::plan::prelude::*;
 
 /// The member answers, belongs to the cluster, and sees a leader.
@@ -40,7 +41,7 @@ impl Condition for MemberServes {
             // With users enabled, no client can log in at a learner. Only one that was just added is one, and its directory says of
             // which cluster it is; whether it follows, the leader judges when it is to be promoted.
             Err(trouble) if EtcdError::NotForLearner.is_cause_of(&trouble) => CheckResult::Yes,
-            Err(trouble) => CheckResult::Unknown(error_text(trouble)),
+            Err(trouble) => CheckResult::Unknown(RequestError::new(&trouble, driver.target.backend).why),
         })
     }
 

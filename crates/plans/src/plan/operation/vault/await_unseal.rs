@@ -1,6 +1,7 @@
 use crate::backend::vault::JoinRequest;
 use crate::discovery::{find_server_of_data, find_servers_of};
 use crate::facts::{Member, VaultSeal, VaultServer, VaultState, Workload, format_unseal_command};
+use crate::plan::access::RequestError;
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
 use crate::{diagnostic, interrupt};
@@ -166,8 +167,10 @@ impl AwaitUnseal {
         let fetch = |endpoint| vault.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT));
         let (own, others) =
             tokio::join!(fetch(&self.endpoint), join_all(self.through.iter().map(|url| fetch(url))));
-        let own =
-            own.map_err(|trouble| Wait::ForServer(format!("{name} does not answer ({})", trouble.name())))?;
+        let own = own.map_err(|trouble| match RequestError::new(&trouble, driver.target.backend) {
+            RequestError { why, is_refused: true } => Wait::InVain(format!("{name}: {why}")),
+            RequestError { .. } => Wait::ForServer(format!("{name} does not answer ({})", trouble.name())),
+        })?;
         let others: Vec<VaultServer> = others.into_iter().flatten().collect();
         if !seen.is_id_checked && !self.through.is_empty() {
             let id = self.read_node_id(driver).await.map_err(Wait::InVain)?;
