@@ -379,6 +379,9 @@ fn list_failures(lines: &[JournalLine]) -> Vec<String> {
         JournalRecord::UndoFailed { step, why } => {
             Some(format!("{}: {step} could not be undone: {why}", format_time(line)))
         }
+        JournalRecord::AssumedDead { members } => {
+            Some(format!("{}: confirmed as dead: {}", format_time(line), members.join(", ")))
+        }
         JournalRecord::Stays { step, why } => {
             Some(format!("{}: {step} was not undone: {why}", format_time(line)))
         }

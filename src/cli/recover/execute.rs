@@ -1,19 +1,24 @@
 //! Carrying a plan out, going on with one, going back.
 
 use super::fetched::remove_unused_copies;
+use super::lost_host::{NarrowedRun, offer_successor, replace_run};
 use super::open_run::{FoundRun, find_run};
 use super::planning::{PlannedRecovery, resolve_target};
-use super::{AbandonArgs, ResumeArgs, RunArgs};
+use super::{AbandonArgs, ResumeArgs};
+use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand};
 use crate::cli::Context;
 use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
 use crate::cli::runs::{
     HelperGuard, RunMode, RunSession, begin_journal, journal_failure, name_consent, offer_on_run, open_driver,
 };
 use crate::consent::{Consent, ConsentError, ConsentRequest};
+use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::{CheckResult, Driver};
+use crate::plan::journal::JournalLine;
+use crate::plan::journal::JournalRecord;
 use crate::plan::journal::{self, Journal, StepProgress};
 use crate::plan::list_held_members;
 use crate::plan::runs::RunDirs;
@@ -25,6 +30,7 @@ use crate::site::gather::check_sudo;
 use crate::site::takeover::{find_missing_input, is_missing_file};
 use crate::snapshot::OpenedBackup;
 use crate::suggest::suggest_command;
+use crate::target::Target;
 
 /// An empty line, what is confirmed, and the question.
 const PROMPT_ROWS: usize = 4;
@@ -32,17 +38,15 @@ const PROMPT_ROWS: usize = 4;
 /// Asks, writes the plan down, and begins.
 pub(super) fn execute_new_run(
     mut made: PlannedRecovery,
-    args: &RunArgs,
+    (yes, limits): (bool, Timeouts),
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let yes = args.yes;
     let consent = ask_consent(&made.plan, RunMode::Run, ("", yes), context)?;
     declare_volumes(&mut made.target)?;
-    let journal = begin_journal(&made.plan, run_dirs, context)?;
+    let mut journal = begin_journal(&made.plan, run_dirs, context)?;
     made.fetched.into_iter().for_each(OpenedBackup::leave_files);
-    let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?
-        .with_backup_login(made.backup_login);
+    let driver = open_driver(&made.plan, &made.target, limits, context)?.with_backup_login(made.backup_login);
     let work = RunSession {
         plan: &made.plan,
         driver: &driver,
@@ -52,7 +56,7 @@ pub(super) fn execute_new_run(
         shows_steps: true,
         shared: None,
     };
-    let ended = work.run_to_end(journal, &consent, run_dirs, context);
+    let ended = work.run_to_end(&mut journal, &consent, run_dirs, context);
     remove_unused_copies(&made.target, context);
     ended
 }
@@ -63,13 +67,17 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     let _helpers = HelperGuard::new(&target);
     declare_volumes(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    let copies = SharedRuns { target: &target, host_timeout: args.hosts.host_timeout };
+    let copies =
+        SharedRuns { target: &target, host_timeout: args.hosts.host_timeout, dead: &args.assume_dead };
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)
         .inspect_err(|_| copies.warn_about_sudo(context))?;
-    let plan = found.plan.clone();
+    let narrowed = NarrowedRun::new(&found.plan, found.lines(), &args.assume_dead)?;
+    let plan = &narrowed.plan;
     let undoes_keys =
         plan.purpose == Purpose::Keys && way == RunMode::Rollback && !journal::is_rolled_back(found.lines());
-    if !plan.purpose.is_recovery() && journal::is_over(found.lines()) && !undoes_keys {
+    if !plan.purpose.is_recovery() && journal::is_over(found.lines()) && !undoes_keys
+        || journal::is_abandoned(found.lines())
+    {
         let state = crate::report::upkeep::name_run_state(found.lines());
         return Err(Failure::refused(format!("run {} has ended: it is {state}", plan.run_id)));
     }
@@ -80,34 +88,40 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
             glance.refuse_open_recovery(&glance.list(None)?)?;
         }
     }
+    let way = match journal::is_over(found.lines()) {
+        true => way,
+        false => narrowed.choose_way(way, found.lines(), &target, context)?,
+    };
     if way == RunMode::Resume {
-        check_inputs(&found, args, &run_dirs)?;
+        check_inputs(plan, found.lines(), args, &run_dirs)?;
     }
-    check_sudo_of_steps(&found, way, &copies)?;
+    check_sudo_of_steps(plan, found.lines(), way, &copies)?;
     let backup_login = args.backup_login.read_login(&target)?;
-    if backup_login.is_none() && needs_backup_login(&plan) {
+    if backup_login.is_none() && needs_backup_login(plan) {
         context.notify("warning: this run began with --backup-password-file or --backup-token-file: add it, if a login is refused");
     }
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
-    let takeover = found.announce_takeover(args.yes, context);
+    let takeover = found.announce_takeover(args.yes, context) + &narrowed.describe();
     let consent = match plan.purpose.is_recovery() {
-        true => ask_consent(&plan, way, (&takeover, args.yes), context)?,
+        true => ask_consent(plan, way, (&takeover, args.yes), context)?,
         false => ask_consent_to_upkeep(&found, way, (&takeover, args.yes), context)?,
     };
     if way == RunMode::Resume {
-        crate::cli::runs::recheck_key_restore(&plan, &target, context).map_err(|failure| {
+        crate::cli::runs::recheck_key_restore(plan, &target, context).map_err(|failure| {
             failure.advise(
                 offer_on_run("to make a new plan, end this run with ", "abandon", &plan.run_id)
                     .say(", and restore again"),
             )
         })?;
     }
-    let (journal, shared) = found.take(&run_dirs, context)?;
+    let whole = found.plan.clone();
+    let (mut journal, shared) = found.take(&run_dirs, context)?;
+    record_lost_members(&mut journal, &narrowed, context)?;
     let limits = Timeouts { ready: args.timeout, ..args.limits.timeouts(&args.hosts) };
-    let driver = open_driver(&plan, &target, limits, context)?;
+    let driver = open_driver(plan, &target, limits, context)?;
     let driver = driver.with_backup_login(backup_login).with_command(args.command.clone());
     let work = RunSession {
-        plan: &plan,
+        plan,
         driver: &driver,
         target: &target,
         way,
@@ -115,28 +129,65 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         shows_steps: true,
         shared: shared.as_ref(),
     };
-    let ended = work.run_to_end(journal, &consent, &run_dirs, context);
-    remove_unused_copies(&target, context);
+    let ended = match way {
+        RunMode::Abandon => work.execute(&mut journal, &consent, context, async {}).and_then(|()| {
+            work.write_report(&journal, &run_dirs)?;
+            context.notify(&render::escape(&describe_abandoned(plan, journal.lines())));
+            replace_run((&whole, journal.lines()), &target, args, &run_dirs, context)
+        }),
+        RunMode::Run | RunMode::Resume | RunMode::Rollback => {
+            work.run_to_end(&mut journal, &consent, &run_dirs, context)
+        }
+    };
+    // The command that is offered in place of a new plan names the plain copy of the backup.
+    if way != RunMode::Abandon || ended.is_ok() {
+        remove_unused_copies(&target, context);
+    }
     ended
 }
 
+fn record_lost_members(journal: &mut Journal, run: &NarrowedRun, context: &Context) -> Result<(), Failure> {
+    if run.newly_lost.is_empty() {
+        return Ok(());
+    }
+    journal
+        .append(JournalRecord::AssumedDead { members: run.newly_lost.clone() }, context.now())
+        .map_err(journal_failure)
+}
+
+fn describe_abandoned(plan: &Plan, lines: &[JournalLine]) -> String {
+    let data = match journal::keeps_new_data(lines) {
+        true => "The members keep the new data, because a client may have written to it.",
+        false => "The members have their old data, and those that it has stopped stay stopped.",
+    };
+    format!("Run {} of {} is abandoned. {data}", plan.run_id, plan.cluster)
+}
+
 /// Only the hosts with work to do: a broken sudo elsewhere must not keep a member stopped.
-fn check_sudo_of_steps(found: &FoundRun, way: RunMode, copies: &SharedRuns<'_>) -> Result<(), Failure> {
-    let steps =
-        found.plan.steps.iter().filter(|step| match journal::step_progress(found.lines(), &step.id) {
-            StepProgress::NotStarted | StepProgress::Undone => way != RunMode::Rollback,
-            // The rollback of upkeep leaves finished members alone.
-            StepProgress::Done => found.plan.purpose.is_recovery(),
-            _ => true,
-        });
-    let specs = steps.filter_map(|step| found.plan.hosts.get(&step.host));
+fn check_sudo_of_steps(
+    plan: &Plan,
+    lines: &[JournalLine],
+    way: RunMode,
+    copies: &SharedRuns<'_>,
+) -> Result<(), Failure> {
+    let steps = plan.steps.iter().filter(|step| match journal::step_progress(lines, &step.id) {
+        StepProgress::NotStarted | StepProgress::Undone => way != RunMode::Rollback,
+        // The rollback of upkeep leaves finished members alone.
+        StepProgress::Done => plan.purpose.is_recovery(),
+        _ => true,
+    });
+    let specs = steps.filter_map(|step| plan.hosts.get(&step.host));
     crate::cli::block_on(async { check_sudo(&Hosts::new(copies.host_timeout), specs).await })?
         .map_err(Failure::from)
 }
 
 /// A run that was taken over lacks the commands and the files of its first operator. That must show before a member is stopped.
-fn check_inputs(found: &FoundRun, args: &ResumeArgs, run_dirs: &RunDirs) -> Result<(), Failure> {
-    let (plan, lines) = (&found.plan, found.lines());
+fn check_inputs(
+    plan: &Plan,
+    lines: &[JournalLine],
+    args: &ResumeArgs,
+    run_dirs: &RunDirs,
+) -> Result<(), Failure> {
     let run = &plan.run_id;
     let roll_back = |or: &str| offer_on_run(&format!("{or}roll it back, and begin again: "), "rollback", run);
     let lacks_command = plan.steps.iter().any(|step| {
@@ -176,19 +227,25 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     let _helpers = HelperGuard::new(&target);
     declare_volumes(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    let copies = SharedRuns { target: &target, host_timeout: crate::host::HOST_TIMEOUT };
+    let copies =
+        SharedRuns { target: &target, host_timeout: crate::host::HOST_TIMEOUT, dead: &args.assume_dead };
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), journal::ABANDON, context)?;
-    let plan = found.plan.clone();
-    let run = &plan.run_id;
+    let narrowed = NarrowedRun::new(&found.plan, found.lines(), &args.assume_dead)?;
+    let (plan, run) = (&narrowed.plan, &narrowed.plan.run_id);
     if journal::is_over(found.lines()) {
         return Err(Failure::refused(format!("run {run} has already ended")));
     }
+    if plan.purpose.is_recovery() && !narrowed.lost.is_empty() {
+        return abandon_recovery(found, &narrowed, (&target, args.yes), &run_dirs, context);
+    }
     if plan.purpose.is_recovery() {
+        let without = QuorateCommand::on_run("resume", run).with(ASSUME_DEAD, ["NAME"]);
         return Err(Failure::refused(format!(
             "run {run} is a recovery: it would leave the cluster half changed"
         ))
         .advise(offer_on_run("continue it: ", "resume", run))
-        .advise(offer_on_run("or roll it back: ", "rollback", run)));
+        .advise(offer_on_run("or roll it back: ", "rollback", run))
+        .advise(Advice::offer("if the host of a member is lost: ", without)));
     }
     let takeover = found.announce_takeover(args.yes, context);
     let what = format!(
@@ -201,10 +258,10 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     let (mut journal, shared) = found.take(&run_dirs, context)?;
     journal.abandon(name_consent(args.yes), context.now()).map_err(journal_failure)?;
     if let Some(shared) = &shared {
-        copies.record_end((&plan, &journal), shared, &run_dirs, &consent, context)?;
+        copies.record_end((plan, &journal), shared, &run_dirs, &consent, context)?;
     }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
-    for name in list_held_members(&plan, journal.lines()) {
+    for name in list_held_members(plan, journal.lines()) {
         text.push_str(&format!("{name} stays stopped, unless something else has started it.\n"));
         if plan.purpose == Purpose::Restart {
             let restart = format!("restart {}", quote::shell_join(&[format!("--members={name}")]));
@@ -230,7 +287,34 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     Ok(0)
 }
 
-/// `takeover`: a line about the earlier operator, or nothing.
+fn abandon_recovery(
+    found: FoundRun,
+    narrowed: &NarrowedRun,
+    (target, yes): (&Target, bool),
+    run_dirs: &RunDirs,
+    context: &Context,
+) -> Result<u8, Failure> {
+    let (plan, whole) = (&narrowed.plan, found.plan.clone());
+    let way = narrowed.choose_way(RunMode::Abandon, found.lines(), target, context)?;
+    let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
+    let takeover = found.announce_takeover(yes, context) + &narrowed.describe();
+    let consent = ask_consent(plan, way, (&takeover, yes), context)?;
+    let (mut journal, shared) = found.take(run_dirs, context)?;
+    record_lost_members(&mut journal, narrowed, context)?;
+    let driver = open_driver(plan, target, Timeouts::default(), context)?;
+    let work =
+        RunSession { plan, driver: &driver, target, way, yes, shows_steps: true, shared: shared.as_ref() };
+    work.execute(&mut journal, &consent, context, async {})?;
+    let mut text =
+        format!("{}\n{}", describe_abandoned(plan, journal.lines()), work.write_report(&journal, run_dirs)?);
+    text.extend(
+        offer_successor(&whole, journal.lines()).map(|next| context.phrase_advice(&next, target) + "\n"),
+    );
+    context.print(render::escape_lines(&text).as_bytes())?;
+    Ok(0)
+}
+
+/// `takeover`: lines about the earlier operator and about lost members, or nothing.
 fn ask_consent(
     plan: &Plan,
     way: RunMode,
@@ -270,10 +354,15 @@ fn ask_consent(
         }
         RunMode::Resume => format!("This continues run {} of {}.", plan.run_id, plan.cluster),
         RunMode::Rollback => format!("This undoes run {} of {}.", plan.run_id, plan.cluster),
+        RunMode::Abandon => format!(
+            "This ends run {} of {}, so that a new plan can be made. The other members get their old data back, unless a client has \
+             written to the new.",
+            plan.run_id, plan.cluster
+        ),
     };
     let risks = Page::draw(Style::FILE, |page| render::recover::write_risks(plan, page))?;
     let what = match way {
-        RunMode::Rollback => what,
+        RunMode::Rollback | RunMode::Abandon => what,
         RunMode::Run if is_plan_on_screen(plan, context) => format!("\n{what}"),
         RunMode::Run | RunMode::Resume => format!("\n{}{what}", String::from_utf8_lossy(&risks)),
     };
@@ -323,17 +412,30 @@ fn is_plan_on_screen(plan: &Plan, context: &Context) -> bool {
 impl RunSession<'_> {
     fn run_to_end(
         &self,
-        mut journal: Journal,
+        journal: &mut Journal,
         consent: &Consent,
         run_dirs: &RunDirs,
         context: &Context,
     ) -> Result<u8, Failure> {
-        let mut text = self.execute(&mut journal, consent, context, self.describe_end())?;
-        text.push_str(&self.write_report(&journal, run_dirs)?);
+        let mut text = self.execute(journal, consent, context, self.describe_end())?;
+        text.push_str(&self.write_report(journal, run_dirs)?);
         if self.way != RunMode::Rollback {
             for (members, command) in render::recover::list_commands_to_add(self.plan) {
                 text.push_str(&format!("To add {members}, which the recovery left out:\n  {command}\n"));
             }
+        }
+        for name in
+            journal::list_lost_members(journal.lines()).iter().filter(|_| self.way != RunMode::Rollback)
+        {
+            let next = match self.target.backend {
+                BackendKind::Etcd => QuorateCommand::new("member add").with("--peer-urls", ["URL"]),
+                BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+                    QuorateCommand::new("member replace")
+                }
+            };
+            let advice =
+                Advice::offer(format!("{name} is lost. When it has a new host: "), next.operand(name));
+            text.push_str(&(context.phrase_advice(&advice, self.target) + "\n"));
         }
         text.push_str(&format!(
             "Report: {}\n",
@@ -353,7 +455,7 @@ impl RunSession<'_> {
                 RunMode::Rollback if *purpose == Purpose::Keys => {
                     format!("The {noun} of {cluster} is rolled back.\n")
                 }
-                RunMode::Rollback => {
+                RunMode::Rollback | RunMode::Abandon => {
                     format!("The {noun} of {cluster} has ended. Members that it had stopped run again.\n")
                 }
                 RunMode::Run | RunMode::Resume => {

@@ -4,6 +4,7 @@ mod commands;
 mod execute;
 
 mod fetched;
+mod lost_host;
 mod newer_backup;
 mod open_run;
 mod planning;
@@ -132,9 +133,12 @@ struct PlanningArgs {
     restart_survivor: Option<bool>,
     #[command(flatten)]
     hosts: HostArgs,
+    /// Whether the plan takes the place of an abandoned run.
+    #[arg(skip)]
+    replaces_run: bool,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 struct HostArgs {
     /// How long an SSH login or one query of a host may take
     ///
@@ -248,6 +252,7 @@ pub(super) struct RunArgs {
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
     quorate recover resume prod-etcd\n  \
+    quorate recover resume prod-etcd --assume-dead n3   # its host is lost\n  \
     quorate recover rollback prod-etcd\n\n\
     Exit codes: 0 done · 2 failed · 4 refused, or not confirmed · 64 usage or configuration · 75 \
     incomplete: resume it or roll it back")]
@@ -257,6 +262,12 @@ pub(super) struct ResumeArgs {
     /// Run [default: the only unfinished one]
     #[arg(long, value_name = "RUN")]
     run: Option<String>,
+    /// Members that were lost during the run, and will not come back
+    ///
+    /// The run does without them. If a recovery cannot, `resume` ends it, and shows a new plan for the hosts that are left. The journal
+    /// records this as your statement.
+    #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
+    assume_dead: Vec<String>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -276,10 +287,10 @@ pub(super) struct ResumeArgs {
     hosts: HostArgs,
 }
 
-/// End an interrupted defrag, restart or member change
+/// End an interrupted run, and start no server
 ///
-/// Only its journal is closed: no server is started or stopped. Use it if a member of the run is gone. A recovery cannot be
-/// abandoned.
+/// Of a defrag, restart or member change, only the journal is closed. A recovery needs --assume-dead: the other members get
+/// their old data back, unless a client has written to the new, and are left for a new plan.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
@@ -291,6 +302,9 @@ pub(super) struct AbandonArgs {
     /// Run [default: the only unfinished one]
     #[arg(long, value_name = "RUN")]
     run: Option<String>,
+    /// Members that were lost during the run, and will not come back
+    #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
+    assume_dead: Vec<String>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -390,7 +404,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let _cluster = run_dirs.lock_cluster(&made.plan.cluster_id)?;
     refuse_unfinished_recovery(&run_dirs, &made.target, Some(&made.plan.cluster_id), false)?;
     context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
-    execute::execute_new_run(made, args, &run_dirs, context)
+    execute::execute_new_run(made, (args.yes, args.limits.timeouts(&args.what.hosts)), &run_dirs, context)
 }
 
 fn rehearse_plan(

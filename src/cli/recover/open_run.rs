@@ -37,7 +37,8 @@ pub(super) fn find_run(
 ) -> Result<FoundRun, Failure> {
     let stored = match open_run(run_dirs, run, copies.target, verb) {
         Ok((journal, plan)) => {
-            let stored = if plan.is_shared() { copies.list(Some(&plan))? } else { Vec::new() };
+            let left = plan.without_members(&journal::list_lost_members(journal.lines()));
+            let stored = if plan.is_shared() { copies.list(Some(&left))? } else { Vec::new() };
             match stored.into_iter().find(|stored| stored.entry.run == plan.run_id) {
                 Some(stored) if is_held_elsewhere(&stored, run_dirs) => stored,
                 shared => return Ok(FoundRun { plan, source: RunSource::Here(journal), shared }),

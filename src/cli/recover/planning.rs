@@ -14,7 +14,6 @@ use crate::failure::Failure;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
 use crate::plan::{DataLoss, Plan};
-use crate::profile::RecoveryMethod;
 use crate::recover::planning::{
     self, OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution, plan_recovery,
 };
@@ -211,7 +210,7 @@ impl Planner<'_> {
             allow_foreign_snapshot: args.allow_foreign_snapshot,
             replaces_data: args.replace_data,
             replacements: &self.replacements,
-            replaces_run: false,
+            replaces_run: args.replaces_run,
             alone: args.alone,
             restart_survivor: args.restart_survivor,
             is_preview: self.purpose == PlanPurpose::Preview,

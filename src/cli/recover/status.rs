@@ -73,7 +73,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     let mut worst = OldMemberState::Gone;
     let target = args.of.as_deref().filter(|_| !one).and_then(|of| find_target(of, context));
     let _helpers = target.as_ref().map(HelperGuard::new);
-    let copies = target.as_ref().map(|target| SharedRuns { target, host_timeout: STATUS_TIMEOUT });
+    let copies = target.as_ref().map(|target| SharedRuns { target, host_timeout: STATUS_TIMEOUT, dead: &[] });
     let mut foreign = copies.as_ref().map(|copies| copies.list(None)).transpose()?.unwrap_or_default();
     if let Some(copies) = copies.as_ref().filter(|_| foreign.is_empty()) {
         copies.warn_about_sudo(context);

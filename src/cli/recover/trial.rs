@@ -20,7 +20,7 @@ use clap::Args;
 use std::path::PathBuf;
 
 /// The login for the data of a backup, where the cluster has got another one since.
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub(super) struct BackupLoginArgs {
     /// etcd: file with the password at the time of the backup
     ///

@@ -1,7 +1,7 @@
 //! One process at work on a plan: the journal, the progress, and what to type when it stops.
 
 use super::{list_ways_on, offer_on_run};
-use crate::advice::{Advice, HostCommand};
+use crate::advice::{ASSUME_DEAD, Advice, HostCommand, QuorateCommand};
 use crate::backend::last_run::forget_last_run;
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::cli::{Context, block_on};
@@ -9,7 +9,7 @@ use crate::consent::Consent;
 use crate::failure::{Failure, FailureKind};
 use crate::plan::driver::LiveDriver;
 use crate::plan::executor::{Driver, ExecutionError, Executor, Gate, GateError, StepEvent};
-use crate::plan::journal::{Journal, JournalError, JournalFile, JournalRecord};
+use crate::plan::journal::{self, Journal, JournalError, JournalFile, JournalRecord};
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
 use crate::plan::upkeep_lock::UpkeepLock;
@@ -27,6 +27,8 @@ pub(in crate::cli) enum RunMode {
     /// From where it was.
     Resume,
     Rollback,
+    /// Back as far as a new plan needs, after a host of a recovery is lost.
+    Abandon,
 }
 
 impl RunMode {
@@ -35,7 +37,12 @@ impl RunMode {
             RunMode::Run => "run",
             RunMode::Resume => "resume",
             RunMode::Rollback => "rollback",
+            RunMode::Abandon => journal::ABANDON,
         }
+    }
+
+    fn goes_back(self) -> bool {
+        matches!(self, RunMode::Rollback | RunMode::Abandon)
     }
 }
 
@@ -98,15 +105,16 @@ impl RunSession<'_> {
             MarkHolder { operator: context.name_operator(), token: shared::keep_token(run_dir.as_deref())? };
         let lock = UpkeepLock::new(self.driver, self.plan, holder.clone(), &clock);
         let copy = run_dir.filter(|_| self.plan.is_shared());
-        let copy =
-            copy.map(|dir| SharedJournal::new(self.driver, (self.plan, &dir), holder, self.shared, &clock));
+        let copy = copy.map(|dir| {
+            SharedJournal::new(self.driver, (self.plan, journal, &dir), holder, self.shared, &clock)
+        });
         let gates: Vec<&dyn Gate> =
             [&lock as &dyn Gate].into_iter().chain(copy.iter().map(|copy| copy as &dyn Gate)).collect();
         let has_ended =
             |mark: &UpkeepMark| run_dirs.as_ref().is_some_and(|dirs| has_ended_here(mark, dirs, self.plan));
         let steps = async {
             // A rollback starts members again, and waits for nobody.
-            if self.way != RunMode::Rollback {
+            if !self.way.goes_back() {
                 lock.acquire(consent, &has_ended).await?;
             }
             let steps = async {
@@ -125,6 +133,7 @@ impl RunSession<'_> {
                 let ended = match self.way {
                     RunMode::Run | RunMode::Resume => executor.run(consent).await,
                     RunMode::Rollback => executor.rollback(consent).await,
+                    RunMode::Abandon => executor.abandon(consent).await,
                 };
                 // A step can have failed because of what the new holder has done.
                 if let Some(copy) = copy
@@ -138,13 +147,16 @@ impl RunSession<'_> {
             lock.keep_during(consent, Box::pin(steps)).await
         };
         let ended = block_on(async {
-            if self.shows_steps {
-                announce_ctrl_c(steps, context).await?
-            } else {
-                steps.await?
-            };
-            let undoes_cluster =
-                self.way == RunMode::Rollback && !is_upkeep && self.plan.leaves_old_cluster();
+            let ended = if self.shows_steps { announce_ctrl_c(steps, context).await } else { steps.await };
+            if let Err(stop) = ended {
+                let silent = if stop.may_mean_lost_host() {
+                    self.driver.find_silent_hosts(self.plan).await
+                } else {
+                    Vec::new()
+                };
+                return Err((stop, silent));
+            }
+            let undoes_cluster = self.way.goes_back() && !is_upkeep && self.plan.leaves_old_cluster();
             if let Some(dir) = context.state_dir().filter(|_| undoes_cluster) {
                 forget_last_run(&dir, self.target);
             }
@@ -152,8 +164,11 @@ impl RunSession<'_> {
             let lost = if is_undone { self.driver.find_lost_quorum().await } else { None };
             Ok((self.driver.find_leftovers(self.plan).await, finish.await, lost))
         })?;
-        let ((left, unseen), end, lost) =
-            ended.map_err(|stop| self.execution_failure(stop, journal, context))?;
+        let ((left, unseen), end, lost) = ended.map_err(|(stop, silent)| {
+            let way_out = self.offer_to_leave_out(&stop, &silent);
+            let failure = self.execution_failure(stop, journal, context);
+            way_out.filter(|_| !journal::is_over(journal.lines())).into_iter().fold(failure, Failure::advise)
+        })?;
         journal.append(JournalRecord::LeftBehind { left, unseen }, context.now()).map_err(journal_failure)?;
         let Some(why) = lost else { return Ok(end) };
         let check = crate::suggest::suggest_command("check", self.target, &[]);
@@ -191,6 +206,29 @@ impl RunSession<'_> {
             text.push_str(&format!("There may be more that could not be read: {why}\n"));
         }
         Ok(text)
+    }
+
+    /// For hosts that do not answer, else for the member that could not join.
+    fn offer_to_leave_out(&self, stop: &ExecutionError, silent: &[String]) -> Option<Advice> {
+        let is_recovery = self.plan.purpose.is_recovery();
+        let verb = if is_recovery && self.way != RunMode::Rollback { "resume" } else { "rollback" };
+        let command =
+            |names: &[String]| QuorateCommand::on_run(verb, &self.plan.run_id).with(ASSUME_DEAD, names);
+        if !silent.is_empty() {
+            let words =
+                format!("the host of {} does not answer; if it is lost for good: ", silent.join(", "));
+            return Some(Advice::offer(words, command(silent)));
+        }
+        let ExecutionError::Failed { step, .. } = stop else { return None };
+        let step = self
+            .plan
+            .find_step(step)
+            .filter(|step| is_recovery && matches!(step.phase, Phase::Start | Phase::Rejoin))?;
+        let member = self.plan.find_step_member(step).filter(|_| self.plan.members.len() > 1)?;
+        Some(Advice::offer(
+            format!("or stop {}, and go on without it: ", member.name),
+            command(std::slice::from_ref(&member.name)),
+        ))
     }
 
     fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
@@ -241,7 +279,7 @@ impl RunSession<'_> {
         let untouched =
             !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
         if untouched
-            && self.way != RunMode::Rollback
+            && !self.way.goes_back()
             && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
         {
             // Nothing was done: this run is over, and the next plan begins afresh.
@@ -299,7 +337,10 @@ impl RunSession<'_> {
                     ))
             }
             ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop.to_string())
-                .advise(offer("after the repair: ", "rollback")),
+                .advise(offer(
+                    "after the repair: ",
+                    if self.way == RunMode::Abandon { "resume" } else { "rollback" },
+                )),
             other => {
                 let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
                 let next = if is_cancelled { "continue: " } else { "after the repair: " };

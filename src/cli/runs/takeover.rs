@@ -1,6 +1,7 @@
 //! Runs of other machines: finds the copies of their journals, and makes one the run of this machine.
 
 use super::{journal_failure, offer_on_run};
+use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand};
 use crate::backend::upkeep_mark::MarkHolder;
 use crate::cli::{Context, block_on};
 use crate::consent::Consent;
@@ -24,6 +25,8 @@ use std::time::Duration;
 pub(in crate::cli) struct SharedRuns<'a> {
     pub(in crate::cli) target: &'a Target,
     pub(in crate::cli) host_timeout: Duration,
+    /// Members that the operator calls dead: their hosts are not asked.
+    pub(in crate::cli) dead: &'a [String],
 }
 
 /// Gives each member its container as its machine, where the copies are on their volumes.
@@ -39,7 +42,7 @@ const GLANCE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl<'a> SharedRuns<'a> {
     pub(in crate::cli) fn at_a_glance(target: &'a Target) -> SharedRuns<'a> {
-        SharedRuns { target, host_timeout: GLANCE_TIMEOUT }
+        SharedRuns { target, host_timeout: GLANCE_TIMEOUT, dead: &[] }
     }
 
     fn open_hosts(&self) -> Hosts {
@@ -50,7 +53,9 @@ impl<'a> SharedRuns<'a> {
     /// Oldest first. With a plan, only its hosts are asked.
     pub(in crate::cli) fn list(&self, plan: Option<&Plan>) -> Result<Vec<StoredRun>, Failure> {
         let deadline = Deadline::after(self.host_timeout * 2);
-        block_on(async { open_store(self.target, &self.open_hosts(), plan).read_runs(deadline).await })
+        let mut target = self.target.clone();
+        target.members.retain(|name, _| !self.dead.contains(name));
+        block_on(async { open_store(&target, &self.open_hosts(), plan).read_runs(deadline).await })
     }
 
     /// Copies on a host whose sudo refuses are not listed.
@@ -90,11 +95,15 @@ impl<'a> SharedRuns<'a> {
                 .hint(format!("or continue it as {}", entry.holder.operator))
                 .hint("if that machine is lost: `quorate runbook show unfinished-run`")
         };
-        if stored.unread.len() * 2 >= entry.places.len() && !stored.unread.is_empty() {
-            return Err(refuse(format!(
-                "{} may have a later copy of its journal, and cannot be read",
-                stored.unread.join(" and ")
-            )));
+        let lost = journal::list_lost_members(&entry.list_lines());
+        let is_alive = |name: &&String| !self.dead.contains(name) && !lost.contains(name);
+        let unread: Vec<String> = stored.unread.iter().filter(is_alive).cloned().collect();
+        if unread.len() * 2 >= entry.places.iter().filter(is_alive).count() && !unread.is_empty() {
+            let why =
+                format!("{} may have a later copy of its journal, and cannot be read", unread.join(" and "));
+            let without = QuorateCommand::on_run("resume", &entry.run)
+                .with(ASSUME_DEAD, self.dead.iter().chain(&unread));
+            return Err(refuse(why).advise(Advice::offer("if they are lost for good: ", without)));
         }
         let plan = self.read_plan(stored)?.map_err(refuse)?;
         let options = observe_options(context.state_dir(), context.now());
@@ -119,7 +128,7 @@ impl<'a> SharedRuns<'a> {
         let holder = MarkHolder { operator: context.name_operator(), token: shared::keep_token(Some(&dir))? };
         let driver = super::open_driver(plan, self.target, Default::default(), context)?;
         let clock = || context.now();
-        let copy = SharedJournal::new(&driver, (plan, &dir), holder, Some(stored), &clock);
+        let copy = SharedJournal::new(&driver, (plan, journal, &dir), holder, Some(stored), &clock);
         block_on(copy.record(journal.lines(), consent))?.map_err(|error| Failure::refused(error.to_string()))
     }
 
@@ -197,8 +206,8 @@ pub(in crate::cli) fn describe_takeover(stored: &StoredRun, context: &Context) -
     let age = context.now().duration_since(entry.written_at).as_secs().max(0).cast_unsigned();
     let (holder, age) = (&entry.holder.operator, humantime::format_duration(Duration::from_secs(age)));
     crate::render::escape(&format!(
-        "Run {} was begun by {}. {holder} last worked on it {age} ago. This machine takes it over: if that process still runs, it stops \
-         before its next step.",
+        "Run {} was begun by {}. {holder} last worked on it {age} ago. This machine takes it over: if that process still runs, the \
+         hosts refuse its steps.",
         entry.run, entry.begun_by
     ))
     .to_string()

@@ -16,14 +16,18 @@
 //! steps only.
 
 mod error;
+mod lost_members;
 mod gate;
 mod rollback;
 mod upkeep;
 
 pub use error::ExecutionError;
 pub use gate::{Gate, GateError};
+pub use lost_members::can_continue;
 
+use super::MemberPlan;
 use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
+use super::run_files::FINISHED;
 use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, StartService, Step};
 use crate::consent::Consent;
 use crate::diagnostic::Activity;
@@ -170,7 +174,7 @@ pub enum StepEvent {
 
 /// One process at work on a plan.
 pub struct Executor<'a> {
-    /// The plan of the journal.
+    /// The plan of the journal, without the members that it names as lost.
     pub plan: &'a Plan,
     pub driver: &'a dyn Driver,
     pub journal: &'a mut Journal,
@@ -190,6 +194,7 @@ impl<'a> Executor<'a> {
         }
         let plan = self.plan;
         self.start_held_again(consent).await?;
+        self.remove_lost_members(consent).await?;
         for step in &plan.steps {
             self.check_not_cancelled(step)?;
             let activity = Activity::begin(|| format!("step {}", step.id));
@@ -199,6 +204,7 @@ impl<'a> Executor<'a> {
             })?;
         }
         if !journal::is_over(self.journal.lines()) {
+            self.mark_end(FINISHED, consent).await?;
             self.append_record(JournalRecord::Finished)?;
         }
         Ok(())

@@ -3,7 +3,7 @@
 //! a write that did not finish and is dropped; any other damage is refused.
 
 use super::Plan;
-use super::journal_version::parse_line;
+use super::journal_version::{JOURNAL_FORMAT, parse_line};
 use crate::format::sha256::Sha256;
 use crate::stored::{NewerFormat, ParseError};
 use crate::trust;
@@ -51,6 +51,11 @@ pub enum JournalRecord {
         verb: String,
         /// How it was agreed to: `typed` or `--yes`.
         consent: String,
+    },
+    /// The operator has stated that members are dead: from here on, the run does without them. The line has version 2.
+    AssumedDead {
+        /// Their names in the plan.
+        members: Vec<String>,
     },
     /// The step's action is about to be carried out.
     Started {
@@ -106,8 +111,15 @@ pub enum JournalRecord {
     },
     /// Every step is done.
     Finished,
-    /// Everything that could be undone is. After `abandon`, nothing was undone.
+    /// Everything that could be undone is. After `abandon`, no server was started again.
     RolledBack,
+}
+
+impl JournalRecord {
+    /// The others are written as version 1, which earlier releases read.
+    pub(super) fn needs_version_2(&self) -> bool {
+        matches!(self, JournalRecord::AssumedDead { .. })
+    }
 }
 
 /// Something that a run leaves on a host, for a person to remove.
@@ -223,7 +235,11 @@ impl Journal {
     pub fn append(&mut self, record: JournalRecord, now: Timestamp) -> Result<(), JournalError> {
         let line =
             JournalLine { seq: self.lines.len() as u64 + 1, time: now, prev: self.last_hash.clone(), record };
-        let mut bytes = serde_json::to_vec(&line).map_err(|error| JournalError::Damaged {
+        let text = match line.record.needs_version_2() {
+            true => serde_json::to_vec(&JOURNAL_FORMAT.add_version(&line)),
+            false => serde_json::to_vec(&line),
+        };
+        let mut bytes = text.map_err(|error| JournalError::Damaged {
             line: line.seq,
             why: format!("it cannot be written as JSON: {error}"),
         })?;
@@ -307,14 +323,39 @@ pub fn is_started_again(lines: &[JournalLine], id: &str) -> bool {
     last == Some(true)
 }
 
-/// The verb that ends a run of upkeep as it is.
+/// The verb that ends a run without its rollback.
 pub const ABANDON: &str = "abandon";
 
-/// Whether the run was ended as it was. It has no record of its own, so every quorate sees that it is over.
+/// Whether the run was ended without going back all the way. It has no record of its own, so every quorate sees that it is over.
 pub fn is_abandoned(lines: &[JournalLine]) -> bool {
-    lines.windows(2).any(|pair| {
-        matches!((&pair[0].record, &pair[1].record), (JournalRecord::Begun { verb, .. }, JournalRecord::RolledBack) if verb == ABANDON)
-    })
+    let Some(end) = lines.iter().position(|line| line.record == JournalRecord::RolledBack) else {
+        return false;
+    };
+    let verb = lines[..end].iter().rev().find_map(|line| match &line.record {
+        JournalRecord::Begun { verb, .. } => Some(verb),
+        _ => None,
+    });
+    verb.is_some_and(|verb| verb == ABANDON)
+}
+
+/// Whether the recovery was abandoned with its new data in place, because a client may have written to that.
+pub fn keeps_new_data(lines: &[JournalLine]) -> bool {
+    is_abandoned(lines)
+        && lines.windows(2).any(|pair| {
+            matches!(
+                (&pair[0].record, &pair[1].record),
+                (JournalRecord::Stays { .. }, JournalRecord::RolledBack)
+            )
+        })
+}
+
+/// The members that the operator has called dead since the plan was made.
+pub fn list_lost_members(lines: &[JournalLine]) -> Vec<String> {
+    let named = lines.iter().filter_map(|line| match &line.record {
+        JournalRecord::AssumedDead { members } => Some(members),
+        _ => None,
+    });
+    named.flatten().cloned().collect()
 }
 
 /// Whether nothing is left to do.

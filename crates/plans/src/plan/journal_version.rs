@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 /// Each line has its own version, because a newer quorate can continue a run. Version 1 is not written: released readers
 /// reject unknown fields. The records and files that steps write in the directory of a run have the version of its plan.
-pub const JOURNAL_FORMAT: StoredFormat = StoredFormat::with_number("the journal", 1);
+pub const JOURNAL_FORMAT: StoredFormat = StoredFormat::with_number("the journal", 2);
 
 /// What is read of a line before its version is known.
 #[derive(Default, Deserialize)]
@@ -84,7 +84,7 @@ mod tests {
     fn a_later_version_or_an_unknown_name_is_newer() {
         for (from, to) in [
             ("quorate.plan/v2", "quorate.plan/v99"),
-            ("{\"seq\":2", "{\"format\":2,\"seq\":2"),
+            ("{\"seq\":2", "{\"format\":3,\"seq\":2"),
             ("\"action\":{\"", "\"action\":{\"later-"),
             ("\"effect\":[{\"", "\"effect\":[{\"later-"),
             ("\"kind\":\"finished\"", "\"kind\":\"paused\""),

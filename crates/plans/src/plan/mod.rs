@@ -48,6 +48,8 @@ mod variants;
 pub(crate) mod vault_files;
 mod verified_snapshots;
 mod watch;
+mod without_members;
+mod lost_hosts;
 mod held_members;
 #[cfg(test)]
 pub(crate) mod model;

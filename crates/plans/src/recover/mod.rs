@@ -24,6 +24,7 @@ mod planner;
 pub mod newer_backup;
 pub mod planning;
 pub mod replacement;
+pub mod successor;
 mod position_guards;
 mod present_data;
 pub mod readiness;

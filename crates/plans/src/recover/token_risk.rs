@@ -46,7 +46,7 @@ impl Situation {
                 return Err(Refusal::new(RefusalRule::TokensCouldRepeat, why, instead));
             }
         };
-        let says = format!("no job uses fencing tokens of this cluster until the recovery ends ({option})");
+        let says = format!("{NO_JOBS} ({option})");
         plan.statements.push(Statement { member: None, says });
         plan.notes.push(format!(
             "Stop jobs that take locks until the recovery ends: tokens could repeat, because {why}."
@@ -54,3 +54,6 @@ impl Situation {
         Ok(())
     }
 }
+
+/// Stored plans are recognised by it: it must not change.
+pub(super) const NO_JOBS: &str = "no job uses fencing tokens of this cluster until the recovery ends";

@@ -62,6 +62,10 @@ pub enum ExecutionError {
 }
 
 impl ExecutionError {
+    pub fn may_mean_lost_host(&self) -> bool {
+        self.leaves_run_to_this_process() && !matches!(self, ExecutionError::Cancelled { .. })
+    }
+
     /// Whether this process may still change the cluster, and can record that.
     pub(super) fn leaves_run_to_this_process(&self) -> bool {
         !matches!(self, ExecutionError::Gate(_) | ExecutionError::Journal(_) | ExecutionError::WentBack)

@@ -2,41 +2,57 @@
 
 use super::{ExecutionError, Executor, StepEvent, StepWatch, Unmet, run_watched};
 use crate::consent::Consent;
-use crate::plan::journal::{self, Journal, JournalRecord, StepProgress};
+use crate::plan::journal::{self, JournalRecord, StepProgress};
+use crate::plan::run_files::ROLLED_BACK;
 use crate::plan::{Step, Undo};
 use crate::transport::Deadline;
 use std::time::Duration;
 
-impl Executor<'_> {
+impl<'a> Executor<'a> {
     /// Undoes, last first, what was done or may have been.
     pub async fn rollback(&mut self, consent: &Consent) -> Result<(), ExecutionError> {
-        let plan = self.plan;
-        let touched = |journal: &Journal, step: &Step| {
-            !matches!(journal.step_progress(&step.id), StepProgress::NotStarted | StepProgress::Undone)
+        let steps = self.list_touched_steps();
+        self.undo_steps(&steps, consent).await?;
+        for step in steps {
+            self.check_runs_again(step).await?;
+        }
+        if journal::find_end(self.journal.lines()).is_none_or(|end| end.record != JournalRecord::RolledBack) {
+            self.mark_end(ROLLED_BACK, consent).await?;
+            self.append_record(JournalRecord::RolledBack)?;
+        }
+        Ok(())
+    }
+
+    /// The last one first.
+    pub(super) fn list_touched_steps(&self) -> Vec<&'a Step> {
+        let is_touched = |step: &&Step| {
+            !matches!(self.journal.step_progress(&step.id), StepProgress::NotStarted | StepProgress::Undone)
         };
-        let steps: Vec<&Step> = plan.steps.iter().rev().filter(|step| touched(self.journal, step)).collect();
+        self.plan.steps.iter().rev().filter(is_touched).collect()
+    }
+
+    pub(super) async fn undo_steps(
+        &mut self,
+        steps: &[&Step],
+        consent: &Consent,
+    ) -> Result<(), ExecutionError> {
+        let is_recovery = self.plan.purpose.is_recovery();
         if !journal::is_rolled_back(self.journal.lines()) {
-            for step in &steps {
+            for step in steps {
                 self.check_can_undo(step).await?;
             }
         }
-        for step in &steps {
+        for step in steps {
             self.check_not_cancelled(step)?;
             self.renew_hold(step, consent).await?;
             let (driver, undo) = (self.driver, Box::pin(self.undo_step(step, consent)));
-            if plan.purpose.is_recovery() {
+            if is_recovery {
                 undo.await?;
             } else {
                 let watch = StepWatch::Upkeep { holds_unchanged_member: false };
                 let ended = run_watched(driver, &watch, undo).await;
                 ended.unwrap_or_else(|why| Err(ExecutionError::UndoFailed { step: step.id.clone(), why }))?;
             }
-        }
-        for step in steps {
-            self.check_runs_again(step).await?;
-        }
-        if journal::find_end(self.journal.lines()).is_none_or(|end| end.record != JournalRecord::RolledBack) {
-            self.append_record(JournalRecord::RolledBack)?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ mod await_member;
 mod change_members;
 mod copy_raft_dir;
 mod copy_tree;
-mod etcd;
+pub(super) mod etcd;
 mod extract_backup;
 mod fetch_file;
 mod fetch_tree;

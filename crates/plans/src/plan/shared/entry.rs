@@ -13,7 +13,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-const ENTRY_FORMAT: StoredFormat = StoredFormat::with_number("the copy of the journal", 1);
+const ENTRY_FORMAT: StoredFormat = StoredFormat::with_number("the copy of the journal", 2);
+/// Until a member is lost, so that an earlier release can take the run over.
+const FIRST_FORMAT: StoredFormat = StoredFormat::with_number("the copy of the journal", 1);
 
 /// Size limits in bytes.
 pub(super) const ENTRY_LIMIT: u64 = 1 << 20;
@@ -106,7 +108,12 @@ impl Entry {
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        serde_json::to_vec(&ENTRY_FORMAT.add_version(self)).unwrap_or_default()
+        let format = if self.records.iter().any(|(_, record)| record.needs_version_2()) {
+            ENTRY_FORMAT
+        } else {
+            FIRST_FORMAT
+        };
+        serde_json::to_vec(&format.add_version(self)).unwrap_or_default()
     }
 
     /// The id of a run becomes a path, so one of another form is refused.

@@ -15,7 +15,7 @@ pub(crate) use redact::{has_plain_text, redact_plan, visit_fields};
 
 use super::driver::LiveDriver;
 use super::executor::{Gate, GateError};
-use super::journal::{self, JournalLine, JournalRecord};
+use super::journal::{self, Journal, JournalLine, JournalRecord};
 use super::{Plan, Purpose, Resource, random_hex};
 use crate::backend::upkeep_mark::MarkHolder;
 use crate::consent::Consent;
@@ -116,15 +116,15 @@ pub struct SharedJournal<'a> {
 }
 
 impl<'a> SharedJournal<'a> {
-    /// `earlier`: what the store had when this process was confirmed.
+    /// `plan`: without the members that `journal` names as lost. `earlier`: what the store had when this process was confirmed.
     pub fn new(
         driver: &'a LiveDriver,
-        (plan, run_dir): (&'a Plan, &Path),
+        (plan, journal, run_dir): (&'a Plan, &Journal, &Path),
         holder: MarkHolder,
         earlier: Option<&StoredRun>,
         clock: &'a dyn Fn() -> Timestamp,
     ) -> SharedJournal<'a> {
-        let stored = redact_plan(plan);
+        let stored = redact_plan(journal.plan().unwrap_or(plan));
         let entry = Entry::begin(plan, &stored, run_dir, holder, earlier.map(|earlier| &earlier.entry));
         SharedJournal {
             store: open_store(&driver.target, &driver.machines, Some(plan)),

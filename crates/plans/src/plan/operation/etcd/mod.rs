@@ -104,7 +104,7 @@ impl LiveDriver {
 }
 
 /// Asks again as long as the server says "not yet": its own rule of readiness is the only one that counts.
-async fn retry_until_ready<F: Future<Output = Result<(), MemberChangeError>>>(
+pub(in crate::plan) async fn retry_until_ready<F: Future<Output = Result<(), MemberChangeError>>>(
     ask: impl Fn() -> F,
 ) -> Result<(), String> {
     let deadline = Deadline::after(SERVER_TIMEOUT);

@@ -1,0 +1,166 @@
+//! `--assume-dead` for a run that has begun, and the plan that takes the place of a recovery which cannot go on.
+
+use super::execute::execute_new_run;
+use super::planning::{PlanPurpose, PlannedRecovery, make_plan};
+use super::{PlanningArgs, ResumeArgs};
+use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand, Repeat};
+use crate::cli::runs::{RunMode, offer_on_run, open_driver};
+use crate::cli::{Context, block_on};
+use crate::failure::Failure;
+use crate::plan::driver::Timeouts;
+use crate::plan::executor::can_continue;
+use crate::plan::journal::{self, JournalLine};
+use crate::plan::runs::RunDirs;
+use crate::plan::{MemberPlan, Plan};
+use crate::recover::successor::list_successors;
+use crate::render;
+use crate::target::Target;
+use clap::{Args, FromArgMatches};
+use std::path::Path;
+
+/// A run, and the members that it does without.
+pub(super) struct NarrowedRun {
+    pub(super) plan: Plan,
+    /// Those that its journal does not name yet.
+    pub(super) newly_lost: Vec<String>,
+    pub(super) lost: Vec<String>,
+}
+
+impl NarrowedRun {
+    /// Names that were dead when the plan was made may be given again.
+    pub(super) fn new(whole: &Plan, lines: &[JournalLine], given: &[String]) -> Result<NarrowedRun, Failure> {
+        let (mut lost, mut newly_lost) = (journal::list_lost_members(lines), Vec::new());
+        for name in given {
+            let member = whole.members.iter().find(|member| member.name == *name || member.id == *name);
+            let is_used = |member: &MemberPlan| {
+                member.becomes != crate::plan::MemberOutcome::LeftOut
+                    || whole.steps.iter().any(|step| whole.find_step_member(step) == Some(member))
+            };
+            match member {
+                Some(member) if lost.contains(&member.name) || !is_used(member) => {}
+                Some(member) => {
+                    lost.push(member.name.clone());
+                    newly_lost.push(member.name.clone());
+                }
+                None if whole.statements.iter().any(|one| one.member.as_ref() == Some(name)) => {}
+                None => {
+                    let known: Vec<&str> = whole.members.iter().map(|member| member.name.as_str()).collect();
+                    let failure =
+                        Failure::usage(format!("--assume-dead: run {} has no member {name}", whole.run_id));
+                    return Err(failure.hint(format!("its members are {}", known.join(", "))));
+                }
+            }
+        }
+        Ok(NarrowedRun { plan: whole.without_members(&lost), newly_lost, lost })
+    }
+
+    /// Returns what is done in the place of `way`.
+    pub(super) fn choose_way(
+        &self,
+        way: RunMode,
+        lines: &[JournalLine],
+        target: &Target,
+        context: &Context,
+    ) -> Result<RunMode, Failure> {
+        let (plan, run) = (&self.plan, &self.plan.run_id);
+        if self.lost.is_empty() {
+            return Ok(way);
+        }
+        if way == RunMode::Resume && !plan.purpose.is_recovery() {
+            let end = QuorateCommand::on_run("rollback", run).with(ASSUME_DEAD, &self.lost);
+            let replace = QuorateCommand::new("member replace").operand(&self.lost[0]);
+            return Err(Failure::refused(format!(
+                "the {} does not go on while {} is lost",
+                plan.purpose.noun(),
+                self.lost.join(", ")
+            ))
+            .advise(Advice::offer("end it, and start the members that it has stopped: ", end))
+            .advise(Advice::offer("then: ", replace)));
+        }
+        let driver = open_driver(plan, target, Timeouts::default(), context)?;
+        let named: Vec<&MemberPlan> =
+            plan.members.iter().filter(|member| self.newly_lost.contains(&member.name)).collect();
+        let (answering, goes_on) = block_on(async {
+            tokio::join!(driver.find_answering(&named), async {
+                way == RunMode::Resume && can_continue(plan, lines, &driver).await
+            })
+        })?;
+        if let Some(member) = answering.first() {
+            return Err(Failure::refused(format!("{} answers, so it is not dead", member.name))
+                .advise(offer_on_run("if its host is back: ", way.name(), run))
+                .hint(format!(
+                    "if only its host cannot be used, switch {} off, and try again",
+                    member.name
+                )));
+        }
+        Ok(if way == RunMode::Resume && !goes_on { RunMode::Abandon } else { way })
+    }
+
+    /// A line for the confirmation, or nothing.
+    pub(super) fn describe(&self) -> String {
+        match self.newly_lost.join(", ") {
+            names if names.is_empty() => names,
+            names => format!(
+                "You confirm that {names} will not come back. Keep a lost host off until its data is gone.\n"
+            ),
+        }
+    }
+}
+
+pub(super) fn offer_successor(whole: &Plan, lines: &[JournalLine]) -> Option<Advice> {
+    let options = list_successors(whole, lines, Path::exists).into_iter().next()?;
+    Some(Advice::offer("Next: ", options.to_command()))
+}
+
+/// After the old run has been abandoned.
+pub(super) fn replace_run(
+    (whole, lines): (&Plan, &[JournalLine]),
+    target: &Target,
+    args: &ResumeArgs,
+    run_dirs: &RunDirs,
+    context: &Context,
+) -> Result<u8, Failure> {
+    let mut first_failure = None;
+    for options in list_successors(whole, lines, Path::exists) {
+        match plan_successor(&options, target, args, context) {
+            Ok(made) => {
+                context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
+                return execute_new_run(
+                    made,
+                    (args.yes, args.limits.timeouts(&args.hosts)),
+                    run_dirs,
+                    context,
+                );
+            }
+            Err(failure) => drop(first_failure.get_or_insert((failure, options))),
+        }
+    }
+    let Some((mut failure, options)) = first_failure else {
+        return Err(Failure::failed("no new plan was made"));
+    };
+    failure.message =
+        format!("run {} has ended, but there is no new plan: {}", whole.run_id, failure.message);
+    failure.advice.iter_mut().for_each(|advice| advice.add_to_repeats(&options));
+    let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
+    Err(if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) })
+}
+
+fn plan_successor(
+    options: &Repeat,
+    target: &Target,
+    args: &ResumeArgs,
+    context: &Context,
+) -> Result<PlannedRecovery, Failure> {
+    let words = options.set.iter().map(|option| option.to_word());
+    let command = PlanningArgs::augment_args(clap::Command::new("run").no_binary_name(true));
+    let parsed =
+        command.try_get_matches_from(words).and_then(|matches| PlanningArgs::from_arg_matches(&matches));
+    let planning = parsed.map_err(|error| Failure::failed(error.to_string()))?;
+    let planning = PlanningArgs {
+        hosts: args.hosts.clone(),
+        backup_login: args.backup_login.clone(),
+        replaces_run: true,
+        ..planning
+    };
+    make_plan(target.clone(), &planning, PlanPurpose::Unattended, context)
+}
