@@ -68,6 +68,23 @@ lose_members() { # NAME MEMBER ...
     done
 }
 
+# Ends the etcd lab NAME. In ~/quorate.toml, stopped members without data at other addresses take its place.
+move_to_empty_hosts() { # NAME
+    quorate lab up etcd --name new --dir ~/new --timeout 3m >/dev/null
+    use_client new
+    quorate lab down "$1" >/dev/null
+    relax_limits ~/.moved.toml
+    sed "s/^\[clusters\.new/[clusters.$1/" ~/new/quorate.toml >>~/.moved.toml
+    mv ~/.moved.toml ~/quorate.toml
+    configure "$1" 'timeout = "20s"'
+    # The members of a lab have no units from which quorate could read these addresses.
+    local name url
+    while IFS=', ' read -r _ _ name url _; do
+        configure "$1.members.$name" "peer_url = \"$url\""
+    done < <(etcdctl member list)
+    lose_members new n1 n2 n3
+}
+
 # A job of `&` alone ends with its block, when the terminal hangs up. This one ends with the page.
 start_in_background() { # COMMAND ...
     trap '' HUP
