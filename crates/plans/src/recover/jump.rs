@@ -39,6 +39,8 @@ impl Situation {
     /// `usual`: more than the lost servers can be ahead of a survivor.
     pub(super) fn plan_jump(&self, from: u64, per_second: u64, usual: u64) -> Jump {
         let until_limit = find_clock_limit(self.now, per_second).saturating_sub(from);
+        // A host that was lost during a run keeps the numbers of that run, although the others were rolled back.
+        let usual = usual.saturating_mul(1 + self.earlier_runs.rolled_back.len() as u64);
         choose_jump(until_limit, usual, self.etcd.backup.is_some() || self.files_backup.is_some())
     }
 
@@ -97,6 +99,15 @@ mod tests {
         let from_survivor = recover(restored + 1, 50_010, false);
         assert!(from_survivor > restored + 1);
         assert!(recover(7, 50_020, true) > from_survivor);
+    }
+
+    #[test]
+    fn a_run_passes_the_numbers_of_one_that_was_abandoned() {
+        let mut situation = crate::recover::testing::sample_situation();
+        situation.now = "2026-12-01T00:00:00Z".parse().expect("a time");
+        let first = situation.plan_jump(7, ELECTIONS_PER_SECOND, 1000).distance;
+        situation.earlier_runs.rolled_back.insert("r0".into());
+        assert_eq!(situation.plan_jump(7, ELECTIONS_PER_SECOND, 1000).distance, first + 1000);
     }
 
     #[test]
