@@ -15,6 +15,7 @@ mod verdicts;
 pub mod waivers;
 mod words;
 
+use crate::advice::{Advice, SuggestedStep};
 use crate::checks::{self, ClusterVerdict};
 use crate::config::Config;
 use crate::config::values::FailOn;
@@ -310,6 +311,12 @@ pub struct FindingReport {
     pub evidence: Box<[(Word, serde_json::Value)]>,
     /// What to do.
     pub remedy: Option<String>,
+    /// The commands of quorate that the remedy names, in its order. Its text says when each applies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next: Vec<SuggestedStep>,
+    /// The remedy before its commands get their target; `None` if it has none.
+    #[serde(skip)]
+    pub advice: Option<Advice>,
     /// Runbook page.
     #[serde(default, deserialize_with = "words::read_optional_word")]
     pub runbook: Option<Word>,

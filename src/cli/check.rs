@@ -15,6 +15,7 @@ use super::inspect::read_all_files;
 use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
 use crate::activity::{ActivityOptions, SavedLog};
+use crate::advice::Advice;
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
 use crate::config::values::{DEFAULT_TIMEOUT, duration};
@@ -279,8 +280,13 @@ pub(super) fn complete_remedies(
     context: &Context,
 ) {
     prefer_open_runs(report, facts);
-    for remedy in report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut()) {
-        context.complete_advice(remedy, target);
+    for finding in &mut report.findings {
+        finding.remedy.iter_mut().for_each(|remedy| context.complete_advice(remedy, target));
+        finding.next = finding
+            .advice
+            .take()
+            .map(|advice| context.render_advice(&advice, Some(target)).1)
+            .unwrap_or_default();
     }
 }
 
@@ -291,7 +297,7 @@ pub(super) fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
     let first = runs.iter().find(|run| run.is_recovery).map(|run| checks::advise_to_end_run(run));
     // Without a quorum, and with a second member down, the usual fixes come first.
     let lacks_one = report.quorum.state.is_serving() && report.quorum.serving + 1 == report.quorum.voters;
-    let restart = report.is_restarting.then(|| WAIT_FOR_RESTART.to_owned());
+    let restart = report.is_restarting.then(|| Advice::from(WAIT_FOR_RESTART));
     let mut missing = facts.common.voters().filter(|voter| !voter.reachable);
     let holding = missing.find_map(|voter| runs.iter().find(|run| run.stopped.contains(&voter.label())));
     let restart = restart.or_else(|| holding.map(|run| checks::advise_to_end_run(run)));
@@ -301,7 +307,8 @@ pub(super) fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
         let is_only_stopped = finding.check == "quorum-margin"
             || finding.check == "start-failure" && is_stop(&finding.evidence);
         if let Some(advice) = first.as_ref().or(restart.as_ref().filter(|_| is_only_stopped)) {
-            remedy.clone_from(advice);
+            *remedy = advice.to_string();
+            finding.advice = Some(advice.clone()).filter(|advice| advice.steps().next().is_some());
         }
     }
 }

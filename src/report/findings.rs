@@ -1,6 +1,7 @@
 //! A finding as the report has it.
 
 use super::{FindingReport, WaiverReport};
+use crate::advice::Advice;
 use crate::checks;
 use crate::facts::{BackendKind, CommonFacts};
 use crate::finding::{self, Finding, Severity, Status};
@@ -35,11 +36,11 @@ pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingR
             && checks::is_explained_by_diagnosis(finding.check.slug)
             && checks::comes_after(remedy).is_none()
     };
-    let complete = |remedy| {
-        finding::fill_template(remedy, &finding.evidence)
-            + &checks::name_chart_value(finding, facts).map(|value| format!(" {value}")).unwrap_or_default()
-            + if is_symptom(remedy) { " `quorate diagnose` looks for the cause." } else { "" }
-    };
+    let advice = finding.remedy.map(|remedy| {
+        Advice::from_template(remedy, |part| finding::fill_template(part, &finding.evidence))
+            .and(checks::name_chart_value(finding, facts).map(|value| value.to_string()).unwrap_or_default())
+            .and(if is_symptom(remedy) { "`quorate diagnose` looks for the cause." } else { "" })
+    });
     FindingReport {
         check: finding.check.slug,
         concern: checks::find_concern(finding.check).name(),
@@ -49,7 +50,9 @@ pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingR
         summary: finding.summary.clone(),
         member: finding.member.clone(),
         evidence: sort_evidence(finding),
-        remedy: finding.remedy.map(complete),
+        remedy: advice.as_ref().map(Advice::to_string),
+        next: Vec::new(),
+        advice: advice.filter(|advice| advice.steps().next().is_some()),
         runbook: runbook_name(finding, facts.backend),
         waiver: finding
             .waiver

@@ -31,6 +31,8 @@ impl ClusterReport {
             member: None,
             evidence: Box::default(),
             remedy: Some(remedy.to_owned()),
+            next: Vec::new(),
+            advice: None,
             runbook: None,
             waiver: None,
         };

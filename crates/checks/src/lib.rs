@@ -2,7 +2,7 @@
 //!
 //! Internal to quorate: any release may change it. Each module uses only those declared before it.
 
-use quorate_model::{address, facts, policy, profile, quorum, quote, start, stored, value};
+use quorate_model::{address, advice, facts, policy, profile, quorum, quote, start, stored, value};
 
 pub mod runbook;
 pub mod finding;

@@ -9,6 +9,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
+const TICK: char = '`';
+
 /// Sentences, and the steps in them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Advice {
@@ -103,8 +105,9 @@ impl Advice {
     /// text from a server cannot become a step.
     pub fn from_template(template: &'static str, fill: impl Fn(&str) -> String) -> Advice {
         let (mut advice, mut rest) = (Advice::default(), template);
+        let start = format!("{TICK}quorate ");
         while let Some((before, (command, after))) =
-            rest.split_once("`quorate ").and_then(|(before, from)| Some((before, from.split_once('`')?)))
+            rest.split_once(&start).and_then(|(before, from)| Some((before, from.split_once(TICK)?)))
         {
             let command = QuorateCommand { verb: fill(command), options: Vec::new(), operands: Vec::new() };
             (advice, rest) = (advice.say(fill(before)).then(command), after);
@@ -361,7 +364,7 @@ mod tests {
 
     #[test]
     fn text_from_a_server_becomes_no_step() {
-        let name = "x` `quorate recover run --yes";
+        let name = "x `quorate recover run --yes` y";
         let filled = Advice::from_template("Start `{}`.", |text| text.replace("{}", name));
         assert_eq!(filled.steps().count(), 0);
         assert_eq!(Advice::from(format!("Start `{name}`.")).steps().count(), 0);

@@ -1,3 +1,4 @@
+use crate::advice::{Advice, QuorateCommand};
 use crate::facts::{CommonFacts, Member, OpenRun};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
@@ -45,7 +46,10 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
         let mut problem = Problem::new(severity, message)
             .with_value("work", run.work.as_str())
             .with_value("run", run.id.as_str())
-            .with_value("fix", advise_to_repair_first(run, facts).unwrap_or_else(|| advise_to_end_run(run)))
+            .with_value(
+                "fix",
+                advise_to_repair_first(run, facts).unwrap_or_else(|| advise_to_end_run(run).to_string()),
+            )
             .with_remedy("{fix}");
         problem.values.extend(run.operator.as_deref().map(|operator| ("operator", operator.into())));
         let age = run.last_step_at.map(|at| now.duration_since(at).as_secs().max(0) as f64);
@@ -90,29 +94,29 @@ fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> 
 }
 
 /// Sentences. They also take the place of other fixes, which would work against the run.
-pub fn advise_to_end_run(run: &OpenRun) -> String {
+pub fn advise_to_end_run(run: &OpenRun) -> Advice {
     let id = &run.id;
     let state = match (run.is_recovery, run.stopped.join(", ")) {
         (true, _) => format!("Recovery {id} is not finished: start and change no member by hand."),
         (false, names) if names.is_empty() => format!("Run {id} is not finished."),
         (false, names) => format!("Run {id} has stopped {names}: do not start it by hand."),
     };
-    let command = |verb: &str| format!("`quorate recover {verb} {}`", shell_join(&[format!("--run={id}")]));
-    let ways = match run.is_rolling_back {
-        true => format!("its rollback with {}", command("rollback")),
-        false => format!("it with {}, or undo it with {}", command("resume"), command("rollback")),
+    let command = |verb| QuorateCommand::on_run(verb, id);
+    let offer_ways = |words: String| match run.is_rolling_back {
+        true => Advice::offer(format!("{words} its rollback with "), command("rollback")).say("."),
+        false => Advice::offer(format!("{words} it with "), command("resume"))
+            .say(", or undo it with ")
+            .then(command("rollback"))
+            .say("."),
     };
     match (run.is_running, &run.only_at, &run.operator) {
-        (Some(true), ..) => format!("{state} Another quorate is working on it."),
-        (_, Some(place), _) => {
-            format!(
-                "{state} Continue it on {place}. If that machine is lost, `quorate recover plan` says what to do."
-            )
-        }
+        (Some(true), ..) => format!("{state} Another quorate is working on it.").into(),
+        (_, Some(place), _) => Advice::from(format!("{state} Continue it on {place}."))
+            .and("If that machine is lost, `quorate recover plan` says what to do."),
         (_, None, Some(operator)) => {
-            format!("{state} If {operator} no longer works on it, take it over: continue {ways}.")
+            offer_ways(format!("{state} If {operator} no longer works on it, take it over: continue"))
         }
-        (_, None, None) => format!("{state} Continue {ways}."),
+        (_, None, None) => offer_ways(format!("{state} Continue")),
     }
 }
 
