@@ -228,7 +228,7 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     declare_volumes(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let copies =
-        SharedRuns { target: &target, host_timeout: crate::host::HOST_TIMEOUT, dead: &args.assume_dead };
+        SharedRuns { target: &target, host_timeout: args.hosts.host_timeout, dead: &args.assume_dead };
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), journal::ABANDON, context)?;
     let narrowed = NarrowedRun::new(&found.plan, found.lines(), &args.assume_dead)?;
     let (plan, run) = (&narrowed.plan, &narrowed.plan.run_id);
@@ -236,7 +236,7 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         return Err(Failure::refused(format!("run {run} has already ended")));
     }
     if plan.purpose.is_recovery() && !narrowed.lost.is_empty() {
-        return abandon_recovery(found, &narrowed, (&target, args.yes), &run_dirs, context);
+        return abandon_recovery(found, &narrowed, (&target, args), &run_dirs, context);
     }
     if plan.purpose.is_recovery() {
         let without = QuorateCommand::on_run("resume", run).with(ASSUME_DEAD, ["NAME"]);
@@ -290,18 +290,18 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
 fn abandon_recovery(
     found: FoundRun,
     narrowed: &NarrowedRun,
-    (target, yes): (&Target, bool),
+    (target, args): (&Target, &AbandonArgs),
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let (plan, whole) = (&narrowed.plan, found.plan.clone());
+    let (plan, whole, yes) = (&narrowed.plan, found.plan.clone(), args.yes);
     let way = narrowed.choose_way(RunMode::Abandon, found.lines(), target, context)?;
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
     let takeover = found.announce_takeover(yes, context) + &narrowed.describe();
     let consent = ask_consent(plan, way, (&takeover, yes), context)?;
     let (mut journal, shared) = found.take(run_dirs, context)?;
     record_lost_members(&mut journal, narrowed, context)?;
-    let driver = open_driver(plan, target, Timeouts::default(), context)?;
+    let driver = open_driver(plan, target, args.limits.timeouts(&args.hosts), context)?;
     let work =
         RunSession { plan, driver: &driver, target, way, yes, shows_steps: true, shared: shared.as_ref() };
     work.execute(&mut journal, &consent, context, async {})?;

@@ -308,6 +308,10 @@ pub(super) struct AbandonArgs {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    #[command(flatten)]
+    limits: TimeoutArgs,
+    #[command(flatten)]
+    hosts: HostArgs,
 }
 
 /// List recoveries and unfinished runs, or show one
