@@ -49,7 +49,7 @@ fn a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be(vers
     let foreign = cluster.home.path("foreign.db");
     Ctl::new(&other_user, 0).puts("w/", 30);
     Ctl::new(&other_user, 0).does(&["snapshot", "save", &foreign.display().to_string()]);
-    refused(run(&foreign), &["is from cluster", "Use a snapshot of this cluster"]);
+    refused(run(&foreign), &["is from cluster", "Use a backup of this cluster"]);
     let foreign = foreign.display().to_string();
     cluster.run(&["recover", "plan", "--snapshot", &foreign, "--allow-foreign-snapshot"]).exits(0);
 

@@ -45,8 +45,8 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
     let config = std::fs::read_to_string(cluster.config()).expect("a config file");
 
     // A member of which nothing is known but that it does not answer.
-    let head = "[clusters.etcd.members.n2]";
-    let blind = config.replacen(head, "[clusters.etcd.members.other]", 1);
+    let (before_n2, rest) = config.split_once("[clusters.etcd.members.n2]").expect("n2 is declared");
+    let blind = format!("{before_n2}{}", &rest[rest.find("\n[").expect("n3 follows")..]);
     let blind = cluster.home.file("blind.toml", &blind);
     refused(
         with(&blind, &["recover", "run", "--yes"]),
