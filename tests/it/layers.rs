@@ -148,38 +148,6 @@ fn the_map_names_every_module() {
     assert!(missing.is_empty(), "ARCHITECTURE.md lacks {missing:?}");
 }
 
-/// Where common code chooses the code of a system. Each has a `match` without `_`, so a new system does not compile without it.
-const REGISTRIES: [&str; 18] = [
-    "model/src/profile/mod.rs",
-    "model/src/facts/files/mod.rs",
-    "checks/src/causes/mod.rs",
-    "checks/src/finding/check.rs",
-    "checks/src/checks/quorum/quorum_lost.rs",
-    "files/src/format/probes.rs",
-    "files/src/offline/mod.rs",
-    "systems/src/system.rs",
-    "plans/src/plan/driver.rs",
-    "plans/src/plan/client_writes.rs",
-    "plans/src/plan/operation/raise_lock_epoch.rs",
-    "plans/src/site/gather/raft.rs",
-    "plans/src/site/machine/settings.rs",
-    "plans/src/recover/observe.rs",
-    "plans/src/recover/reseed/system.rs",
-    "plans/src/recover/trial/mod.rs",
-    "src/cli/inspect.rs",
-    "src/drill/system.rs",
-];
-
-/// They only say of which system a file is, and decide nothing by it.
-const LABELLERS: [&str; 6] = [
-    "files/src/offline/manifest.rs",
-    "files/src/offline/recognise.rs",
-    "backups/src/snapshot/identify.rs",
-    "backups/src/snapshot/receive.rs",
-    "backups/src/snapshot/server_files.rs",
-    "src/cli/snapshot/compared.rs",
-];
-
 /// Fails with the lines outside tests that `is_wrong` finds. It gets the path in the repository, and the line.
 #[track_caller]
 fn forbid(rule: &str, is_wrong: impl Fn(&str, &str) -> bool) {
@@ -199,17 +167,28 @@ fn forbid(rule: &str, is_wrong: impl Fn(&str, &str) -> bool) {
     assert!(wrong.is_empty(), "{rule}:\n{}", wrong.join("\n"));
 }
 
+/// A new system then does not compile until each of these places has decided about it.
 #[test]
-fn common_code_names_no_system() {
+fn common_code_chooses_a_system_by_an_exhaustive_match() {
     let names = BackendKind::ALL.map(|system| (system.name(), format!("BackendKind::{system:?}")));
-    forbid("ask the system's profile, or move this to a file of the system", |file, line| {
-        let is_named = |(name, variant): &(&str, String)| line.contains(variant) && !file.contains(name);
+    // Of the arms of the match that is being read.
+    let arms_indent = std::cell::Cell::new(None);
+    forbid("write a match that names every system, or move this to a file of the system", |file, line| {
+        let is_named = names.iter().any(|(name, variant)| line.contains(variant) && !file.contains(name));
+        let (text, indent) = (line.trim_start(), line.len() - line.trim_start().len());
+        if is_named
+            && (text.starts_with("BackendKind::") || text.starts_with("Some(BackendKind::"))
+            && text.contains("=>")
+        {
+            arms_indent.set(Some(indent));
+        } else if arms_indent.get().is_some_and(|arms| indent < arms) {
+            arms_indent.set(None);
+        }
         let is_comparison = ["== BackendKind", "!= BackendKind", "= Some(BackendKind"]
             .iter()
             .any(|words| line.contains(words))
             || line.contains("matches!") && !line.contains("=>");
-        let is_listed = || REGISTRIES.iter().chain(&LABELLERS).any(|listed| file.ends_with(listed));
-        names.iter().any(is_named) && (!is_listed() || is_comparison)
+        is_named && is_comparison || arms_indent.get() == Some(indent) && text.starts_with("_ =>")
     });
 }
 

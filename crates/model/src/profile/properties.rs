@@ -168,11 +168,6 @@ pub struct BackupProfile {
 
 #[derive(Debug)]
 pub struct RecoveryProfile {
-    pub method: RecoveryMethod,
-    /// The data of a member without a vote counts as a source.
-    pub can_use_observers: bool,
-    /// Fencing tokens can go back unless a survivor restarts.
-    pub can_repeat_tokens: bool,
     /// New containers have other addresses, so a survivor starts alone, and they join it empty.
     pub lists_members_by_ip: bool,
     /// For seconds. A recovery in containers then does not ask for the quorum before it stops empty members, and relies on the
@@ -271,12 +266,4 @@ pub enum ChangeFeed {
     /// The files on a member's host.
     TransactionLog,
     None,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RecoveryMethod {
-    /// With etcd's tools and API, one member is restored as a cluster with a new id, and the others join it.
-    NewCluster,
-    /// The cluster goes on as the same one, and its lost servers start with new data.
-    Reseed,
 }

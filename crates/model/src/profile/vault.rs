@@ -90,9 +90,6 @@ pub(super) const PROFILE: Profile = Profile {
         interval_s: 300,
     },
     recovery: RecoveryProfile {
-        method: RecoveryMethod::Reseed,
-        can_use_observers: false,
-        can_repeat_tokens: false,
         lists_members_by_ip: false,
         holds_requests_without_leader: false,
         forgets_members_at_restart: true,

@@ -13,7 +13,7 @@ use crate::format::zookeeper::FileName;
 use crate::offline::{self, ClusterOrigin};
 use crate::plan::Plan;
 use crate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
-use crate::profile::{RecoveryMethod, SnapshotFormat};
+use crate::profile::SnapshotFormat;
 use crate::quote;
 use crate::snapshot::{OpenError, OpenedBackup};
 use std::path::Path;
@@ -47,8 +47,8 @@ impl ReadBackup {
         // A manifest that cannot be read says nothing; the snapshot itself is what counts.
         let manifest = offline::read_manifest(saved).ok().flatten();
         let mut backup = ReadBackup::default();
-        let files = match backend.profile().recovery.method {
-            RecoveryMethod::NewCluster => {
+        let files = match backend {
+            BackendKind::Etcd => {
                 let copy = opened.read_as_etcd().map_err(|error| refused(error.to_string()))?;
                 let cluster_id = manifest.as_ref().map(|manifest| manifest.cluster_id.clone());
                 backup.database = FileSource::open(content).ok();
@@ -62,7 +62,7 @@ impl ReadBackup {
                 });
                 &FileFacts::Etcd(Box::new(given.copy.clone()))
             }
-            RecoveryMethod::Reseed => {
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
                 let files = read_files_backup(path, &opened, backend, here)?;
                 &backup.files.insert(GivenBackup { path: full, files, packed }).files
             }

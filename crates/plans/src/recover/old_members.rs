@@ -4,9 +4,9 @@
 use crate::backend::etcd::Etcd;
 use crate::backend::etcd::recovery::is_unreachable;
 use crate::backend::{ObserveOptions, OpenError, open_backend};
+use crate::facts::BackendKind;
 use crate::plan::condition::find_open_port;
 use crate::plan::{MemberOutcome, MemberPlan, Plan};
-use crate::profile::RecoveryMethod;
 use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
@@ -67,9 +67,11 @@ pub async fn find_old_members(
     target: Target,
     options: &ObserveOptions,
 ) -> Result<Vec<OldMember>, OpenError> {
-    match target.backend.profile().recovery.method {
-        RecoveryMethod::NewCluster => Ok(find_by_cluster_id(plan, &Etcd::open(target)?).await),
-        RecoveryMethod::Reseed => find_by_member_list(plan, target, options).await,
+    match target.backend {
+        BackendKind::Etcd => Ok(find_by_cluster_id(plan, &Etcd::open(target)?).await),
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            find_by_member_list(plan, target, options).await
+        }
     }
 }
 

@@ -3,12 +3,13 @@
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::packed_backup::PackedBackup;
+use crate::facts::BackendKind;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::plan::{
     AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Position, Purpose, RECOVERY_SCHEMA, SeenCopy, Step,
 };
-use crate::profile::{Consensus, RecoveryMethod};
+use crate::profile::Consensus;
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -120,8 +121,9 @@ impl Situation {
     /// The highest revision, zxid or index that a member can have. `None` if one answers whose data is not known.
     pub(super) fn find_newest_data(&self) -> Option<u64> {
         let common = &self.facts.common;
-        if common.backend.profile().recovery.method == RecoveryMethod::NewCluster {
-            return super::etcd::find_highest_revision(self);
+        match common.backend {
+            BackendKind::Etcd => return super::etcd::find_highest_revision(self),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {}
         }
         let ends = common.members.iter().filter_map(|member| {
             let on_disk = self.copies.get(&member.name).and_then(|copy| copy.position);

@@ -1,11 +1,11 @@
 //! Whether the config file names the directories and services that the servers really have. A wrong directory would be
 //! renamed, and a wrong service stopped, while the server goes on as it was.
 
+use crate::facts::BackendKind;
 use crate::facts::{CommonFacts, Member, Observed};
 use crate::host::cgroup::ProcessOrigin;
 use crate::offline::EtcdFiles;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::profile::RecoveryMethod;
 use crate::service::ServiceState;
 use crate::site::{ServiceMismatch, Site};
 use crate::target::{DeclaredMember, Target};
@@ -114,18 +114,13 @@ pub(crate) fn check_service(member: &Member, site: &Site) -> Result<(), Refusal>
         None => {
             return match &site.running {
                 // The survivors of the other systems are neither stopped nor started.
-                Observed::Unknown(why)
-                    if member.reachable
-                        && site.backend.profile().recovery.method == RecoveryMethod::NewCluster =>
-                {
-                    Err(refuse(
-                        format!(
-                            "{} answers, but what runs its server cannot be determined: {why}",
-                            member.label()
-                        ),
-                        "Solve this problem, or correct `host` and `service` of that member in the config file.",
-                    ))
-                }
+                Observed::Unknown(why) if member.reachable && stops_survivors(site.backend) => Err(refuse(
+                    format!(
+                        "{} answers, but what runs its server cannot be determined: {why}",
+                        member.label()
+                    ),
+                    "Solve this problem, or correct `host` and `service` of that member in the config file.",
+                )),
                 _ => Ok(()),
             };
         }
@@ -248,5 +243,13 @@ impl Site {
             ),
             "Correct `host` and `data_dir` of that member in the config file.",
         ))
+    }
+}
+
+/// In every recovery; the others can do without the host of a server that runs.
+fn stops_survivors(backend: BackendKind) -> bool {
+    match backend {
+        BackendKind::Etcd => true,
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => false,
     }
 }

@@ -37,7 +37,6 @@ use crate::offline::{self, EtcdFiles};
 use crate::plan::driver::free_space_near;
 use crate::plan::operation::fetch_files;
 use crate::plan::{Ownership, ProcessSpec, ServiceSpec};
-use crate::profile::RecoveryMethod;
 use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceState};
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
@@ -185,12 +184,10 @@ async fn inspect_site(
             site.running = Observed::unknown(crate::os::NO_LOCAL_SERVERS)
         }
         Err(error) => site.running = Observed::unknown(error.to_string()),
-        Ok(host) => match (host.volumes(), backend.profile().recovery.method) {
+        Ok(host) => match (host.volumes(), backend) {
             (Some(volumes), _) => contained::inspect_volumes(&mut site, member, volumes, reading).await,
-            (None, RecoveryMethod::NewCluster) => {
-                inspect_host(&mut site, member, host.as_ref(), reading).await
-            }
-            (None, RecoveryMethod::Reseed) => {
+            (None, BackendKind::Etcd) => inspect_host(&mut site, member, host.as_ref(), reading).await,
+            (None, BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault) => {
                 installed::inspect_server(&mut site, member, host.as_ref()).await
             }
         },

@@ -2,8 +2,8 @@
 
 use super::state::Lab;
 use super::{LabError, io_error};
+use crate::facts::BackendKind;
 use crate::private;
-use crate::profile::{RecoveryMethod, find_profile};
 use crate::quote::shell_join;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -52,10 +52,11 @@ fn config_text(lab: &Lab, quorate: &Path) -> String {
             let _ = writeln!(text, "{key} = {}", quote_toml(value));
         }
         // Only the restore into a new cluster needs it.
-        if find_profile(&lab.backend)
-            .is_some_and(|profile| profile.recovery.method == RecoveryMethod::NewCluster)
-        {
-            let _ = writeln!(text, "program = {}", quote_path(member.spec.server_program()));
+        match BackendKind::from_name(&lab.backend) {
+            Some(BackendKind::Etcd) => {
+                _ = writeln!(text, "program = {}", quote_path(member.spec.server_program()))
+            }
+            Some(BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault) | None => {}
         }
         let _ = writeln!(
             text,

@@ -8,7 +8,6 @@ use crate::host::{FileContent, FileKind, Host, HostError, Hosts};
 use crate::plan::Purpose;
 use crate::plan::driver::QUERY_TIMEOUT;
 use crate::plan::run_files::{RunFiles, find_all_beside, run_path};
-use crate::profile::RecoveryMethod;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -114,8 +113,10 @@ impl Place {
     /// On the disk of the data, and never in a directory that a step renames.
     async fn choose_name(&self, backend: BackendKind, deadline: Deadline) -> Result<PathBuf, HostError> {
         let inside = self.data_dir.join(backend.profile().files.state_dir);
-        if backend.profile().recovery.method != RecoveryMethod::NewCluster {
-            return Ok(inside);
+        match backend {
+            // Its recovery renames the whole data directory, unless that is a mount point.
+            BackendKind::Etcd => {}
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => return Ok(inside),
         }
         let is_dir = self
             .host

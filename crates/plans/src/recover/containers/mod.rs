@@ -11,6 +11,7 @@ mod together;
 use super::observe::{SeenCluster, complete_situation};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::Situation;
+use crate::facts::BackendKind;
 
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::Facts;
@@ -20,7 +21,7 @@ use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::LOCAL_HOST;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
-use crate::profile::{Consensus, RecoveryMethod};
+use crate::profile::Consensus;
 use crate::site::Site;
 use crate::site::gather::{self, FileReading};
 use crate::target::{Containers, Target};
@@ -222,8 +223,12 @@ async fn observe_stored_members(
 /// etcd makes its own.
 async fn find_missing_dirs(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Vec<(String, PathBuf)> {
     let mut missing = Vec::new();
-    for site in sites.values().filter(|site| site.backend.profile().recovery.method == RecoveryMethod::Reseed)
-    {
+    for site in sites.values() {
+        match site.backend {
+            // Its steps make the whole directory.
+            BackendKind::Etcd => continue,
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {}
+        }
         let Ok(host) = hosts.open(&site.spec) else { continue };
         for dir in
             std::iter::once(site.data_dir.as_path()).chain(site.wal_dir.as_ref().and_then(|log| log.parent()))

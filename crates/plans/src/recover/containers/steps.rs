@@ -2,13 +2,14 @@
 
 use super::HeldCluster;
 use super::given_up::{GivenUp, have_served, may_serve_again};
+use crate::facts::BackendKind;
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, CONTAINER_RECOVERY_SCHEMA, DataLoss, EtcdCondition, EtcdOperation,
     LOCAL_HOST, MakeDir, Phase, Plan, SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
-use crate::profile::{Consensus, RecoveryMethod};
+use crate::profile::Consensus;
 use crate::recover::etcd::ROLLBACK_RESTARTS;
 use crate::recover::situation::Situation;
 use crate::site::Site;
@@ -183,9 +184,10 @@ impl HeldCluster {
     fn require_still_empty(&self, situation: &Situation) -> Option<AnyCondition> {
         let empty = self.given_up.iter().filter(|one| one.data.is_none() && !one.serves);
         let copies: Vec<SeenCopy> = empty.map(|one| one.seen.clone()).collect();
-        let can_serve = situation.facts.common.backend.profile().recovery.method
-            == RecoveryMethod::NewCluster
-            && copies.len() * 2 > situation.sites.len();
+        let can_serve = match situation.facts.common.backend {
+            BackendKind::Etcd => copies.len() * 2 > situation.sites.len(),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => false,
+        };
         can_serve.then(|| Unmoved { copies, own_term: None }.into())
     }
 

@@ -4,6 +4,7 @@ use super::ReseedChoice;
 use super::backup::is_backup_newest;
 use super::liveness::check_liveness_probes;
 use crate::advice::Advice;
+use crate::facts::BackendKind;
 use crate::facts::MembershipSource;
 use crate::facts::{CommonFacts, Member, Observed};
 use crate::plan::identify_cluster;
@@ -168,7 +169,11 @@ fn check_quorum_lost<'a>(
 /// Observers of ZooKeeper that are left: they have everything that was committed, and no vote.
 pub(super) fn find_observers(common: &CommonFacts) -> impl Iterator<Item = &Member> {
     let is_observer = |member: &&Member| member.reachable && !member.voter;
-    common.members.iter().filter(is_observer).filter(|_| common.backend.profile().recovery.can_use_observers)
+    let members = match common.backend {
+        BackendKind::Zookeeper => common.members.as_slice(),
+        BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => &[],
+    };
+    members.iter().filter(is_observer)
 }
 
 /// A member that does not answer must be shown to be stopped. `enough`: those whose data is left only have to be started.

@@ -5,6 +5,7 @@
 use super::alone::StoppedSurvivor;
 use super::steps::{ReseedSteps, SERVE_TIMEOUT_S};
 use super::{Reseed, ReseedChoice};
+use crate::facts::BackendKind;
 use crate::facts::Member;
 use crate::plan::Phase;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -49,9 +50,7 @@ impl<'a> ReseedChoice<'a> {
     }
 
     fn sets_tokens_back(&self, data: &dyn Reseed<'_>) -> bool {
-        self.common.backend.profile().recovery.can_repeat_tokens
-            && data.backup().is_none()
-            && !self.is_lossless()
+        self.common.backend == BackendKind::Consul && data.backup().is_none() && !self.is_lossless()
     }
 
     fn find_restartable(&self, member: &'a Member) -> Result<StoppedSurvivor<'a>, &'static str> {

@@ -5,6 +5,7 @@ use super::{
     read_version, restore_tool_names, server,
 };
 use crate::backend::zookeeper::RunningConfig;
+use crate::facts::BackendKind;
 use crate::facts::Observed;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
@@ -12,7 +13,7 @@ use crate::host::volumes::VolumeHost;
 use crate::host::{Host, HostSpec};
 use crate::plan::Ownership;
 use crate::plan::driver::free_space_near;
-use crate::profile::{LogFormat, RecoveryMethod};
+use crate::profile::LogFormat;
 use crate::service::{MemberContainer, ServiceManager};
 use crate::site::{ServerConfig, Site};
 use crate::target::{Containers, DeclaredMember, Target};
@@ -108,9 +109,11 @@ pub(super) async fn inspect_volumes(
     if !read_service_state(site, host, deadline).await {
         return;
     }
-    match site.backend.profile().recovery.method {
-        RecoveryMethod::NewCluster => inspect_etcd(site, member, host, reading).await,
-        RecoveryMethod::Reseed => inspect_files(site, member, host, deadline).await,
+    match site.backend {
+        BackendKind::Etcd => inspect_etcd(site, member, host, reading).await,
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            inspect_files(site, member, host, deadline).await
+        }
     }
     let data = site.data_part();
     let free = free_space_near(host, data.parent().unwrap_or(&data), Deadline::after(HOST_TIMEOUT)).await;

@@ -7,7 +7,6 @@ use crate::facts::{BackendKind, is_among_hosts};
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, HostSpec, Hosts};
 use crate::plan::{LOCAL_HOST, Plan};
-use crate::profile::RecoveryMethod;
 use crate::service::ServiceManager;
 use crate::site::Site;
 use crate::site::gather::{FileReading, find_local_program, inspect_sites};
@@ -90,11 +89,9 @@ impl OwnCluster {
         addresses.extend(
             target.describe_workload().into_iter().flat_map(|all| all.containers).flat_map(|one| one.hosts),
         );
-        let local_program = match target.backend.profile().recovery.method {
-            RecoveryMethod::NewCluster => {
-                find_local_program(&sites).await.known().map(|(path, _)| path.clone())
-            }
-            RecoveryMethod::Reseed => None,
+        let local_program = match target.backend {
+            BackendKind::Etcd => find_local_program(&sites).await.known().map(|(path, _)| path.clone()),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => None,
         };
         let members =
             sites.iter().map(|(name, site)| OwnMember::new(name, site, &target.members[name])).collect();
