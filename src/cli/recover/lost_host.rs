@@ -135,12 +135,14 @@ pub(super) fn replace_run(
             Err(failure) => drop(first_failure.get_or_insert((failure, options))),
         }
     }
-    let Some((mut failure, options)) = first_failure else {
+    let Some((refused, options)) = first_failure else {
         return Err(Failure::failed("no new plan was made"));
     };
-    failure.message =
-        format!("run {} has ended, but there is no new plan: {}", whole.run_id, failure.message);
-    failure.advice.iter_mut().for_each(|advice| advice.add_to_repeats(&options));
+    let message = format!("run {} has ended, but there is no new plan: {}", whole.run_id, refused.message);
+    let failure = refused.list_advice().fold(Failure::new(refused.kind, message), |failure, mut advice| {
+        advice.add_to_repeats(&options);
+        failure.advise(advice)
+    });
     let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
     Err(if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) })
 }
