@@ -1,13 +1,13 @@
 //! A backup from a repository, or an encrypted one. A run needs its plain copy until it has ended, also when it is resumed.
 
 use super::PlanningArgs;
-use super::planning::PlanPurpose;
 use crate::cli::Context;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster};
 use crate::cli::runs::refuse_unfinished_recovery;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, read_manifest};
 use crate::plan::runs::RunDirs;
+use crate::recover::request::PlanPurpose;
 use crate::repository::{Tolerance, is_bucket, needs_fetching, observe_backups};
 use crate::snapshot::{CHANGES_DIR, OpenedBackup, remove_abandoned_files, sanitise_name};
 use crate::target::Target;

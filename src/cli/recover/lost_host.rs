@@ -1,7 +1,7 @@
 //! `--assume-dead` for a run that has begun, and the plan that takes the place of a recovery which cannot go on.
 
 use super::execute::execute_new_run;
-use super::planning::{PlanPurpose, PlannedRecovery, make_plan};
+use super::planning::{PlannedRecovery, make_plan};
 use super::{PlanningArgs, ResumeArgs};
 use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand, Repeat};
 use crate::cli::runs::{RunMode, offer_on_run, open_driver};
@@ -12,6 +12,7 @@ use crate::plan::executor::can_continue;
 use crate::plan::journal::{self, JournalLine};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberPlan, Plan};
+use crate::recover::request::PlanPurpose;
 use crate::recover::successor::list_successors;
 use crate::render;
 use crate::target::Target;

@@ -5,7 +5,6 @@ mod execute;
 
 mod fetched;
 mod lost_host;
-mod newer_backup;
 mod open_run;
 mod planning;
 
@@ -25,11 +24,11 @@ use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
 use crate::plan::rehearse;
+use crate::recover::request::PlanPurpose;
 use crate::render;
 use clap::{Args, Subcommand, ValueEnum};
 pub(super) use commands::build_etcdctl_call;
 pub(super) use fetched::find_unlisted_backup;
-use planning::PlanPurpose;
 pub(super) use planning::read_surroundings;
 pub(super) use trial::create_trial_dir;
 

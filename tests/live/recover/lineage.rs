@@ -163,7 +163,7 @@ fn a_backup_without_a_key_in_common_needs_its_old_revisions_or_a_decision() {
         with(&cluster, &name_place(&cluster, place), &[&["recover", "plan"], options].concat())
     };
     plan(&whole, &[]).exits(0).prints_phrase("newer than every disk, and is used");
-    let replace = format!("--snapshot {compacted} --replace-data");
+    let replace = format!("--snapshot={compacted} --replace-data");
     plan(&compacted, &[]).exits(4).says(&["not proven", &replace, "--ignore-repository"]);
     plan(&compacted, &["--snapshot", &compacted]).exits(4).says(&["not proven", "--replace-data"]);
     plan(&compacted, &["--snapshot", &compacted, "--replace-data"]).exits(0);

@@ -1,6 +1,7 @@
 //! A member that is left may have been behind for long. Then the repository of its cluster has writes that no disk has.
 
 use super::situation::Situation;
+use crate::advice::{Advice, Repeat};
 use crate::failure::{Failure, FailureKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{DataLoss, Plan};
@@ -14,9 +15,11 @@ use std::path::Path;
 /// A repository that ends earlier is more likely that of a predecessor than newer than a member, and is not fetched to find out.
 const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
 
-const IGNORE_HINT: &str = "to continue with the data of the members, add --ignore-repository";
+fn offer_members_data() -> Advice {
+    Advice::offer("to continue with the data of the members: ", Repeat::with_switch("--ignore-repository"))
+}
 
-pub struct NewerBackup<'a> {
+pub(super) struct NewerBackup<'a> {
     pub place: &'a Path,
     /// What both have, as a phrase.
     comparison: String,
@@ -26,7 +29,7 @@ pub struct NewerBackup<'a> {
 
 /// The plan gets a line if the repository cannot be compared.
 /// `read_end` is called only if writes may be lost.
-pub fn weigh_repository<'a>(
+pub(super) fn weigh_repository<'a>(
     plan: &mut Plan,
     situation: &Situation,
     place: &'a Path,
@@ -88,19 +91,22 @@ fn describe_end(end: &SpanEnd) -> String {
 }
 
 impl NewerBackup<'_> {
-    pub fn describe_use(&self, plan: &mut Plan) {
+    pub(super) fn describe_use(&self, plan: &mut Plan) {
         let sentence = format!("The repository is newer than every disk, and is used: {}.", self.comparison);
         plan.source = Some(format!("{sentence} {}", plan.source.take().unwrap_or_default()));
     }
 
-    pub fn refuse_survivor_options(&self) -> Failure {
+    pub(super) fn refuse_survivor_options(&self) -> Failure {
         Failure::refused(format!("the repository is newer than every disk: {}", self.comparison))
-            .hint("to use it, leave out --alone and --restart-survivor")
-            .hint(IGNORE_HINT)
+            .advise(Advice::offer(
+                "to use it: ",
+                Repeat::without("--alone").and_without("--restart-survivor"),
+            ))
+            .advise(offer_members_data())
     }
 
     /// The plan with the backup has failed. `plan`, which uses the members, stays if the backup is proven not to be theirs.
-    pub fn pass_over(
+    pub(super) fn pass_over(
         &self,
         plan: &mut Plan,
         mut failure: Failure,
@@ -121,14 +127,17 @@ impl NewerBackup<'_> {
             ));
             return Ok(());
         }
-        failure = failure.hint(IGNORE_HINT);
+        let mut ways = vec![offer_members_data()];
         if find(RefusalRule::UnprovenLineage).is_some() {
+            let options =
+                Repeat::with("--snapshot", [self.place.display().to_string()]).and_switch("--replace-data");
             // After a rollback, the later writes are those of the members.
-            let at = failure.hints.len() - usize::from(!self.follows_undone_run);
-            failure
-                .hints
-                .insert(at, format!("to replace the data of the members by the repository, add {replace}"));
+            ways.insert(
+                usize::from(self.follows_undone_run),
+                Advice::offer("to replace the data of the members by the repository: ", options),
+            );
         }
+        let failure = ways.into_iter().fold(failure, Failure::advise);
         let message =
             format!("the repository is newer than every disk ({}), but {}", self.comparison, failure.message);
         Err(Failure { message, kind: FailureKind::Refused, ..failure })

@@ -1,0 +1,191 @@
+//! From a request to a plan. It takes several attempts where the operator confirms dead members at the prompt, where a backup has to
+//! be compacted, and where the repository turns out to be newer than every disk.
+
+use super::newer_backup::weigh_repository;
+use super::planning::{OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution};
+use super::request::{PlanPurpose, RecoveryRequest};
+use super::situation::{Replacement, Situation};
+use super::trial::TrialReport;
+use crate::advice::{Advice, Repeat};
+use crate::backend::last_run;
+use crate::failure::Failure;
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{DataLoss, Plan};
+use crate::repository::NewestMoment;
+use crate::snapshot::{OpenedBackup, find_saved_name};
+use crate::target::Target;
+use crate::{offline, quote};
+use std::path::{Path, PathBuf};
+
+/// What needs the terminal, the keys of backups or the rest of the config file.
+pub trait PlanningWork {
+    fn observe_and_plan(&self, operator: OperatorInput<'_>) -> Result<RecoveryPlan, PlanningError>;
+
+    /// A plain copy; `None` if the plan can read the file itself.
+    fn fetch_backup(&self, given: Option<&Path>) -> Result<Option<OpenedBackup>, Failure>;
+
+    fn try_backup(&self, situation: &Situation) -> Result<TrialReport, Failure>;
+
+    fn read_newest_moment(&self, repository: &Path) -> Result<Option<NewestMoment>, Failure>;
+
+    /// The newest backup in the directory of the config file, if another program has saved it.
+    fn find_unlisted_backup(&self) -> Option<PathBuf>;
+
+    /// Asks about the members that the refusal names.
+    fn confirm_dead_members(&self, refusal: &Refusal) -> Result<bool, Failure>;
+}
+
+/// Also returns the copies of the backup that the plan needs.
+pub fn choose_plan(
+    target: &Target,
+    (request, replacements): (RecoveryRequest<'_>, &[Replacement]),
+    here: &Surroundings<'_>,
+    work: &dyn PlanningWork,
+) -> Result<(Plan, Vec<OpenedBackup>), Failure> {
+    let dead = request.assume_dead.iter().chain(replacements.iter().map(|one| &one.old)).cloned().collect();
+    let mut planner = Planner { target, request, replacements, here, work, dead, refusal: None };
+    let (RecoveryPlan { mut plan, situation }, mut fetched) = planner.plan_with(request.snapshot)?;
+    let place =
+        target.snapshots.as_deref().filter(|_| request.snapshot.is_none() && !request.ignores_repository);
+    let weigh = |place| {
+        weigh_repository(&mut plan, &situation, place, || work.read_newest_moment(place), (here.clock)())
+    };
+    if let Some(newer) = place.and_then(weigh) {
+        if request.alone || request.restart_survivor.is_some() {
+            return Err(newer.refuse_survivor_options());
+        }
+        match planner.plan_with(Some(newer.place)) {
+            Ok(planned) => {
+                (RecoveryPlan { plan, .. }, fetched) = planned;
+                newer.describe_use(&mut plan);
+            }
+            Err(failure) => newer.pass_over(&mut plan, failure, planner.refusal.as_ref())?,
+        }
+    }
+    if let Some(dir) = request.snapshot.filter(|given| given.is_dir() && !request.has_moment) {
+        warn_about_unlisted_backup(&mut plan, dir, work.find_unlisted_backup());
+    }
+    Ok((plan, fetched))
+}
+
+fn warn_about_unlisted_backup(plan: &mut Plan, given: &Path, unlisted: Option<PathBuf>) {
+    let resolve = |path: Option<&Path>| path?.canonicalize().ok();
+    let newer = unlisted.filter(|file| resolve(file.parent()) == resolve(Some(given)));
+    if let (Some(file), Some(DataLoss::AtRisk { entries, .. })) = (newer, &mut plan.loss) {
+        let option = quote::command_line("--snapshot", &[&file.display().to_string()]);
+        entries.insert(
+            0,
+            format!("WARNING: A newer backup of another program is not used. To use it, give `{option}`."),
+        );
+    }
+}
+
+struct Planner<'a> {
+    target: &'a Target,
+    request: RecoveryRequest<'a>,
+    replacements: &'a [Replacement],
+    here: &'a Surroundings<'a>,
+    work: &'a dyn PlanningWork,
+    /// Also those that the operator has confirmed at the prompt.
+    dead: Vec<String>,
+    /// Why the last plan was refused.
+    refusal: Option<Refusal>,
+}
+
+impl Planner<'_> {
+    /// Also returns the copies of the backup that were made.
+    fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Vec<OpenedBackup>), Failure> {
+        let Planner { target, work, .. } = *self;
+        let fetched = work.fetch_backup(backup)?;
+        let snapshot = fetched.as_ref().map(OpenedBackup::path).or(backup);
+        self.refuse_newer_files(snapshot)?;
+        let planned = match self.observe_and_plan(snapshot, None) {
+            Err(PlanningError::Refused(refusal))
+                if self.request.purpose == PlanPurpose::Interactive
+                    && refusal.list_reasons().all(|reason| !reason.unproven.is_empty())
+                    && work.confirm_dead_members(&refusal)? =>
+            {
+                self.dead.extend(refusal.unproven);
+                self.observe_and_plan(snapshot, None)
+            }
+            planned => planned,
+        };
+        let failure = match leave_to_distribution(planned, target)
+            .and_then(|planned| self.add_trial(planned, snapshot))
+        {
+            Ok((mut planned, compacted)) => {
+                fetched.iter().for_each(|backup| describe_fetched(&mut planned.plan, backup));
+                return Ok((planned, fetched.into_iter().chain(compacted).collect()));
+            }
+            Err(PlanningError::Failed(failure)) => failure,
+            Err(PlanningError::Refused(refusal)) => {
+                self.refusal = Some(refusal.clone());
+                let needs_backup = backup.is_none() && refusal.rule == RefusalRule::NoSurvivor;
+                let place =
+                    needs_backup.then(|| work.find_unlisted_backup().or(target.snapshots.clone())).flatten();
+                let offer = |place: PathBuf| {
+                    Advice::offer(
+                        "to use the backups of this cluster: ",
+                        Repeat::with("--snapshot", [place.display().to_string()]),
+                    )
+                };
+                place.map(offer).into_iter().fold(Failure::from(refusal), Failure::advise)
+            }
+        };
+        Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))
+    }
+
+    /// Plans again if the backup has to be compacted, and returns that copy.
+    fn add_trial(
+        &self,
+        mut planned: RecoveryPlan,
+        snapshot: Option<&Path>,
+    ) -> Result<(RecoveryPlan, Option<OpenedBackup>), PlanningError> {
+        let mut report = self.work.try_backup(&planned.situation)?;
+        let compacted = report.compacted.take();
+        if let Some(compacted) = &compacted {
+            planned = self.observe_and_plan(snapshot, Some(&compacted.files))?;
+            relabel_plan(&mut planned.plan, &compacted.copy);
+        }
+        report.add_to(&mut planned.plan);
+        Ok((planned, compacted.map(|compacted| compacted.copy)))
+    }
+
+    fn observe_and_plan(
+        &self,
+        snapshot: Option<&Path>,
+        compacted: Option<&offline::EtcdFiles>,
+    ) -> Result<RecoveryPlan, PlanningError> {
+        self.work.observe_and_plan(OperatorInput {
+            snapshot,
+            compacted,
+            ..self.request.to_input(&self.dead, self.replacements)
+        })
+    }
+
+    /// A plan compares with the last known members and revision, and with the cluster that a manifest names.
+    fn refuse_newer_files(&self, snapshot: Option<&Path>) -> Result<(), Failure> {
+        let snapshot = snapshot.and_then(|path| self.here.cwd.join(path).canonicalize().ok());
+        let snapshot = snapshot.map(|path| find_saved_name(&path));
+        let manifest = snapshot
+            .and_then(|path| Some((offline::manifest_path(&path), offline::find_newer_manifest(&path)?)));
+        let last_run = || last_run::find_newer_last_run(self.here.state_dir.as_ref()?, self.target);
+        let Some((path, newer)) = manifest.or_else(last_run) else { return Ok(()) };
+        let path = path.display().to_string();
+        let rename = quote::shell_join(&["mv".to_owned(), path.clone(), format!("{path}.newer")]);
+        Err(Failure::refused(format!("{path}: {newer}"))
+            .hint(format!("or recover without what it says: {rename}")))
+    }
+}
+
+/// People know the backup by the name that they gave, not by its copy.
+fn relabel_plan(plan: &mut Plan, backup: &OpenedBackup) {
+    for text in plan.source.iter_mut().chain(&mut plan.notes) {
+        *text = backup.relabel_text(text);
+    }
+}
+
+fn describe_fetched(plan: &mut Plan, backup: &OpenedBackup) {
+    relabel_plan(plan, backup);
+    plan.notes.push(format!("{} Its plain copy is removed when the run has ended.", backup.note()));
+}
