@@ -121,9 +121,16 @@ pub(super) fn replace_run(
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
+    // Also if its host answers: the member has failed there once.
+    let (mut target, lost) = (target.clone(), journal::list_lost_members(lines));
+    target
+        .members
+        .iter_mut()
+        .filter(|(name, _)| lost.contains(name))
+        .for_each(|(_, member)| member.host = None);
     let mut first_failure = None;
     for options in list_successors(whole, lines, Path::exists) {
-        match plan_successor(&options, target, args, context) {
+        match plan_successor(&options, &target, args, context) {
             Ok(made) => {
                 context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
                 return execute_new_run(
