@@ -168,3 +168,18 @@ pub(crate) fn disk(cluster: &Cluster, but: usize) -> Vec<(PathBuf, Vec<u8>)> {
     let others = (0..3).filter(|member| *member != but);
     others.flat_map(|member| files(data_dir(cluster, member).parent().expect("a parent"))).collect()
 }
+
+/// The config file without the sections of these members: nothing is known about their hosts.
+pub(crate) fn config_without(cluster: &Cluster, names: &[&str]) -> String {
+    let text = std::fs::read_to_string(cluster.config()).expect("a config file");
+    let is_named = |section: &&str| {
+        names.iter().any(|name| {
+            section.lines().next().is_some_and(|head| head.ends_with(&format!(".members.{name}]")))
+        })
+    };
+    let kept: Vec<&str> = text.split("\n[").filter(|section| !is_named(section)).collect();
+    assert_eq!(kept.len() + names.len(), text.split("\n[").count(), "{text}");
+    let path = cluster.home.path("without.toml");
+    std::fs::write(&path, kept.join("\n[")).expect("written");
+    path.display().to_string()
+}

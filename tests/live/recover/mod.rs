@@ -34,6 +34,7 @@ mod histories;
 mod slow_hosts;
 mod world;
 mod lost_journal;
+mod lost_member;
 mod lone_survivor;
 mod older_database;
 pub(crate) mod oracle;

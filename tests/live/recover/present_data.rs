@@ -1,6 +1,6 @@
 //! `--replace-data`: back to a snapshot after a mistake, while the cluster serves.
 
-use super::helpers::{config_with, with};
+use super::helpers::{config_without, with};
 use super::interrupt::{kill_when_it_says, runs_until};
 use super::oracle::{Ctl, Writers};
 use super::reseed::{LONG_SESSIONS, Store};
@@ -120,7 +120,7 @@ cases!(a_rollback_gives_the_present_data_back {} matrix {
 fn writes_until_the_stop_are_kept_aside_and_every_member_must_be_known() {
     let cluster = start("etcd", versions::etcd(), 3);
     let good = make_mistake(&cluster);
-    let unknown = config_with(&cluster, "unknown.toml", &[("members.n3]", "members.n9]")]);
+    let unknown = config_without(&cluster, &["n3"]);
     let plan = ["recover", "plan", "--snapshot", &good, "--replace-data"];
     with(&cluster, &unknown, &plan).exits(4).says(&["how to stop n3"]);
     cluster.run(&[&plan[..], &["-o", "script"]].concat()).exits(64);
@@ -178,7 +178,7 @@ fn a_declared_member_that_the_backup_lacks_is_named() {
     cluster.lab("kill", &["n1", "n2"]);
     super::oracle::take_disks(&cluster, &[0, 1, 2]);
     let plan = Home::new().run(&["recover", "plan", "--config", cluster.config(), "--snapshot", &path]);
-    plan.exits(0).prints(&["n3: is left out", "n3 is in the config file", "member add"]);
+    plan.exits(0).prints(&["n3: is left out", "n3 is not used", "`peer_url`", "member add"]);
 }
 
 #[test]

@@ -45,9 +45,7 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
     let config = std::fs::read_to_string(cluster.config()).expect("a config file");
 
     // A member of which nothing is known but that it does not answer.
-    let (before_n2, rest) = config.split_once("[clusters.etcd.members.n2]").expect("n2 is declared");
-    let blind = format!("{before_n2}{}", &rest[rest.find("\n[").expect("n3 follows")..]);
-    let blind = cluster.home.file("blind.toml", &blind);
+    let blind = std::path::PathBuf::from(super::helpers::config_without(&cluster, &["n2"]));
     refused(
         with(&blind, &["recover", "run", "--yes"]),
         &["n2 (its host is not declared) does not answer, but it may still be running"],

@@ -1,5 +1,6 @@
 //! Lost machines that do not come back: new ones take their place, or the operator says that they are gone.
 
+use super::helpers::config_without;
 use super::helpers::{Running, config_with, lose_two, stuck};
 use super::oracle::{Ctl, data_dir};
 use crate::cluster::Cluster;
@@ -61,16 +62,10 @@ fn a_new_machine_takes_the_place_of_a_lost_one() {
     assert!(std::process::Command::new(stop).arg("stop").status().expect("it runs").success());
 }
 
-fn config_without_lost_members(cluster: &Cluster) -> String {
-    let edits = ["n2", "n3"].map(|name| (format!("members.{name}]"), format!("members.not-{name}]")));
-    let edits = edits.each_ref().map(|(from, to)| (from.as_str(), to.as_str()));
-    config_with(cluster, "blind.toml", &edits)
-}
-
 #[test]
 fn the_operator_is_asked_about_members_that_cannot_be_seen() {
     let cluster = stuck(versions::etcd(), &[]);
-    let config = config_without_lost_members(&cluster);
+    let config = config_without(&cluster, &["n2", "n3"]);
     let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", &config]);
     run.says("Type `n2 n3` if these members are dead");
     run.types("n2 n3");
@@ -97,7 +92,7 @@ fn the_operator_is_asked_about_members_that_cannot_be_seen() {
 #[test]
 fn without_an_answer_about_unseen_members_the_recovery_is_refused() {
     let cluster = stuck(versions::etcd(), &[]);
-    let config = config_without_lost_members(&cluster);
+    let config = config_without(&cluster, &["n2", "n3"]);
     let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", &config]);
     run.says("if these members are dead");
     run.types("");

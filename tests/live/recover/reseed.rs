@@ -219,7 +219,7 @@ fn rolled_back(backend: &str, part: &str) {
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
     let refused = cluster.run(&["recover", "plan"]).exits(4);
-    refused.says(&["n2 is stopped", "--assume-dead"]);
+    refused.says(&["n2 and n3 are stopped", "--assume-dead"]);
     let old = data_dir(&cluster, 1).join(part);
     let listed = || {
         // Consul's server makes its new files itself: without one, there are none.

@@ -129,3 +129,24 @@ async fn one_look_waits_once_for_a_login_that_hangs() {
     assert!(first.as_ref().is_err_and(HostError::is_slow_answer));
     assert_eq!(first.map_err(|error| error.to_string()), second.map_err(|error| error.to_string()));
 }
+
+#[tokio::test]
+async fn after_a_takeover_a_host_refuses_every_change() {
+    let ssh = FakeSsh::new(RUNS_HERE);
+    let request = crate::consent::ConsentRequest { what: "", word: "", yes: true };
+    let consent = Consent::obtain(request, |_| Ok(None)).expect("given");
+    let (ssh_host, local) =
+        (ssh.open_host(), crate::host::open_host(&crate::host::HostSpec::Local).expect("this machine"));
+    for host in [&ssh_host as &dyn Host, local.as_ref()] {
+        let path = |name: &str| ssh.0.path().join(format!("{} {name}", host.name()));
+        let deadline = || Deadline::after(std::time::Duration::from_secs(60));
+        consent.end_with(vec![(host.name().to_owned(), path("next entry"))]);
+        host.make_dir(&consent, &path("data"), 0o700, deadline()).await.expect("it is still ours");
+        File::create(path("next entry")).expect("a file");
+        let refused =
+            host.rename(&consent, &path("data"), &path("aside"), deadline()).await.expect_err("taken over");
+        assert!(refused.to_string().contains("another operator"), "{refused}");
+        let _ = host.run(&consent, &["rmdir".into(), path("data").into()], None, deadline()).await;
+        assert!(host.stat(&path("data"), deadline()).await.expect("it can be read").is_some());
+    }
+}
