@@ -1172,7 +1172,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
             [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery, or other run')
             [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
-            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted defrag, restart or member change')
+            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted run, and start no server')
             [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
@@ -1288,6 +1288,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
+            [CompletionResult]::new('--assume-dead', '--assume-dead', [CompletionResultType]::ParameterName, 'Members that were lost during the run, and will not come back')
             [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'To take over a restart: the command that it got with --command')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'After defrag, restart or member: how long a member may take to catch up')
             [CompletionResult]::new('--backup-password-file', '--backup-password-file', [CompletionResultType]::ParameterName, 'etcd: file with the password at the time of the backup')
@@ -1323,6 +1324,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
+            [CompletionResult]::new('--assume-dead', '--assume-dead', [CompletionResultType]::ParameterName, 'Members that were lost during the run, and will not come back')
             [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'To take over a restart: the command that it got with --command')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'After defrag, restart or member: how long a member may take to catch up')
             [CompletionResult]::new('--backup-password-file', '--backup-password-file', [CompletionResultType]::ParameterName, 'etcd: file with the password at the time of the backup')
@@ -1358,6 +1360,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
+            [CompletionResult]::new('--assume-dead', '--assume-dead', [CompletionResultType]::ParameterName, 'Members that were lost during the run, and will not come back')
+            [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
+            [CompletionResult]::new('--idle', '--idle', [CompletionResultType]::ParameterName, 'Stop a snapshot if no data arrives for this long')
+            [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
@@ -1386,7 +1392,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
             [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery, or other run')
             [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
-            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted defrag, restart or member change')
+            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted run, and start no server')
             [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
@@ -2279,7 +2285,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
             [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery, or other run')
             [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
-            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted defrag, restart or member change')
+            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted run, and start no server')
             [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
             break
         }

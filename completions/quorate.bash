@@ -5786,7 +5786,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__abandon)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --assume-dead --yes --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5849,6 +5849,22 @@ _quorate() {
                     return 0
                     ;;
                 --run)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --assume-dead)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --service-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --idle)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --host-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6114,7 +6130,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__resume)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --assume-dead --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6177,6 +6193,10 @@ _quorate() {
                     return 0
                     ;;
                 --run)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --assume-dead)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6228,7 +6248,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__rollback)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --assume-dead --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6291,6 +6311,10 @@ _quorate() {
                     return 0
                     ;;
                 --run)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --assume-dead)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -1091,7 +1091,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand run 'Plan a recovery, ask for confirmation, and run it'
             cand resume 'Continue an interrupted recovery, or other run'
             cand rollback 'Undo an interrupted recovery, or other run'
-            cand abandon 'End an interrupted defrag, restart or member change'
+            cand abandon 'End an interrupted run, and start no server'
             cand status 'List recoveries and unfinished runs, or show one'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
@@ -1204,6 +1204,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --run 'Run [default: the only unfinished one]'
+            cand --assume-dead 'Members that were lost during the run, and will not come back'
             cand --command 'To take over a restart: the command that it got with --command'
             cand --timeout 'After defrag, restart or member: how long a member may take to catch up'
             cand --backup-password-file 'etcd: file with the password at the time of the backup'
@@ -1238,6 +1239,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --run 'Run [default: the only unfinished one]'
+            cand --assume-dead 'Members that were lost during the run, and will not come back'
             cand --command 'To take over a restart: the command that it got with --command'
             cand --timeout 'After defrag, restart or member: how long a member may take to catch up'
             cand --backup-password-file 'etcd: file with the password at the time of the backup'
@@ -1272,6 +1274,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --run 'Run [default: the only unfinished one]'
+            cand --assume-dead 'Members that were lost during the run, and will not come back'
+            cand --service-timeout 'How long a service may take to start or stop'
+            cand --idle 'Stop a snapshot if no data arrives for this long'
+            cand --host-timeout 'How long an SSH login or one query of a host may take'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
@@ -1298,7 +1304,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand run 'Plan a recovery, ask for confirmation, and run it'
             cand resume 'Continue an interrupted recovery, or other run'
             cand rollback 'Undo an interrupted recovery, or other run'
-            cand abandon 'End an interrupted defrag, restart or member change'
+            cand abandon 'End an interrupted run, and start no server'
             cand status 'List recoveries and unfinished runs, or show one'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
@@ -2077,7 +2083,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand run 'Plan a recovery, ask for confirmation, and run it'
             cand resume 'Continue an interrupted recovery, or other run'
             cand rollback 'Undo an interrupted recovery, or other run'
-            cand abandon 'End an interrupted defrag, restart or member change'
+            cand abandon 'End an interrupted run, and start no server'
             cand status 'List recoveries and unfinished runs, or show one'
         }
         &'quorate;help;recover;plan'= {

@@ -993,7 +993,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "abandon" -d 'End an interrupted run, and start no server'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
@@ -1104,6 +1104,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l assume-dead -d 'Members that were lost during the run, and will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l command -d 'To take over a restart: the command that it got with --command' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
@@ -1136,6 +1137,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l assume-dead -d 'Members that were lost during the run, and will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l command -d 'To take over a restart: the command that it got with --command' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
@@ -1168,6 +1170,10 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l assume-dead -d 'Members that were lost during the run, and will not come back' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l service-timeout -d 'How long a service may take to start or stop' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
@@ -1191,7 +1197,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "abandon" -d 'End an interrupted run, and start no server'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -1769,7 +1775,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "abandon" -d 'End an interrupted run, and start no server'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "exec" -d 'Run a command while holding a lock'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "show" -d 'Show who holds a lock and who waits for it'

@@ -1,7 +1,7 @@
 //! Lost machines that do not come back: new ones take their place, or the operator says that they are gone.
 
 use super::helpers::config_without;
-use super::helpers::{Running, config_with, lose_two, stuck};
+use super::helpers::{Running, lose_two, stuck};
 use super::oracle::{Ctl, data_dir};
 use crate::cluster::Cluster;
 use crate::common::url;

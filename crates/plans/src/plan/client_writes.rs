@@ -56,9 +56,11 @@ impl WriteSearch<'_> {
                 BackendKind::Vault => vault::read_log_writes(&store, 0, &mut |term, path| {
                     judge(term, &|| Some(format!("a client may have written ({path})")))
                 }),
-                _ => read_log_writes(&store, 0, &mut |term, write| {
-                    judge(term, &|| self.describe_consul_write(&write))
-                }),
+                BackendKind::Consul | BackendKind::Etcd | BackendKind::Zookeeper => {
+                    read_log_writes(&store, 0, &mut |term, write| {
+                        judge(term, &|| self.describe_consul_write(&write))
+                    })
+                }
             }?;
             let has_hole = log.holes.iter().any(|(_, last)| *last > after);
             let own_end = after + self.own_entries;
