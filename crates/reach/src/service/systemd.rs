@@ -300,17 +300,29 @@ pub(super) async fn is_unit_about_to_start(host: &dyn Host, unit: &str, deadline
     let properties = "--property=UnitFileState,InactiveExitTimestampMonotonic,Job";
     let argv: Vec<OsString> = ["systemctl", "show", properties, "--", unit].map(Into::into).into();
     let output = host.run_read_only(&argv, deadline).await;
-    output
-        .ok()
-        .filter(|output| output.code == 0)
-        .is_none_or(|output| waits_for_start(&String::from_utf8_lossy(&output.stdout)))
+    let Some(output) = output.ok().filter(|output| output.code == 0) else { return true };
+    let shown = String::from_utf8_lossy(&output.stdout);
+    // A unit that was enabled after the boot, as on a new host, waits for the next one.
+    waits_for_start(&shown) && (has_job(&shown) || !has_booted(host, deadline).await)
+}
+
+async fn has_booted(host: &dyn Host, deadline: Deadline) -> bool {
+    let output =
+        host.run_read_only(&to_argv(&["systemctl", "show", "--property=SystemState"]), deadline).await;
+    output.is_ok_and(|output| {
+        matches!(output.stdout.trim_ascii(), b"SystemState=running" | b"SystemState=degraded")
+    })
+}
+
+fn has_job(shown: &str) -> bool {
+    shown.lines().filter_map(|line| line.strip_prefix("Job=")).any(|job| !matches!(job, "" | "0"))
 }
 
 /// Whether systemd has yet to start an enabled unit, by what `systemctl show` says of it.
 fn waits_for_start(shown: &str) -> bool {
     let value = |name: &str| shown.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
     // It has not been started since the machine was, or is waiting for others.
-    let waits = value("InactiveExitTimestampMonotonic=") == "0" || !matches!(value("Job="), "" | "0");
+    let waits = value("InactiveExitTimestampMonotonic=") == "0" || has_job(shown);
     value("UnitFileState=").starts_with("enabled") && waits
 }
 
