@@ -15,7 +15,10 @@ macro_rules! loss_remedy {
 mod consul;
 
 use crate::checks::way_out::RECOVER_FROM_SURVIVORS;
-use crate::facts::{BackendKind, CommonFacts, Member, Role, Trouble, TroubleKind};
+use crate::facts::{
+    BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, Trouble,
+    TroubleKind,
+};
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
@@ -58,6 +61,10 @@ const START_ADDED_VOTER: &str = "A voter was added, and has never started. Start
 const VOTER_CANNOT_JOIN: &str = "A voter was added, and cannot join, because the others are listed at loopback. Make the quorum \
     without it: `quorate recover run` shows the plan and asks first. Then correct the URL, see peer-urls, and add the member again.";
 
+const RESTORE_ONTO_NEW_HOSTS: &str = "If the old voters still run, repair the network or the addresses, and recover nothing. If their \
+    disks are in the new hosts: `quorate recover run`. If they are lost, restore a backup: `quorate recover run --snapshot FILE`. Both \
+    show the plan and ask first.";
+
 const NOTHING_TO_RECOVER: &str =
     "The cluster has never had a leader, so there is nothing to recover: see unstarted-member.";
 
@@ -94,14 +101,14 @@ const CONNECT_UNSEALED: &str = "Enough voters are unsealed, and have their data.
 /// Whether this remedy of the check offers a recovery.
 pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {
     let losses = [START_LOST_MEMBERS, START_LOST_VOTERS, consul::START_LOST_SERVERS, START_AND_UNSEAL];
-    [START_ADDED_VOTER, VOTER_CANNOT_JOIN, RECOVER_FROM_SURVIVORS].contains(&remedy)
+    [START_ADDED_VOTER, VOTER_CANNOT_JOIN, RECOVER_FROM_SURVIVORS, RESTORE_ONTO_NEW_HOSTS].contains(&remedy)
         || losses.iter().any(|loss| [loss.start, loss.log_in_first].contains(&remedy))
 }
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
     if quorum.state != QuorumState::Lost {
-        return judge_quorum(quorum);
+        return judge_quorum(facts, quorum);
     }
     if facts.backend.profile().members.joining == JoinMethod::AsLearner
         && super::unstarted_member::explains_loss(facts)
@@ -140,11 +147,24 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
 }
 
 /// For a quorum that is not lost.
-fn judge_quorum(quorum: Quorum) -> Outcome {
+fn judge_quorum(facts: &CommonFacts, quorum: Quorum) -> Outcome {
     match quorum.state {
+        QuorumState::Unknown if has_only_new_hosts(facts) => {
+            let message = "{why}, and no server runs at the addresses that are given now.";
+            Outcome::from_problem(loss_problem(message, quorum).with_remedy(RESTORE_ONTO_NEW_HOSTS))
+        }
         QuorumState::Unknown => Outcome::unknown(quorum.why, Severity::Critical),
         _ => Outcome::Clear(vec![("serving", Value::from(quorum.serving)), ("voters", quorum.voters.into())]),
     }
+}
+
+/// Whether the cluster is named by hosts that are on and run no server, while the voters of an earlier check are out of reach.
+fn has_only_new_hosts(facts: &CommonFacts) -> bool {
+    let mut given = facts.endpoints.iter().filter(|at| at.origin == EndpointOrigin::Given).peekable();
+    matches!(facts.membership.known(), Some(MembershipSource::Remembered { .. }))
+        && facts.members.iter().all(|member| !member.reachable)
+        && given.peek().is_some()
+        && given.all(|at| matches!(&at.reach, Reachability::Failed(trouble) if trouble.kind.proves_down()))
 }
 
 /// After a split of the network, this machine may see only the smaller side.

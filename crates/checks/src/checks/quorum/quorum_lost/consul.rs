@@ -32,7 +32,7 @@ const FIND_OLD_DATA: &str = "Do not let them create a new cluster. First find th
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
     if quorum.state != QuorumState::Lost {
-        return judge_quorum(quorum);
+        return judge_quorum(facts, quorum);
     }
     let mut causes = find_causes(consul, facts).into_iter();
     let had_cluster_at = facts.forming.as_ref().and_then(|forming| forming.had_cluster_at);
