@@ -2,6 +2,7 @@
 
 use super::situation::Situation;
 use crate::facts::Member;
+use crate::format::vault::DATABASE_FILE;
 use crate::plan::{AnyOperation, DataLoss, Position, Resource, SeenCopy, Step, Unmoved};
 
 impl Situation {
@@ -78,5 +79,7 @@ impl Situation {
 fn replaces(resource: &Resource<'_>, copy: &SeenCopy) -> bool {
     let (Resource::Path(host, changed) | Resource::BuiltPath(host, changed)) = resource else { return false };
     let mut dirs = std::iter::once(&copy.at.dir).chain(&copy.at.wal_dir);
-    *host == copy.at.host && dirs.any(|dir| dir.starts_with(changed))
+    // The position of a Vault server is also in its database, which lies beside its log.
+    let is_database = copy.at.dir.with_file_name(DATABASE_FILE).as_path() == *changed;
+    *host == copy.at.host && (is_database || dirs.any(|dir| dir.starts_with(changed)))
 }
