@@ -60,6 +60,14 @@ pub(super) fn advise_to_replace_data() -> Advice {
     Advice::offer(words, Repeat::with_switch("--replace-data")).say(".")
 }
 
+/// `disks`: sentences about disks that may be left.
+pub(super) fn advise_to_use_backup(disks: impl Into<Advice>) -> Advice {
+    let backup = Repeat::with("--snapshot", ["FILE"]);
+    disks
+        .into()
+        .and(Advice::offer("If no disk is left, add a backup with --snapshot FILE: ", backup).say("."))
+}
+
 /// For a backup that has less than a member.
 pub(super) fn advise_to_omit_backup(words: &'static str) -> Advice {
     let repeat = Repeat::without("--snapshot")

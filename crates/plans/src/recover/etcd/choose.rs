@@ -12,8 +12,9 @@ use crate::recover::destination::Destination;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
-    check_no_unmanaged_server, check_quorum_state, check_startable_members, refuse_silent_server,
-    refuse_starting_server, refuse_undecided, refuse_unproven_members, resolve_assumed_dead,
+    advise_to_use_backup, check_no_unmanaged_server, check_quorum_state, check_startable_members,
+    refuse_silent_server, refuse_starting_server, refuse_undecided, refuse_unproven_members,
+    resolve_assumed_dead,
 };
 use crate::site::startable::{check_mount_owners, check_startable};
 use crate::{quorum, quote};
@@ -218,9 +219,10 @@ fn refuse_no_survivor(situation: &Situation) -> Refusal {
     Refusal::new(
         RefusalRule::NoSurvivor,
         "no voter answers, and no voter's disk could be read",
-        "If a disk is left, add host, data_dir and service of its member to the config file. If several are left, \
-         `quorate inspect --survivors DIR…` shows which one has the newest data. If no disk is left, use a backup: \
-         `--snapshot FILE`.",
+        advise_to_use_backup(
+            "If a disk is left, add host, data_dir and service of its member to the config file. If several are left, \
+             `quorate inspect --survivors DIR…` shows which one has the newest data.",
+        ),
     )
 }
 

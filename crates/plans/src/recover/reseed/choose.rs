@@ -17,8 +17,8 @@ use crate::recover::destination::Destination;
 use crate::recover::disks::DiskContent;
 use crate::recover::earlier_runs::UnfinishedRun;
 use crate::recover::lost_members::{
-    check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members, refuse_silent_server,
-    refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
+    advise_to_use_backup, check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members,
+    refuse_silent_server, refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::recover::situation::Situation;
 use crate::site::Site;
@@ -303,7 +303,8 @@ fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {
     Refusal::new(
         RefusalRule::NoSurvivor,
         damaged.unwrap_or(why.to_owned()),
-        "If a disk is left, add `host`, `data_dir` and `service` of its member to the config file. If not, use a backup: \
-         `--snapshot FILE`.",
+        advise_to_use_backup(
+            "If a disk is left, add `host`, `data_dir` and `service` of its member to the config file.",
+        ),
     )
 }
