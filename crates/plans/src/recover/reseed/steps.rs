@@ -4,8 +4,8 @@ use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{ConsulLogStore, Member};
 use crate::plan::run_files::{FINISHED, GIVEN_UP, REJOINED, run_path};
 use crate::plan::{
-    AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
-    SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
+    AnyCondition, AnyOperation, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes,
+    RaiseLockEpoch, SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
 };
 use crate::quorum::{QuorumState, assess_quorum};
 use crate::recover::earlier_runs::{StartMarker, no_other_run_condition};
@@ -223,11 +223,14 @@ impl ReseedSteps<'_> {
         let c = self.chosen;
         let name = member.label();
         let record = self.record_path(&format!("fenced-{name}"));
+        // The others know a server that has moved by its old address, which does not show that it is stopped.
+        let is_hidden = c.common.voters().any(|voter| c.destination.has_moved(voter))
+            && self.steps.0.iter().any(|step| matches!(step.action, AnyOperation::StopService(_)));
         self.steps.hold_server(&name, site, Some(record), |step| {
             step.why = why.into();
             // Once the last survivor is stopped, no server tells anything.
             let is_heard = member.reachable || !c.is_rebuilt && c.alone.is_none();
-            step.pre = if is_heard { c.still_as_planned() } else { vec![c.no_other_run()] };
+            step.pre = if is_heard && !is_hidden { c.still_as_planned() } else { vec![c.no_other_run()] };
         });
     }
 
