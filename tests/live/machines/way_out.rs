@@ -1,0 +1,34 @@
+//! An operator who only types what quorate prints, in eight emergencies for each system (`tests/way_out/`).
+
+use std::process::Command;
+
+fn ends_as_root(class: &str, emergency: &str) {
+    crate::needs::root();
+    // That of the distribution has kazoo.
+    let mut python = Command::new("/usr/bin/python3");
+    python.env("QUORATE", env!("CARGO_BIN_EXE_quorate")).env("BENCH_DIR", "/dev/shm");
+    python.current_dir(super::root().join("tests/way_out"));
+    python.args(["-B", "-m", "unittest", &format!("test_emergencies.{class}.test_{emergency}")]);
+    assert!(python.status().expect("Python runs").success());
+}
+
+macro_rules! emergencies {
+    ($($system:ident: $class:literal),*) => {
+        $(mod $system {
+            use super::ends_as_root;
+
+            cases!(ends_as_root {
+                new_hosts($class, "new_hosts"),
+                other_size($class, "other_size"),
+                new_addresses($class, "new_addresses"),
+                two_of_five($class, "two_of_five"),
+                full_disk($class, "full_disk"),
+                crash_loop_or_empty($class, "crash_loop_or_empty"),
+                staging_copy($class, "staging_copy"),
+                host_cut_during_run($class, "host_cut_during_run"),
+            });
+        })*
+    };
+}
+
+emergencies!(etcd: "OnEtcd", zookeeper: "OnZookeeper", consul: "OnConsul", vault: "OnVault");
