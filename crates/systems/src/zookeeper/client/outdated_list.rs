@@ -5,7 +5,8 @@ use super::response::ServerResponse;
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperSrvr};
 use std::ops::RangeInclusive;
 
-/// Replaces the list of a leader whose followers report other lines for the same servers, and that of its observers.
+/// Replaces the list of a leader whose followers report other lines for the same servers, or only other servers,
+/// and that of its observers.
 pub(super) fn replace_outdated_lists(responses: &mut [ServerResponse]) {
     let newer = |leader: &ServerResponse| {
         let newer = responses.iter().find(|follower| is_newer(follower, leader));
@@ -22,9 +23,11 @@ pub(super) fn replace_outdated_lists(responses: &mut [ServerResponse]) {
 
 fn is_newer(follower: &ServerResponse, leader: &ServerResponse) -> bool {
     let (Some(new), Some(old)) = (static_list(follower), static_list(leader)) else { return false };
+    // As after a restore onto other servers. No leader is elected by a list that has none of its voters.
+    let is_foreign = old.servers.keys().all(|id| !new.servers.contains_key(id));
     has_mode(leader, "leader")
         && has_mode(follower, "follower")
-        && new.servers.keys().eq(old.servers.keys())
+        && (is_foreign || new.servers.keys().eq(old.servers.keys()))
         && new.servers != old.servers
         && have_one_log(follower, leader)
 }
