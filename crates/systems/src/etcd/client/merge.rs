@@ -276,7 +276,9 @@ impl MemberMerger<'_> {
 
     /// The peer port on the machine that the member is declared on, if only that one answers for it.
     fn find_own_peer_url(&self, id: &str, listed: &ListedMember) -> Option<String> {
-        if self.peers.connection_troubles(listed).len() < listed.peer_urls.len() {
+        // A request to an address that is gone can end with the deadline before its connection attempt does.
+        let is_silent = self.peers.are_silent(&listed.peer_urls);
+        if !is_silent && self.peers.connection_troubles(listed).len() < listed.peer_urls.len() {
             return None;
         }
         let declared = self.etcd.find_declared_address(&listed.name);

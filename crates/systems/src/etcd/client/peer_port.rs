@@ -221,7 +221,7 @@ impl PeerResponses {
         })
     }
 
-    fn are_silent(&self, urls: &[String]) -> bool {
+    pub(super) fn are_silent(&self, urls: &[String]) -> bool {
         let is_silent = |response: &PeerResponse| {
             response.answer.as_ref().is_err_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
         };
