@@ -112,8 +112,11 @@ impl RecoveryChoice<'_> {
     /// What the plan was made for: the old cluster has no quorum, and no other run recovers it. Checked before every step that
     /// stops a server or renames its data. A cluster whose data is replaced may serve.
     pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
-        let stuck =
-            (!self.situation.replaces_data && !self.situation.ends_quorum).then(|| self.still_stuck());
+        // Members that have all moved wait for a leader, and answer no client. The positions of their copies have to do.
+        let are_silent = !self.situation.for_scripts
+            && self.common.voters().all(|voter| !voter.reachable && self.destination.has_moved(voter));
+        let stuck = (!self.situation.replaces_data && !self.situation.ends_quorum && !are_silent)
+            .then(|| self.still_stuck());
         std::iter::once(self.no_other_run()).chain(stuck).collect()
     }
 
