@@ -64,6 +64,7 @@ impl<'a> ReseedChoice<'a> {
         match (source, self.common.backend) {
             // The restored cluster consists of the servers that start.
             (None, BackendKind::Consul) => self.joiners.len() == self.voters,
+            (None, BackendKind::Zookeeper) if self.is_set_up_smaller() => false,
             // ZooKeeper gives the lost servers a copy of any files. The others get their data from a server that runs.
             (Some(source), BackendKind::Consul) if !source.reachable => false,
             // Raft knows a voter by its node id.
@@ -82,6 +83,17 @@ impl<'a> ReseedChoice<'a> {
             }
             (_, BackendKind::Etcd | BackendKind::Vault) => false,
         }
+    }
+
+    /// Whether each ZooKeeper server that starts lists only as many voters as start, and those are fewer than before.
+    fn is_set_up_smaller(&self) -> bool {
+        let count_voters = |site: &Site| {
+            let list = site.zookeeper.config.known()?.read_member_list()?;
+            Some(list.servers.values().filter(|line| !line.observer).count())
+        };
+        let starting = self.joiners.iter().filter(|(member, _)| member.voter).count();
+        (1..self.voters).contains(&starting)
+            && self.joiners.iter().all(|(_, site)| count_voters(site) == Some(starting))
     }
 
     /// Whether lost members that return are no longer on the member list.
