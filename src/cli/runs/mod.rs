@@ -6,19 +6,20 @@ mod supervisor;
 pub(super) mod takeover;
 mod upkeep;
 
-pub(super) use session::{RunMode, RunSession, begin_journal, journal_failure, name_consent};
+pub(super) use crate::plan::ways_on::{RunMode, journal_failure, offer_on_run};
+pub(super) use session::{RunSession, begin_journal, name_consent};
 pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
 use super::observed::observe_options;
 use super::{Context, block_on};
-use crate::advice::{Advice, QuorateCommand};
+use crate::advice::Advice;
 use crate::failure::Failure;
 use crate::maintain::keys::{LiveCluster, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
-use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
-use crate::plan::list_held_members;
+use crate::plan::journal::{self, JOURNAL_FILE};
 use crate::plan::runs::RunDirs;
-use crate::plan::{Plan, Purpose, Undo};
+use crate::plan::ways_on::list_ways_on;
+use crate::plan::{Plan, Purpose};
 use crate::recover::planning;
 use crate::target::{Containers, Target};
 use crate::transport::Deadline;
@@ -77,11 +78,6 @@ pub(super) fn recheck_key_restore(plan: &Plan, target: &Target, context: &Contex
     block_on(recheck_objects(plan, &LiveCluster { backend: backend.as_ref(), facts: &facts }))?
 }
 
-/// Words, and the command that continues or ends a run.
-pub(super) fn offer_on_run(words: &str, verb: &'static str, run: &str) -> Advice {
-    Advice::offer(words, QuorateCommand::on_run(verb, run))
-}
-
 /// Refuses while a recovery of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged
 /// journal.
 pub(super) fn refuse_unfinished_recovery(
@@ -105,34 +101,6 @@ pub(super) fn refuse_unfinished_recovery(
         Some(unreadable) if unreadable.is_newer || !changes_nothing => Err(unreadable.to_failure()),
         _ => Ok(()),
     }
-}
-
-/// What an unfinished run of upkeep has left, and what to type.
-fn list_ways_on(plan: &Plan, lines: &[JournalLine], offers_rollback: bool) -> Vec<Advice> {
-    let offer = |words, verb| offer_on_run(words, verb, &plan.run_id);
-    let held = list_held_members(plan, lines);
-    let mut ways: Vec<Advice> = held
-        .iter()
-        .map(|name| format!("this run has stopped {name}, or begun to, and has not started it").into())
-        .collect();
-    let is_final = |step: &crate::plan::Step| {
-        matches!(step.undo, Undo::Impossible(_))
-            && journal::step_progress(lines, &step.id) == StepProgress::Done
-    };
-    if journal::is_rolled_back(lines) {
-        ways.push(offer("after the repair: ", "rollback"));
-    } else {
-        ways.push(offer("to continue: ", "resume"));
-        if offers_rollback && !held.is_empty() && !plan.steps.iter().any(is_final) {
-            ways.push(offer("or start it again as it is now, and end the run: ", "rollback"));
-            return ways;
-        }
-        if offers_rollback && plan.can_undo_keys() {
-            ways.push(offer("or take back what it has written: ", "rollback"));
-        }
-    }
-    ways.push(offer("or end the run, and leave everything as it is: ", "abandon"));
-    ways
 }
 
 /// An unfinished run of upkeep, with what to tell about it.

@@ -1,50 +1,21 @@
-//! One process at work on a plan: the journal, the progress, and what to type when it stops.
+//! One process at work on a plan: the journal and the progress.
 
-use super::{list_ways_on, offer_on_run};
-use crate::advice::{ASSUME_DEAD, Advice, HostCommand, QuorateCommand};
 use crate::backend::last_run::forget_last_run;
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::cli::{Context, block_on};
 use crate::consent::Consent;
-use crate::failure::{Failure, FailureKind};
+use crate::failure::Failure;
+use crate::plan::Plan;
 use crate::plan::driver::LiveDriver;
 use crate::plan::executor::{Driver, ExecutionError, Executor, Gate, GateError, StepEvent};
-use crate::plan::journal::{self, Journal, JournalError, JournalFile, JournalRecord};
+use crate::plan::journal::{self, Journal, JournalFile, JournalRecord};
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
 use crate::plan::upkeep_lock::UpkeepLock;
-use crate::plan::{Phase, Plan};
+use crate::plan::ways_on::{RunMode, StoppedRun, journal_failure};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
 use crate::{interrupt, private};
-
-const WAIT_FOR_HOLDER: &str = "try again when that run has ended, or ask its operator to stop it";
-
-/// Which way.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::cli) enum RunMode {
-    Run,
-    /// From where it was.
-    Resume,
-    Rollback,
-    /// Back as far as a new plan needs, after a host of a recovery is lost.
-    Abandon,
-}
-
-impl RunMode {
-    pub(in crate::cli) fn name(self) -> &'static str {
-        match self {
-            RunMode::Run => "run",
-            RunMode::Resume => "resume",
-            RunMode::Rollback => "rollback",
-            RunMode::Abandon => journal::ABANDON,
-        }
-    }
-
-    fn goes_back(self) -> bool {
-        matches!(self, RunMode::Rollback | RunMode::Abandon)
-    }
-}
 
 /// Writes the plan down.
 pub(in crate::cli) fn begin_journal(
@@ -164,11 +135,8 @@ impl RunSession<'_> {
             let lost = if is_undone { self.driver.find_lost_quorum().await } else { None };
             Ok((self.driver.find_leftovers(self.plan).await, finish.await, lost))
         })?;
-        let ((left, unseen), end, lost) = ended.map_err(|(stop, silent)| {
-            let way_out = self.offer_to_leave_out(&stop, &silent);
-            let failure = self.execution_failure(stop, journal, context);
-            way_out.filter(|_| !journal::is_over(journal.lines())).into_iter().fold(failure, Failure::advise)
-        })?;
+        let ((left, unseen), end, lost) =
+            ended.map_err(|(stop, silent)| self.explain_stop(stop, &silent, journal, context))?;
         journal.append(JournalRecord::LeftBehind { left, unseen }, context.now()).map_err(journal_failure)?;
         let Some(why) = lost else { return Ok(end) };
         let check = crate::suggest::suggest_command("check", self.target, &[]);
@@ -208,154 +176,19 @@ impl RunSession<'_> {
         Ok(text)
     }
 
-    /// For hosts that do not answer, else for the member that could not join.
-    fn offer_to_leave_out(&self, stop: &ExecutionError, silent: &[String]) -> Option<Advice> {
-        let is_recovery = self.plan.purpose.is_recovery();
-        let verb = if is_recovery && self.way != RunMode::Rollback { "resume" } else { "rollback" };
-        let command =
-            |names: &[String]| QuorateCommand::on_run(verb, &self.plan.run_id).with(ASSUME_DEAD, names);
-        if !silent.is_empty() {
-            let words =
-                format!("the host of {} does not answer; if it is lost for good: ", silent.join(", "));
-            return Some(Advice::offer(words, command(silent)));
-        }
-        let ExecutionError::Failed { step, .. } = stop else { return None };
-        let step = self
-            .plan
-            .find_step(step)
-            .filter(|step| is_recovery && matches!(step.phase, Phase::Start | Phase::Rejoin))?;
-        let member = self.plan.find_step_member(step).filter(|_| self.plan.members.len() > 1)?;
-        Some(Advice::offer(
-            format!("or stop {}, and go on without it: ", member.name),
-            command(std::slice::from_ref(&member.name)),
-        ))
-    }
-
-    fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
-        let may_start = self.way != RunMode::Rollback && !matches!(stop, ExecutionError::HarmfulStart { .. });
-        let kind = match stop {
-            ExecutionError::NoReturn { .. } => FailureKind::Refused,
-            _ => FailureKind::Resumable,
-        };
-        let ways = list_ways_on(self.plan, journal.lines(), may_start);
-        ways.into_iter().fold(Failure::new(kind, stop.to_string()), Failure::advise)
-    }
-
-    /// That of a step that renames old data while the new cluster serves.
-    fn find_command_after_start(&self, id: &str) -> Option<HostCommand> {
-        let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
-        let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
-        let line = self.plan.format_commands(step).into_iter().next()?;
-        Some(HostCommand { host: step.host.clone(), as_root: false, line })
-    }
-
-    /// That of a step that stops a server.
-    fn find_stop_command(&self, id: &str) -> Option<HostCommand> {
-        let step = self.plan.find_step(id)?;
-        let crate::plan::AnyOperation::StopService(stop) = &step.action else { return None };
-        let as_root = self.plan.uses_sudo_on(&step.host);
-        Some(HostCommand { host: step.host.clone(), as_root, line: stop.service.stop_command() })
-    }
-
-    /// Nothing is done of which there would be no record.
-    fn journal_write_failure(&self, error: JournalError) -> Failure {
-        if !matches!(error, JournalError::Io { .. }) {
-            return journal_failure(error);
-        }
-        let offer = |words: &str, verb| offer_on_run(words, verb, &self.plan.run_id);
-        let message = format!("{error}; quorate stops, because it cannot record the next step");
-        Failure::new(FailureKind::Resumable, message)
-            .advise(offer("free disk space, or repair the disk, then continue: ", "resume"))
-            .advise(offer("or roll back: ", "rollback"))
-    }
-
-    fn execution_failure(&self, stop: ExecutionError, journal: &mut Journal, context: &Context) -> Failure {
+    fn explain_stop(
+        &self,
+        stop: ExecutionError,
+        silent: &[String],
+        journal: &mut Journal,
+        context: &Context,
+    ) -> Failure {
         if let ExecutionError::Gate(GateError::TakenOver(_)) = stop {
             let status = crate::suggest::suggest_command("recover status", self.target, &[]);
             return Failure::refused(format!("{stop}; this process has stopped"))
                 .hint(format!("see its progress: `{status}`"));
         }
-        let is_locked_out = matches!(stop, ExecutionError::Gate(GateError::LockHeld(_)));
-        let untouched =
-            !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
-        if untouched
-            && !self.way.goes_back()
-            && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
-        {
-            // Nothing was done: this run is over, and the next plan begins afresh.
-            let over = journal.append(JournalRecord::RolledBack, context.now());
-            let failure = Failure::refused(format!("{stop}; nothing was changed"));
-            let needs_plan = over.is_ok() && self.plan.purpose.is_recovery();
-            return match () {
-                () if is_locked_out => failure.hint(WAIT_FOR_HOLDER),
-                () if needs_plan => failure.hint("make a new plan"),
-                () => failure,
-            };
-        }
-        if is_locked_out {
-            return Failure::refused(stop.to_string()).hint(WAIT_FOR_HOLDER);
-        }
-        if !self.plan.purpose.is_recovery()
-            && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
-        {
-            return self.upkeep_failure(&stop, journal);
-        }
-        let offer = |words: &str, verb| offer_on_run(words, verb, &self.plan.run_id);
-        match stop {
-            ExecutionError::Journal(error) => self.journal_write_failure(error),
-            ExecutionError::WentBack => Failure::refused(stop.to_string()),
-            ExecutionError::NoReturn { .. } if crate::plan::journal::is_over(journal.lines()) => {
-                Failure::refused(stop.to_string()).hint("the run is finished, and stays so")
-            }
-            ExecutionError::NoReturn { .. } => {
-                Failure::refused(stop.to_string()).advise(offer("continue instead: ", "resume"))
-            }
-            ExecutionError::Outdated { ref step, .. } => {
-                let failure = Failure::new(FailureKind::Resumable, stop.to_string())
-                    .advise(offer("roll back, which keeps the new data, and make a new plan: ", "rollback"));
-                match self.find_command_after_start(step) {
-                    Some(command) => failure.advise(Advice::offer("if clients have written to the new cluster too, copy what you need from the old data, run ", command).say(",").and(offer("and continue: ", "resume"))),
-                    None => failure,
-                }
-            }
-            ExecutionError::Regressed { ref step, .. }
-                if let Some(command) = self.find_stop_command(step) =>
-            {
-                Failure::new(FailureKind::Resumable, stop.to_string())
-                    .hint(
-                        "an old server runs again: what clients write to it is not in the recovered cluster",
-                    )
-                    .advise(
-                        Advice::offer("stop it with ", command)
-                            .say(",")
-                            .and(offer("and continue: ", "resume"))
-                            .say("; its data is kept aside"),
-                    )
-                    .advise(offer(
-                        "or roll back, if no client has written to the recovered cluster: ",
-                        "rollback",
-                    ))
-            }
-            ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop.to_string())
-                .advise(offer(
-                    "after the repair: ",
-                    if self.way == RunMode::Abandon { "resume" } else { "rollback" },
-                )),
-            other => {
-                let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
-                let next = if is_cancelled { "continue: " } else { "after the repair: " };
-                let failure = Failure::new(FailureKind::Resumable, other.to_string());
-                if self.way == RunMode::Rollback {
-                    return failure.advise(offer(next, "rollback"));
-                }
-                let failure = failure.advise(offer(next, "resume"));
-                let is_final = self.plan.steps.iter().any(|step| {
-                    matches!(step.undo, crate::plan::Undo::Impossible(_))
-                        && journal.step_progress(&step.id) == crate::plan::journal::StepProgress::Done
-                });
-                if is_final { failure } else { failure.advise(offer("or roll back: ", "rollback")) }
-            }
-        }
+        StoppedRun { plan: self.plan, way: self.way }.explain(stop, silent, journal, context.now())
     }
 }
 
@@ -380,15 +213,4 @@ async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, context: &Context) -
     }
     context.notify("stopping after this step; press Ctrl-C again to stop now");
     steps.await
-}
-
-pub(in crate::cli) fn journal_failure(error: JournalError) -> Failure {
-    match error {
-        JournalError::Busy
-        | JournalError::Damaged { .. }
-        | JournalError::Newer(_)
-        | JournalError::OtherPlan { .. } => Failure::refused(error.to_string()),
-        JournalError::Empty => Failure::usage(error.to_string()).hint("make a plan: `quorate recover run`"),
-        JournalError::Io { .. } => Failure::failed(error.to_string()),
-    }
 }

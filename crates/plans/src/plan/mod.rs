@@ -48,6 +48,7 @@ mod variants;
 pub(crate) mod vault_files;
 mod verified_snapshots;
 mod watch;
+pub mod ways_on;
 mod without_members;
 mod lost_hosts;
 mod held_members;
