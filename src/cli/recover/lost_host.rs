@@ -13,7 +13,7 @@ use crate::plan::journal::{self, JournalLine};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberPlan, Plan};
 use crate::recover::request::PlanPurpose;
-use crate::recover::successor::list_successors;
+use crate::recover::successor::{explain_missing_plan, list_successors};
 use crate::render;
 use crate::target::Target;
 use clap::{Args, FromArgMatches};
@@ -143,16 +143,7 @@ pub(super) fn replace_run(
             Err(failure) => drop(first_failure.get_or_insert((failure, options))),
         }
     }
-    let Some((refused, options)) = first_failure else {
-        return Err(Failure::failed("no new plan was made"));
-    };
-    let message = format!("run {} has ended, but there is no new plan: {}", whole.run_id, refused.message);
-    let failure = refused.list_advice().fold(Failure::new(refused.kind, message), |failure, mut advice| {
-        advice.add_to_repeats(&options);
-        failure.advise(advice)
-    });
-    let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
-    Err(if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) })
+    Err(explain_missing_plan(&whole.run_id, first_failure))
 }
 
 fn plan_successor(

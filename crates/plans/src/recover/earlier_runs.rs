@@ -123,24 +123,34 @@ pub async fn find_earlier_runs(
             found.push(UnfinishedRun { member: member.clone(), run, left, mark });
         }
     }
-    let over: BTreeSet<String> = (found.iter())
-        .filter(|one| one.left.is_over() || is_over(&one.run))
-        .map(|one| one.run.clone())
-        .collect();
-    let seen: BTreeSet<String> = found.iter().map(|one| one.run.clone()).collect();
-    let rolled_back =
-        found.iter().filter(|one| one.left.shows_rollback()).map(|one| one.run.clone()).collect();
-    let marks = found.iter().filter_map(|one| one.mark.as_ref());
-    let replaced = marks.map(|mark| (mark.new_cluster_id.clone(), mark.cluster_id.clone())).collect();
-    found.retain(|one| one.left.is_unfinished() && !over.contains(&one.run));
-    newer.retain(|one| found.iter().any(|unfinished| unfinished.run == one.run));
-    EarlierRuns {
-        unfinished: found,
-        over: over.into_iter().collect(),
-        seen: seen.into_iter().collect(),
-        rolled_back,
-        newer,
-        replaced,
+    EarlierRuns::from_leftovers(found, newer, is_over)
+}
+
+impl EarlierRuns {
+    pub(super) fn from_leftovers(
+        mut found: Vec<UnfinishedRun>,
+        mut newer: Vec<NewerRun>,
+        is_over: impl Fn(&str) -> bool,
+    ) -> EarlierRuns {
+        let over: BTreeSet<String> = (found.iter())
+            .filter(|one| one.left.is_over() || is_over(&one.run))
+            .map(|one| one.run.clone())
+            .collect();
+        let seen: BTreeSet<String> = found.iter().map(|one| one.run.clone()).collect();
+        let rolled_back =
+            found.iter().filter(|one| one.left.shows_rollback()).map(|one| one.run.clone()).collect();
+        let marks = found.iter().filter_map(|one| one.mark.as_ref());
+        let replaced = marks.map(|mark| (mark.new_cluster_id.clone(), mark.cluster_id.clone())).collect();
+        found.retain(|one| one.left.is_unfinished() && !over.contains(&one.run));
+        newer.retain(|one| found.iter().any(|unfinished| unfinished.run == one.run));
+        EarlierRuns {
+            unfinished: found,
+            over: over.into_iter().collect(),
+            seen: seen.into_iter().collect(),
+            rolled_back,
+            newer,
+            replaced,
+        }
     }
 }
 

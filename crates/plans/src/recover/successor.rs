@@ -1,6 +1,7 @@
 //! The options of the plan that takes the place of an abandoned recovery. Pure.
 
-use crate::advice::{ASSUME_DEAD, Repeat};
+use crate::advice::{ASSUME_DEAD, Advice, Repeat};
+use crate::failure::Failure;
 use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::{AnyCondition, AnyOperation, EtcdCondition, EtcdOperation, Phase, Plan, Step};
 use std::path::{Path, PathBuf};
@@ -38,6 +39,15 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
         (false, None) => options.insert(0, from_disks),
     }
     options
+}
+
+/// `first`: why the best successor was refused, and its options.
+pub fn explain_missing_plan(run: &str, first: Option<(Failure, Repeat)>) -> Failure {
+    let Some((mut failure, options)) = first else { return Failure::failed("no new plan was made") };
+    failure.message = format!("run {run} has ended, but there is no new plan: {}", failure.message);
+    failure.advice.iter_mut().for_each(|advice| advice.add_to_repeats(&options));
+    let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
+    if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) }
 }
 
 fn inherit(plan: &Plan, options: Repeat, names: &[&'static str]) -> Repeat {
