@@ -33,12 +33,8 @@ impl NarrowedRun {
         let (mut lost, mut newly_lost) = (journal::list_lost_members(lines), Vec::new());
         for name in given {
             let member = whole.members.iter().find(|member| member.name == *name || member.id == *name);
-            let is_used = |member: &MemberPlan| {
-                member.becomes != crate::plan::MemberOutcome::LeftOut
-                    || whole.steps.iter().any(|step| whole.find_step_member(step) == Some(member))
-            };
             match member {
-                Some(member) if lost.contains(&member.name) || !is_used(member) => {}
+                Some(member) if lost.contains(&member.name) || !whole.uses_member(member) => {}
                 Some(member) => {
                     lost.push(member.name.clone());
                     newly_lost.push(member.name.clone());

@@ -2,7 +2,7 @@
 
 use super::driver::{LiveDriver, QUERY_TIMEOUT, error_text};
 use super::operation::etcd::retry_until_ready;
-use super::{MemberOutcome, MemberPlan, Plan};
+use super::{MemberPlan, Plan};
 use crate::backend::membership::Membership;
 use crate::consent::Consent;
 use crate::facts::BackendKind;
@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 impl LiveDriver {
     /// The members of the plan whose hosts do not answer now.
     pub async fn find_silent_hosts(&self, plan: &Plan) -> Vec<String> {
-        let used = plan.members.iter().filter(|member| member.becomes != MemberOutcome::LeftOut);
+        let used = plan.members.iter().filter(|member| plan.uses_member(member));
         let looks = used.map(async |member| {
             let host = self.find_host(member.host.as_ref()?).ok()?;
             let answer = host.user_id(Deadline::after(QUERY_TIMEOUT)).await;

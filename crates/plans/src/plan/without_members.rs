@@ -35,6 +35,12 @@ impl Plan {
         self.members.iter().filter(is_named).filter(is_there).max_by_key(|member| member.name.len())
     }
 
+    /// A member that is left out can still be stopped by the run, or be the source of its data.
+    pub fn uses_member(&self, member: &MemberPlan) -> bool {
+        member.becomes != MemberOutcome::LeftOut
+            || self.steps.iter().any(|step| self.find_step_member(step) == Some(member))
+    }
+
     /// Its hash is that of the whole plan.
     #[must_use]
     pub fn without_members(&self, names: &[String]) -> Plan {
