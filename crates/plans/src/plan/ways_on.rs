@@ -51,7 +51,7 @@ impl StoppedRun<'_> {
         now: Timestamp,
     ) -> Failure {
         let way_out = self.offer_to_leave_out(&stop, silent);
-        let failure = self.execution_failure(stop, journal, now);
+        let failure = self.execution_failure(stop, !silent.is_empty(), journal, now);
         way_out.filter(|_| !journal::is_over(journal.lines())).into_iter().fold(failure, Failure::advise)
     }
 
@@ -116,11 +116,20 @@ impl StoppedRun<'_> {
             .advise(offer("or roll back: ", "rollback"))
     }
 
-    fn execution_failure(&self, stop: ExecutionError, journal: &mut Journal, now: Timestamp) -> Failure {
+    fn execution_failure(
+        &self,
+        stop: ExecutionError,
+        has_lost_host: bool,
+        journal: &mut Journal,
+        now: Timestamp,
+    ) -> Failure {
         let is_locked_out = matches!(stop, ExecutionError::Gate(GateError::LockHeld(_)));
         let untouched =
             !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
+        // A new plan would first be refused for the lost host. `resume --assume-dead` makes it at once, with the options of this run.
+        let awaits_statement = has_lost_host && self.plan.purpose.is_recovery();
         if untouched
+            && !awaits_statement
             && !self.way.goes_back()
             && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
         {
