@@ -16,7 +16,7 @@ mod consul;
 
 use crate::checks::way_out::RECOVER_FROM_SURVIVORS;
 use crate::facts::{
-    BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, Trouble,
+    BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, ServerActivity, Trouble,
     TroubleKind,
 };
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
@@ -146,12 +146,25 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     Outcome::from_problem(loss_without_cause(facts, quorum, &remedy))
 }
 
-/// For a quorum that is not lost.
+/// For a quorum that is not lost. Where the host of a stopped voter answers, it is less likely this machine that is cut off.
 fn judge_quorum(facts: &CommonFacts, quorum: Quorum) -> Outcome {
+    let is_stopped = |name: &String| {
+        let activity = facts.machines.get(name).and_then(|machine| machine.known()?.activity.known());
+        activity.is_some_and(|activity| *activity != ServerActivity::Running)
+    };
+    let has_only_disks =
+        facts.reachable_members().next().is_none() && facts.voters().any(|voter| is_stopped(&voter.name));
     match quorum.state {
         QuorumState::Unknown if has_only_new_hosts(facts) => {
             let message = "{why}, and no server runs at the addresses that are given now.";
             Outcome::from_problem(loss_problem(message, quorum).with_remedy(RESTORE_ONTO_NEW_HOSTS))
+        }
+        QuorumState::Unknown if has_only_disks => {
+            let why = format!(
+                "{}. If too many are lost for good: `quorate recover run` shows the plan and asks first",
+                quorum.why
+            );
+            Outcome::unknown(why, Severity::Critical)
         }
         QuorumState::Unknown => Outcome::unknown(quorum.why, Severity::Critical),
         _ => Outcome::Clear(vec![("serving", Value::from(quorum.serving)), ("voters", quorum.voters.into())]),

@@ -18,7 +18,8 @@ pub(super) const START_LOST_SERVERS: LossRemedy = loss_remedy!(
 /// A server that was restarted without a leader serves no snapshot.
 const COPY_DATA_FIRST: LossRemedy = loss_remedy!(
     "If a lost server can start on its own disk, start it: no data is lost. A server that answers has been restarted and \
-     cannot save a snapshot now: before you change anything else, stop it and copy its data directory."
+     cannot save a snapshot now: before you change anything else, stop it and copy its data directory. If too many are lost \
+     for good, leave that to `quorate recover run`, which shows the plan and asks first."
 );
 
 const MAJORITY_RUNS: LossRemedy = loss_remedy!(
@@ -27,7 +28,8 @@ const MAJORITY_RUNS: LossRemedy = loss_remedy!(
 );
 
 const FIND_OLD_DATA: &str = "Do not let them create a new cluster. First find the old data directories or a snapshot: the servers may have been \
-     started with another data_dir or an empty volume. If you deleted the data on purpose, do what the other findings say.";
+     started with another data_dir or an empty volume. If you deleted the data on purpose, do what the other findings say. If a \
+     stopped server still has its data: `quorate recover run` shows the plan and asks first.";
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
