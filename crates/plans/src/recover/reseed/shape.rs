@@ -62,6 +62,8 @@ impl<'a> ReseedChoice<'a> {
             return false;
         }
         match (source, self.common.backend) {
+            // The members of the backup are only fenced: the new servers do not list them.
+            (None, _) if situation.is_move_confirmed() => false,
             // The restored cluster consists of the servers that start.
             (None, BackendKind::Consul) => self.joiners.len() == self.voters,
             (None, BackendKind::Zookeeper) if self.is_set_up_smaller() => false,
