@@ -13,7 +13,7 @@ use crate::plan::journal::{self, JournalLine};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberPlan, Plan};
 use crate::recover::request::PlanPurpose;
-use crate::recover::successor::{explain_missing_plan, list_successors};
+use crate::recover::successor::{explain_missing_plan, list_successors, review_successor};
 use crate::render;
 use crate::target::Target;
 use clap::{Args, FromArgMatches};
@@ -126,7 +126,10 @@ pub(super) fn replace_run(
         .for_each(|(_, member)| member.host = None);
     let mut first_failure = None;
     for options in list_successors(whole, lines, Path::exists) {
-        match plan_successor(&options, &target, args, context) {
+        let review = |made: PlannedRecovery| {
+            Ok(PlannedRecovery { plan: review_successor(made.plan, whole, lines)?, ..made })
+        };
+        match plan_successor(&options, &target, args, context).and_then(review) {
             Ok(made) => {
                 context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
                 return execute_new_run(

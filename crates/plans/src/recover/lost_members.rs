@@ -12,15 +12,16 @@ use crate::service::ServiceState;
 use crate::site::Site;
 use crate::start::{ExpectedData, StartProblem};
 
+/// Stored plans are recognised by it: it must not change.
+pub(super) const STARTED_EMPTY: &str = "has started without its data";
+
 /// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
 pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) -> Vec<Statement> {
     let others =
         situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
         let says = match situation.given_up.contains(&name) {
-            true => format!(
-                "{name} has started without its data, and what it has now is set aside (--assume-dead)"
-            ),
+            true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
             false => format!("{name} is dead and will not start again (--assume-dead)"),
         };
         Statement { member: Some(name), says }

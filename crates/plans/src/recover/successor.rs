@@ -1,9 +1,14 @@
 //! The options of the plan that takes the place of an abandoned recovery. Pure.
 
+use super::lost_members::STARTED_EMPTY;
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
+use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::plan::journal::{self, JournalLine, StepProgress};
-use crate::plan::{AnyCondition, AnyOperation, EtcdCondition, EtcdOperation, Phase, Plan, Step};
+use crate::plan::{
+    AnyCondition, AnyOperation, DataLoss, EtcdCondition, EtcdOperation, MemberOutcome, MemberPlan, Phase,
+    Plan, Step,
+};
 use std::path::{Path, PathBuf};
 
 /// What the operator has confirmed about the cluster ends with the name of its option.
@@ -26,11 +31,18 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
     let is_done = |step: &&Step| {
         step.phase < Phase::Start && journal::step_progress(lines, &step.id) == StepProgress::Done
     };
-    let copy = plan.steps.iter().filter(is_done).find_map(|step| Some((step, find_copy(step)?)));
-    let files = given.into_iter().chain(copy.map(|(_, path)| path)).filter(|path| exists(path));
+    let done = || plan.steps.iter().filter(is_done);
+    let copy = done().find_map(|step| Some((step, find_copy(step)?.clone())));
+    let copy = copy.or_else(|| done().find_map(|step| Some((step, find_fetched_database(plan, step)?))));
+    let files = given.into_iter().chain(copy.as_ref().map(|(_, path)| path)).filter(|path| exists(path));
     let mut options: Vec<Repeat> = files.map(|path| from_file(path)).collect();
     let has_lost_source = copy.is_some_and(|(step, _)| plan.reads_members(step, &lost));
     match (journal::keeps_new_data(lines), given) {
+        _ if has_only_given_up_disks(plan, lines) => {
+            options.extend(options.is_empty().then(|| from_file(Path::new("FILE"))));
+            // They may still serve, and the operator has already given their data up.
+            options.push(options[0].clone().and_switch("--replace-data"));
+        }
         (true, _) => options.insert(0, from_disks),
         // The disks have what the operator has given up.
         (false, Some(_)) if options.is_empty() => options.push(from_file(Path::new("FILE"))),
@@ -48,6 +60,70 @@ pub fn explain_missing_plan(run: &str, first: Option<(Failure, Repeat)>) -> Fail
     failure.advice.iter_mut().for_each(|advice| advice.add_to_repeats(&options));
     let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
     if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) }
+}
+
+/// Members that had begun again have sound files of another history, which a planner would take for the cluster's.
+fn has_only_given_up_disks(plan: &Plan, lines: &[JournalLine]) -> bool {
+    let lost = journal::list_lost_members(lines);
+    let mut left = plan
+        .members
+        .iter()
+        .filter(|member| plan.uses_member(member) && !lost.contains(&member.name))
+        .peekable();
+    left.peek().is_some() && left.all(|member| has_given_up_disk(member, plan, lines))
+}
+
+fn has_given_up_disk(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool {
+    let mut own = plan.statements.iter().filter(|one| one.member.as_ref() == Some(&member.name));
+    own.any(|one| one.says.contains(STARTED_EMPTY))
+        && !(journal::keeps_new_data(lines) && was_started(member, plan, lines))
+}
+
+fn was_started(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool {
+    plan.steps.iter().any(|step| {
+        step.action.operation().starts_server()
+            && plan.find_step_member(step) == Some(member)
+            && journal::step_progress(lines, &step.id) != StepProgress::NotStarted
+    })
+}
+
+/// Applies what only the abandoned run knows. `old` is its plan.
+pub fn review_successor(plan: Plan, old: &Plan, lines: &[JournalLine]) -> Result<Plan, Failure> {
+    let copies = plan.steps.iter().filter(|step| step.phase < Phase::Start && find_copy(step).is_some());
+    let mut sources = copies.filter_map(|step| {
+        old.members
+            .iter()
+            .find(|member| plan.find_step_member(step).is_some_and(|source| source.name == member.name))
+    });
+    match sources.find(|member| has_given_up_disk(member, old, lines)) {
+        Some(member) => {
+            Err(Failure::refused(format!("only {} has data, and it {STARTED_EMPTY}", member.name))
+                .advise(Advice::offer("use a backup: ", Repeat::with("--snapshot", ["FILE"]))))
+        }
+        None => Ok(add_loss_of_run(plan, old, lines)),
+    }
+}
+
+/// The disks that are left do not show that a lost member has served by itself.
+fn add_loss_of_run(mut plan: Plan, old: &Plan, lines: &[JournalLine]) -> Plan {
+    let lost = journal::list_lost_members(lines);
+    let first = old.members.iter().find(|member| {
+        matches!(member.becomes, MemberOutcome::Seed | MemberOutcome::Alone)
+            && lost.contains(&member.name)
+            && was_started(member, old, lines)
+    });
+    let (Some(first), Some(DataLoss::Lossless { .. })) = (first, &plan.loss) else { return plan };
+    let why =
+        format!("run {} had started {}. Writes that only this member has are lost.", old.run_id, first.name);
+    plan.loss = Some(DataLoss::AtRisk { why, entries: Vec::new() });
+    plan.with_hash()
+}
+
+/// Of an etcd member whose host was lost before a snapshot was made of its files.
+fn find_fetched_database(plan: &Plan, step: &Step) -> Option<PathBuf> {
+    let AnyOperation::FetchTree(fetch) = &step.action else { return None };
+    (plan.backend == BackendKind::Etcd.name() && fetch.to.ends_with("member"))
+        .then(|| fetch.to.join("snap/db"))
 }
 
 fn inherit(plan: &Plan, options: Repeat, names: &[&'static str]) -> Repeat {
@@ -79,4 +155,37 @@ fn find_copy(step: &Step) -> Option<&PathBuf> {
             _ => None,
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::journal::JournalRecord;
+    use crate::recover::testing::SampleLayout;
+
+    /// After the snapshot of n1 was saved.
+    fn list_commands(lost: &str, has_snapshot: bool) -> Vec<String> {
+        let plan = SampleLayout::Whole.plan();
+        let step =
+            plan.steps.iter().find(|step| step.id.ends_with("-snapshot-n1")).expect("a snapshot").id.clone();
+        let records = [
+            JournalRecord::Done { step, already: false, took_ms: 0 },
+            JournalRecord::AssumedDead { members: vec![lost.to_owned()] },
+        ];
+        let lines =
+            records.map(|record| JournalLine { seq: 0, time: plan.made_at, prev: String::new(), record });
+        list_successors(&plan, &lines, |_| has_snapshot)
+            .iter()
+            .map(|options| options.to_command().to_line())
+            .collect()
+    }
+
+    #[test]
+    fn the_copy_of_the_run_comes_first_only_if_its_source_is_lost() {
+        let from_disks = |lost: &str| format!("quorate recover run --assume-dead={lost}");
+        let from_copy = |lost: &str| from_disks(lost) + " --snapshot=/state/r1/evidence/before.db";
+        assert_eq!(list_commands("n1", true), [from_copy("n1"), from_disks("n1")]);
+        assert_eq!(list_commands("n2", true), [from_disks("n2"), from_copy("n2")]);
+        assert_eq!(list_commands("n1", false), [from_disks("n1")]);
+    }
 }

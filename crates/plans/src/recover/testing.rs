@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 
 /// What of the members' directories can get another name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum SampleLayout {
+pub(crate) enum SampleLayout {
     /// The data directories.
     Whole,
     /// What is in them: they are mount points, and so are the directories of the logs.
@@ -37,7 +37,7 @@ impl SampleLayout {
         situation
     }
 
-    pub(super) fn plan(self) -> Plan {
+    pub(crate) fn plan(self) -> Plan {
         etcd::plan_recovery(&self.situation()).expect("a plan")
     }
 
@@ -65,6 +65,7 @@ impl SampleLayout {
             stalled: BTreeSet::new(),
             leaders: BTreeSet::new(),
             next_winner: 0,
+            listed_quorums: None,
         }
     }
 
