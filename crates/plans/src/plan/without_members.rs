@@ -6,8 +6,8 @@
 
 use super::run_files::{data_names, run_path};
 use super::{
-    AnyCondition, EtcdCondition, LOCAL_HOST, MemberOutcome, MemberPlan, Phase, Plan, Resource, Statement,
-    Step, Undo, WriteFile,
+    AnyCondition, AnyOperation, EtcdCondition, LOCAL_HOST, MemberOutcome, MemberPlan, Phase, Plan, Resource,
+    Statement, Step, Undo, WriteFile,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -20,6 +20,8 @@ struct LostMembers<'a> {
     hosts: Vec<&'a str>,
     /// Client URL of the member that is asked in their place.
     substitute: Option<&'a String>,
+    /// Whether the others may get their data from one of them, and the run keeps no copy of it on this machine.
+    has_source: bool,
 }
 
 impl Plan {
@@ -112,7 +114,18 @@ impl<'a> LostMembers<'a> {
         let serving = others.iter().filter(|member| member.becomes != MemberOutcome::LeftOut);
         let substitute =
             serving.min_by_key(|member| find_start(member)).and_then(|member| member.urls.first());
-        LostMembers { members, hosts, substitute }
+        let is_source = |member: &&MemberPlan| {
+            matches!(member.becomes, MemberOutcome::Unchanged | MemberOutcome::Restarts)
+        };
+        let keeps_copy = plan
+            .steps
+            .iter()
+            .any(|step| matches!(&step.action, AnyOperation::SaveBackup(save) if !save.complete));
+        let has_source = plan.purpose.is_recovery()
+            && plan.keeps_cluster()
+            && !keeps_copy
+            && members.iter().any(is_source);
+        LostMembers { members, hosts, substitute, has_source }
     }
 
     fn narrow_step(&self, step: &Step) -> Option<Step> {
@@ -125,8 +138,9 @@ impl<'a> LostMembers<'a> {
             .members
             .iter()
             .any(|member| matches!(member.becomes, MemberOutcome::Seed | MemberOutcome::Alone));
+        let may_have_only_copy = has_lost_first && step.phase == Phase::Rejoin || self.has_source;
         let undo = match &step.undo {
-            _ if has_lost_first && step.phase == Phase::Rejoin && step.action.operation().starts_server() => {
+            _ if may_have_only_copy && step.action.operation().starts_server() => {
                 Undo::Impossible("this member may have the only copy of what clients have written".to_owned())
             }
             Undo::By { action, pre, effect } => match self.narrow(action) {
@@ -207,5 +221,35 @@ impl<'a> LostMembers<'a> {
         self.hosts.contains(&host)
             || here
                 .any(|member| member.data_dir.as_ref().zip(path).is_some_and(|(dir, path)| is_own(dir, path)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::recover::testing::SampleLayout;
+
+    #[test]
+    fn a_lost_joiner_leaves_no_step_and_no_address() {
+        let whole = SampleLayout::Whole.plan();
+        let plan = whole.without_members(&["n3".to_owned()]);
+        let steps = serde_json::to_string(
+            &plan.steps.iter().map(|step| (&step.action, &step.pre, &step.effect)).collect::<Vec<_>>(),
+        );
+        let steps = steps.expect("steps are stored");
+        assert!(!steps.contains("/data/n3") && steps.contains("/data/n2"));
+        assert!(
+            steps.contains(r#""endpoints":["http://n1:2379","http://n2:2379"]"#)
+                && steps.contains(r#""voters":2"#)
+        );
+        assert_eq!((plan.members[2].becomes, &plan.hash), (MemberOutcome::LeftOut, &whole.hash));
+        assert!(whole.uses_member(&whole.members[2]) && !plan.uses_member(&plan.members[2]));
+    }
+
+    #[test]
+    fn without_the_first_member_a_joiner_that_has_started_stays() {
+        let plan = SampleLayout::Whole.plan().without_members(&["n1".to_owned()]);
+        let start = plan.steps.iter().find(|step| step.id.ends_with("-start-n2")).expect("a start");
+        assert!(matches!(start.undo, Undo::Impossible(_)));
     }
 }
