@@ -51,6 +51,8 @@ impl Situation {
     /// Gives the old members their names in the config file, and shows as stopped those that cannot take part in a quorum.
     pub(super) fn find_destination(&self, old: &mut CommonFacts) -> Destination {
         self.adopt_declared_names(old);
+        // Servers that wait for a first leader are stopped first, and the hosts show more of the others than they do.
+        old.forming.take_if(|forming| !self.given_up.is_empty() && forming.unjoined.is_empty());
         let mut destination = Destination::default();
         let listed = old.members.iter().map(|member| (&member.name, Some(member)));
         let new = self.sites.keys().filter(|name| old.members.iter().all(|member| member.name != **name));

@@ -1,1 +1,68 @@
+use super::*;
+use crate::facts::Observed;
+use crate::recover::testing::sample_situation;
 
+fn find_destination(situation: &Situation) -> Destination {
+    situation.find_destination(&mut situation.facts.common.clone())
+}
+
+fn list_names(destination: &Destination) -> Vec<&str> {
+    destination.places.iter().map(|place| place.member.name.as_str()).collect()
+}
+
+/// With the files of n2, if it has any.
+fn declare_n4(situation: &mut Situation, has_data: bool) {
+    let mut site = situation.sites["n2"].clone();
+    site.addresses.declared_peer = Some("http://n4:2380".into());
+    if !has_data {
+        site.disk = Observed::Known(None);
+    }
+    situation.sites.insert("n4".into(), site);
+}
+
+#[test]
+fn members_stay_in_their_places_unless_their_hosts_are_silent() {
+    let mut situation = sample_situation();
+    situation.sites.get_mut("n3").expect("a site").running = Observed::unknown("no route");
+    let destination = find_destination(&situation);
+    assert_eq!((list_names(&destination), destination.is_reshaped()), (vec!["n1", "n2"], false));
+}
+
+#[test]
+fn a_declared_address_moves_a_member() {
+    let mut situation = sample_situation();
+    situation.sites.get_mut("n2").expect("a site").addresses.declared_peer = Some("http://m2:2380".into());
+    assert_eq!(find_destination(&situation).describe(), ["n2 moves from http://n2:2380 to http://m2:2380."]);
+}
+
+#[test]
+fn a_new_host_is_used_if_it_is_empty_or_named() {
+    for (has_data, is_named, is_used) in [(false, false, true), (true, false, false), (true, true, true)] {
+        let mut situation = sample_situation();
+        declare_n4(&mut situation, has_data);
+        situation.assumed_dead.extend(is_named.then(|| "n4".to_owned()));
+        assert_eq!(
+            find_destination(&situation).list_new().count(),
+            usize::from(is_used),
+            "{has_data} {is_named}"
+        );
+    }
+}
+
+#[test]
+fn an_old_member_whose_name_an_empty_host_has_taken_must_be_called_dead() {
+    let mut situation = sample_situation();
+    let site = situation.sites.get_mut("n2").expect("a site");
+    (site.addresses.declared_peer, site.disk) = (Some("http://m2:2380".into()), Observed::Known(None));
+    assert_eq!(find_destination(&situation).check(&situation).expect_err("n2 may run").unproven, ["n2"]);
+    situation.assumed_dead.push("n2".into());
+    assert_eq!(find_destination(&situation).check(&situation), Ok(()));
+}
+
+#[test]
+fn full_disks_are_left_out_unless_all_are_full() {
+    let mut situation = sample_situation();
+    situation.sites.get_mut("n1").expect("a site").free = Observed::Known(0);
+    assert_eq!(find_destination(&situation).leave_out_full(&situation, 1 << 30), ["n1"]);
+    assert!(find_destination(&situation).leave_out_full(&situation, 1 << 50).is_empty());
+}
