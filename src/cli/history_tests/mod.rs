@@ -9,6 +9,7 @@ mod seen;
 
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, OpenRun};
+use crate::plan::dice::Dice;
 use crate::plan::executor::{Executor, StepEvent};
 use crate::plan::journal::{self, Journal, JournalLine, JournalRecord, MemoryStorage};
 use crate::plan::{Plan, Purpose, list_held_members};
@@ -62,7 +63,7 @@ struct World {
     cluster: RefCell<Cluster>,
     runs: RefCell<Vec<Run>>,
     known: Rc<Known>,
-    dice: Cell<u64>,
+    dice: RefCell<Dice>,
     /// After one of so many steps, something happens. 0: nothing does any more.
     calm: Cell<usize>,
     /// With two, no rule could keep every write.
@@ -71,12 +72,8 @@ struct World {
 }
 
 impl World {
-    /// SplitMix64.
     fn below(&self, limit: usize) -> usize {
-        self.dice.set(self.dice.get().wrapping_add(0x9e37_79b9_7f4a_7c15));
-        let mixed = (self.dice.get() ^ self.dice.get() >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((mixed ^ mixed >> 31) % limit as u64) as usize
+        self.dice.borrow_mut().below(limit)
     }
 
     fn happens(&self) -> bool {
@@ -320,7 +317,7 @@ fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, Str
         cluster: RefCell::new(Cluster::new(backend, if seed % 8 == 7 { 5 } else { 3 })),
         runs: RefCell::default(),
         known: known.clone(),
-        dice: Cell::new(seed),
+        dice: RefCell::new(Dice(seed)),
         calm: Cell::new([2, 4, 10][seed as usize % 3]),
         has_lost_disk: Cell::new(false),
         story: RefCell::default(),

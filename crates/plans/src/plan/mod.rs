@@ -11,6 +11,8 @@ pub(crate) mod condition;
 mod command_lines;
 mod container_ref;
 mod copies;
+#[doc(hidden)]
+pub mod dice;
 pub mod driver;
 pub mod executor;
 mod hand_over;

@@ -1,6 +1,7 @@
 //! A model of hosts and of a cluster, on which plans are carried out in tests, with requests and answers that get lost.
 
 pub(crate) mod replication;
+pub(crate) mod voter_lists;
 
 use super::executor::{CheckResult, Driver};
 pub(crate) use super::journal::MemoryStorage;
@@ -87,6 +88,8 @@ pub struct ModelState {
     pub(crate) leaders: BTreeSet<PathBuf>,
     /// Chooses among the servers that can win the next election.
     pub(crate) next_winner: usize,
+    /// The followers of each leader, where every server elects by its own list of voters. `None`: by `voters` and `listed`.
+    pub(crate) listed_quorums: Option<Vec<Vec<PathBuf>>>,
 }
 
 impl ModelState {
@@ -187,7 +190,7 @@ impl ModelState {
         join_part(&find_data_dir(url), &self.part)
     }
 
-    fn simulate(&mut self, action: &AnyOperation) -> Result<(), String> {
+    pub(crate) fn simulate(&mut self, action: &AnyOperation) -> Result<(), String> {
         let resources = action.operation().resources();
         let asked = resources.iter().filter_map(|resource| match resource {
             Resource::Member(url) => Some(self.stalled.contains(&find_data_dir(url))),
@@ -196,7 +199,10 @@ impl ModelState {
         if asked.reduce(|one, other| one && other) == Some(true) {
             return Err("no answer".into());
         }
-        let done = action.operation().simulate(self);
+        let done = match self.listed_quorums {
+            Some(_) => self.simulate_with_lists(action),
+            None => action.operation().simulate(self),
+        };
         self.settle();
         done
     }
@@ -206,7 +212,7 @@ impl ModelState {
     }
 }
 
-fn find_data_dir(url: &str) -> PathBuf {
+pub(crate) fn find_data_dir(url: &str) -> PathBuf {
     Path::new("/data").join(url.trim_start_matches("http://").split(':').next().unwrap_or_default())
 }
 

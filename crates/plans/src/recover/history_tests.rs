@@ -1,8 +1,9 @@
 //! Generated histories on the model: between any two steps an old server returns or stalls, a client writes, another operator
 //! recovers the cluster, or an answer is unknown. No acknowledged write is lost beyond what the plan stated, or the run stops.
 
-use super::testing::scenario::{Dice, Fate, ModelMember, Scenario, build_scenario};
+use super::testing::scenario::{Fate, ModelMember, Scenario, build_scenario};
 use crate::facts::BackendKind;
+use crate::plan::dice::Dice;
 use crate::plan::executor::{ExecutionError, Executor, StepEvent};
 use crate::plan::journal::Journal;
 use crate::plan::model::replication::Replica;

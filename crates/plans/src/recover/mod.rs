@@ -41,7 +41,9 @@ mod interruption_tests;
 #[cfg(test)]
 mod takeover_tests;
 #[cfg(test)]
-mod testing;
+pub(crate) mod testing;
+#[cfg(test)]
+mod way_out_tests;
 mod token_risk;
 pub mod trial;
 

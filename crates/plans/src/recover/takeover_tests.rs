@@ -1,8 +1,9 @@
 //! The plans of each system, as a second machine adopts them from a copy that anyone may have changed.
 
-use super::testing::scenario::{Dice, build_scenario};
+use super::testing::scenario::build_scenario;
 use crate::backend::upkeep_mark::MarkHolder;
 use crate::facts::BackendKind;
+use crate::plan::dice::Dice;
 use crate::plan::shared::{Entry, StoredRun, redact_plan, visit_fields};
 use crate::plan::{LOCAL_HOST, Plan, Resource, Undo};
 use crate::service::ServiceManager;

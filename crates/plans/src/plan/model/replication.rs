@@ -98,6 +98,9 @@ impl ModelState {
 
     /// The paths of the replicas that follow each leader.
     pub(crate) fn list_quorums(&self) -> Vec<Vec<PathBuf>> {
+        if let Some(quorums) = &self.listed_quorums {
+            return quorums.clone();
+        }
         let mut groups = self.list_groups();
         groups.retain(|group| group.iter().any(|path| self.leaders.contains(path)));
         groups
@@ -129,6 +132,9 @@ impl ModelState {
     pub(crate) fn settle(&mut self) {
         let running = &self.running;
         self.stalled.retain(|dir| running.contains(dir));
+        if self.listed_quorums.is_some() {
+            return self.elect_by_lists();
+        }
         let old_leaders = std::mem::take(&mut self.leaders);
         for group in self.list_groups() {
             let term = group.iter().map(|path| self.replicas[path].term).max().unwrap_or_default();

@@ -5,6 +5,7 @@ use crate::facts::{
     BackendKind, ConsulFacts, ConsulMember, GossipServer, Member, NativeFacts, Observed, RaftStats,
     VaultFacts, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
 };
+use crate::plan::dice::Dice;
 use crate::plan::model::replication::{Entry, Replica, ZOO_CFG};
 use crate::plan::model::{ModelState, OLD_CLUSTER};
 use crate::plan::{Ownership, Plan, SeenCopy};
@@ -16,22 +17,6 @@ use std::path::{Path, PathBuf};
 
 /// The term of writes that the lost servers made among themselves, after many elections.
 const LATE_TERM: u64 = 22;
-
-/// SplitMix64: the same seed gives the same history on every machine.
-pub(in crate::recover) struct Dice(pub(in crate::recover) u64);
-
-impl Dice {
-    pub(in crate::recover) fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((mixed ^ mixed >> 31) % limit as u64) as usize
-    }
-
-    pub(in crate::recover) fn one_in(&mut self, count: usize) -> bool {
-        self.below(count) == 0
-    }
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::recover) enum Fate {

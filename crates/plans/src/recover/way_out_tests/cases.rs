@@ -1,0 +1,119 @@
+//! Single emergencies in which the generated histories have found a fault, with one host lost at every moment.
+
+use super::emergency::Emergency;
+use super::world::World;
+use super::{Ending, History, play};
+use crate::facts::BackendKind;
+use crate::plan::DataLoss;
+use crate::plan::dice::Dice;
+
+/// The first of its kind that fits.
+fn find_world(backend: BackendKind, emergency: Emergency, fits: fn(&World) -> bool) -> impl Fn() -> World {
+    let seed = (0..200).find(|seed| fits(&emergency.build(backend, Dice(*seed)))).expect("such an emergency");
+    move || emergency.build(backend, Dice(seed))
+}
+
+fn has_three_members(world: &World) -> bool {
+    world.declared.len() == 3
+}
+
+/// The first host is lost before the first action, and after each in turn.
+fn lose_first_host(build: impl Fn() -> World) -> Vec<History> {
+    let actions = play(0, build(), |_| {}).quorate.world.actions;
+    let histories = std::iter::once(0)
+        .chain((1..actions).step_by(2))
+        .map(|at| play(0, World { coming_loss: Some((at, 0)), ..build() }, |_| {}));
+    let histories: Vec<History> = histories.collect();
+    for history in &histories {
+        let story = &history.quorate.world.story;
+        assert!(!matches!(history.ending, Ending::Fault(_)), "{:?}\n{}", history.ending, story.join("\n"));
+    }
+    histories
+}
+
+fn count_lines(histories: &[History], part: &str) -> usize {
+    let served = histories.iter().filter(|history| matches!(history.ending, Ending::Serves(_)));
+    served.flat_map(|history| &history.quorate.world.story).filter(|line| line.contains(part)).count()
+}
+
+#[test]
+fn a_lost_source_with_a_full_disk_is_named_and_its_fetched_files_are_used() {
+    let is_stopped = |world: &World| has_three_members(world) && !world.runs("n1");
+    let histories = lose_first_host(find_world(BackendKind::Etcd, Emergency::FullDisk, is_stopped));
+    assert!(
+        count_lines(&histories, "tries recover run --assume-dead=n1 --snapshot=/state/r1/evidence/before.db")
+            > 0
+    );
+    assert_eq!(count_lines(&histories, "--snapshot=/state/r1/evidence/data-n1/member/snap/db"), 1);
+}
+
+#[test]
+fn a_host_that_is_lost_before_the_first_change_takes_no_further_command() {
+    let histories = lose_first_host(find_world(BackendKind::Vault, Emergency::Staging, |_| true));
+    assert_eq!(histories[0].ending, Ending::Serves(4));
+}
+
+#[test]
+fn members_that_began_again_are_never_the_source_of_a_successor() {
+    for backend in [BackendKind::Etcd, BackendKind::Zookeeper] {
+        let histories = lose_first_host(find_world(backend, Emergency::RestartedEmpty, |_| true));
+        assert_eq!(histories[0].ending, Ending::Hopeless);
+        assert_eq!(histories[0].quorate.journals.len(), 1, "no second plan");
+    }
+}
+
+#[test]
+fn a_successor_states_that_writes_to_the_lost_first_member_are_lost() {
+    let is_first =
+        |world: &World| has_three_members(world) && world.find_replica("n1") == world.find_replica("n2");
+    let histories = lose_first_host(find_world(BackendKind::Etcd, Emergency::NewAddresses, is_first));
+    let mut losses =
+        histories.iter().filter_map(|history| history.quorate.journals.get(1)?.plan()?.loss.clone());
+    let why = "run r1 had started n1. Writes that only this member has are lost.".to_owned();
+    assert!(losses.any(|loss| loss == DataLoss::AtRisk { why: why.clone(), entries: Vec::new() }));
+}
+
+#[test]
+fn the_copy_of_a_run_goes_before_a_disk_with_less() {
+    let is_ahead = |world: &World| {
+        let end = |name| world.find_replica(name).map(|replica| replica.position());
+        end("n2").is_some() && end("n1") > end("n2")
+    };
+    let histories = lose_first_host(find_world(BackendKind::Zookeeper, Emergency::OnlyDisks, is_ahead));
+    assert!(count_lines(&histories, "everything that was written after the snapshot") > 0);
+}
+
+#[test]
+fn a_joiner_keeps_the_only_copy() {
+    let has_one_joiner =
+        |world: &World| has_three_members(world) && world.lost.len() == 1 && world.starts.contains_key("n1");
+    let histories = lose_first_host(find_world(BackendKind::Consul, Emergency::Survivors, has_one_joiner));
+    assert!(count_lines(&histories, "plan r2") > 0);
+}
+
+#[test]
+fn the_backup_of_one_zookeeper_server_goes_onto_three() {
+    let had_one = |world: &World| {
+        world.remembered.is_none()
+            && world.list_sound_copies().all(|copy| copy.voters.iter().flatten().count() == 1)
+    };
+    let world = find_world(BackendKind::Zookeeper, Emergency::NewHosts, had_one)();
+    assert_eq!(play(0, world, |_| {}).ending, Ending::Serves(3));
+}
+
+#[test]
+fn check_leads_to_a_recovery_from_one_stopped_server() {
+    for backend in BackendKind::ALL {
+        let world = find_world(backend, Emergency::OnlyDisks, |world| {
+            has_three_members(world) && world.lost.len() == 2
+        })();
+        assert_eq!(play(0, world, |_| {}).ending, Ending::Serves(3), "{backend:?}");
+    }
+}
+
+#[test]
+fn empty_consul_servers_do_not_hide_that_the_quorum_is_lost() {
+    let is_forming = |world: &World| !world.runs("n1") && world.state.list_quorums().is_empty();
+    let world = find_world(BackendKind::Consul, Emergency::RestartedEmpty, is_forming)();
+    assert_eq!(play(0, World { coming_loss: Some((0, 1)), ..world }, |_| {}).ending, Ending::Serves(3));
+}

@@ -1,0 +1,178 @@
+//! Generated emergencies, and an operator who only types what quorate prints. Any one host can be lost at any step, and may return
+//! at the end. While one sound copy and one host exist, the cluster serves within four commands. No refusal is repeated, there is
+//! never a second cluster, and nothing is lost beyond what a plan has stated.
+#![allow(clippy::print_stdout, reason = "how the histories have ended")]
+
+mod cases;
+mod commands;
+mod driver;
+mod emergency;
+mod facts;
+mod known;
+mod operator;
+mod situation;
+mod world;
+
+use crate::facts::BackendKind;
+use crate::plan::Plan;
+use crate::plan::dice::Dice;
+use commands::Quorate;
+use emergency::Emergency;
+use known::KnownFault;
+use std::collections::BTreeMap;
+use world::World;
+
+/// The first history of each emergency loses no host, and shows how long its run is.
+const HISTORIES_PER_EMERGENCY: u64 = 10;
+/// For each system: every emergency once.
+const SAMPLE: u64 = HISTORIES_PER_EMERGENCY * Emergency::ALL.len() as u64;
+/// Of the histories of one system.
+const MOST_KNOWN_PERCENT: u64 = 8;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Ending {
+    /// After so many commands.
+    Serves(usize),
+    /// No sound copy or no host is left.
+    Hopeless,
+    Fault(&'static str),
+    Known(KnownFault),
+}
+
+struct History {
+    seed: u64,
+    ending: Ending,
+    quorate: Quorate,
+}
+
+fn judge(quorate: &mut Quorate) -> Ending {
+    let followed = operator::follow_advice(quorate);
+    let world = &mut quorate.world;
+    world.watch_for_harm();
+    let commands = match (world.harm, followed) {
+        (Some(harm), _) => return Ending::Fault(harm),
+        _ if !world.can_recover() => return Ending::Hopeless,
+        (None, Err(fault)) => return Ending::Fault(fault),
+        (None, Ok(commands)) => commands,
+    };
+    let before = find_fault(world);
+    if before.is_none() && world.dice.one_in(2) {
+        world.return_host();
+    }
+    before.or_else(|| find_fault(world)).map_or(Ending::Serves(commands), Ending::Fault)
+}
+
+fn find_fault(world: &World) -> Option<&'static str> {
+    let Some(quorum) = world.find_serving() else {
+        return Some("the last command succeeds, and no cluster serves");
+    };
+    let kept = world.state.replicas[&quorum[0]].writes().collect();
+    match () {
+        () if world.harm.is_some() => world.harm,
+        () if !world.promised.is_subset(&kept) => Some("more is lost than was stated"),
+        () if !world.passed_over.is_subset(&kept) => Some("a copy with more data is passed over"),
+        () => None,
+    }
+}
+
+fn play_all(backend: BackendKind, count: u64, change_plan: fn(&mut Plan)) -> impl Iterator<Item = History> {
+    let mut actions = 0;
+    (0..count).map(move |seed| {
+        let number = seed / HISTORIES_PER_EMERGENCY;
+        let mut world = Emergency::ALL[number as usize % Emergency::ALL.len()].build(backend, Dice(!number));
+        world.dice = Dice(seed);
+        let is_calm = seed % HISTORIES_PER_EMERGENCY == 0;
+        world.coming_loss = (!is_calm).then(|| (world.dice.below(actions.max(1)), world.dice.below(60)));
+        let history = play(seed, world, change_plan);
+        if is_calm {
+            actions = history.quorate.world.actions;
+        }
+        history
+    })
+}
+
+fn play(seed: u64, world: World, change_plan: fn(&mut Plan)) -> History {
+    let mut quorate = Quorate { world, journals: Vec::new(), change_plan };
+    let ending = match judge(&mut quorate) {
+        Ending::Fault(fault) => {
+            known::recognise_fault(fault, &quorate).map_or(Ending::Fault(fault), Ending::Known)
+        }
+        ending => ending,
+    };
+    History { seed, ending, quorate }
+}
+
+fn assert_operator_arrives(backend: BackendKind, count: u64) {
+    let mut counts = BTreeMap::<Ending, u64>::new();
+    let mut stories = BTreeMap::<(Ending, Emergency), Vec<String>>::new();
+    for History { seed, ending, quorate } in play_all(backend, count, |_| {}) {
+        *counts.entry(ending).or_default() += 1;
+        if matches!(ending, Ending::Fault(_)) {
+            let World { emergency, story, .. } = quorate.world;
+            let told = format!("## {backend:?} {emergency:?}, seed {seed}: {ending:?}\n{}", story.join("\n"));
+            stories.entry((ending, emergency)).or_default().push(told);
+        }
+    }
+    println!("{backend:?}: {counts:?}");
+    let shortest = stories.into_values().filter_map(|all| all.into_iter().min_by_key(String::len));
+    let shortest: Vec<String> = shortest.collect();
+    assert!(shortest.is_empty(), "the shortest history of each kind:\n{}", shortest.join("\n\n"));
+    let sum = |wanted: fn(&Ending) -> bool| {
+        counts.iter().filter(|(ending, _)| wanted(ending)).map(|(_, found)| found).sum::<u64>()
+    };
+    assert!(
+        sum(|ending| matches!(ending, Ending::Known(_))) * 100 <= count * MOST_KNOWN_PERCENT,
+        "{counts:?}"
+    );
+    assert!(
+        sum(|ending| matches!(ending, Ending::Serves(_))) * 4 >= count * 3,
+        "too few histories prove anything: {counts:?}"
+    );
+}
+
+/// As if a plan did not say whose steps they are: then no run can go on without a lost host.
+fn remove_members(plan: &mut Plan) {
+    plan.members.clear();
+}
+
+#[test]
+fn the_operator_finds_a_dead_end_if_no_run_can_do_without_a_host() {
+    for backend in BackendKind::ALL {
+        let mut endings = play_all(backend, SAMPLE, remove_members).map(|history| history.ending);
+        assert!(endings.any(|ending| ending == Ending::Fault("a refusal is repeated")), "{backend:?}");
+    }
+}
+
+/// A test for each system, so that they run side by side.
+macro_rules! test_each_system {
+    ($count:expr) => {
+        #[test]
+        fn the_operator_of_etcd_arrives() {
+            assert_operator_arrives(BackendKind::Etcd, $count);
+        }
+
+        #[test]
+        fn the_operator_of_zookeeper_arrives() {
+            assert_operator_arrives(BackendKind::Zookeeper, $count);
+        }
+
+        #[test]
+        fn the_operator_of_consul_arrives() {
+            assert_operator_arrives(BackendKind::Consul, $count);
+        }
+
+        #[test]
+        fn the_operator_of_vault_arrives() {
+            assert_operator_arrives(BackendKind::Vault, $count);
+        }
+    };
+}
+
+test_each_system!(SAMPLE);
+
+#[cfg(feature = "slow")]
+mod matrix {
+    use super::{BackendKind, assert_operator_arrives};
+
+    test_each_system!(2500);
+}
