@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::plan::Plan;
 use crate::plan::driver::LiveDriver;
 use crate::plan::executor::{Driver, ExecutionError, Executor, Gate, GateError, StepEvent};
-use crate::plan::journal::{self, Journal, JournalFile, JournalRecord};
+use crate::plan::journal::{Journal, JournalFile, JournalRecord};
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
 use crate::plan::upkeep_lock::UpkeepLock;
@@ -58,7 +58,9 @@ impl RunSession<'_> {
     ) -> Result<T, Failure> {
         let begun =
             JournalRecord::Begun { verb: self.way.name().into(), consent: name_consent(self.yes).into() };
-        journal.append(begun, context.now()).map_err(|error| self.journal_write_failure(error))?;
+        journal
+            .append(begun, context.now())
+            .map_err(|error| StoppedRun { plan: self.plan, way: self.way }.journal_write_failure(error))?;
         let is_upkeep = !self.plan.purpose.is_recovery();
         if is_upkeep {
             // A job that is ended by its scheduler does not leave a step half done.

@@ -105,7 +105,7 @@ impl StoppedRun<'_> {
     }
 
     /// Nothing is done of which there would be no record.
-    fn journal_write_failure(&self, error: JournalError) -> Failure {
+    pub fn journal_write_failure(&self, error: JournalError) -> Failure {
         if !matches!(error, JournalError::Io { .. }) {
             return journal_failure(error);
         }
