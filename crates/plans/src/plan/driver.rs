@@ -423,9 +423,11 @@ impl Driver for LiveDriver {
 
     async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String> {
         self.awaited.take();
-        let began = std::time::Instant::now();
+        let began = Deadline::after(Duration::ZERO);
         let applied = action.operation().apply(self, consent).await;
-        applied.map_err(|why| self.limits.explain_failure(action, why, began.elapsed()))
+        applied.map_err(|why| {
+            self.limits.explain_failure(action, why, Duration::from_secs_f64(began.elapsed_ms() / 1000.0))
+        })
     }
 
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult {

@@ -3,7 +3,7 @@
 use super::executor::{ExecutionError, GateError};
 use super::journal::{self, Journal, JournalError, JournalLine, JournalRecord, StepProgress};
 use super::{AnyOperation, Phase, Plan, Step, Undo, list_held_members};
-use crate::advice::{ASSUME_DEAD, Advice, HostCommand, QuorateCommand};
+use crate::advice::{ASSUME_DEAD, Advice, HostCommand, QuorateCommand, Repeat};
 use crate::failure::{Failure, FailureKind};
 use jiff::Timestamp;
 
@@ -51,7 +51,7 @@ impl StoppedRun<'_> {
         now: Timestamp,
     ) -> Failure {
         let way_out = self.offer_to_leave_out(&stop, silent);
-        let failure = self.execution_failure(stop, !silent.is_empty(), journal, now);
+        let failure = self.execution_failure(stop, silent, journal, now);
         way_out.filter(|_| !journal::is_over(journal.lines())).into_iter().fold(failure, Failure::advise)
     }
 
@@ -62,9 +62,7 @@ impl StoppedRun<'_> {
         let command =
             |names: &[String]| QuorateCommand::on_run(verb, &self.plan.run_id).with(ASSUME_DEAD, names);
         if !silent.is_empty() {
-            let words =
-                format!("the host of {} does not answer; if it is lost for good: ", silent.join(", "));
-            return Some(Advice::offer(words, command(silent)));
+            return Some(Advice::offer(describe_silent(silent), command(silent)));
         }
         let ExecutionError::Failed { step, .. } = stop else { return None };
         let step = self
@@ -76,6 +74,12 @@ impl StoppedRun<'_> {
             format!("or stop {}, and go on without it: ", member.name),
             command(std::slice::from_ref(&member.name)),
         ))
+    }
+
+    fn offer_plan_without(&self, silent: &[String]) -> Advice {
+        let stated = self.plan.statements.iter().filter_map(|statement| statement.member.as_ref());
+        let names: std::collections::BTreeSet<&String> = stated.chain(silent).collect();
+        Advice::offer(describe_silent(silent), Repeat::with(ASSUME_DEAD, names))
     }
 
     fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
@@ -119,17 +123,14 @@ impl StoppedRun<'_> {
     fn execution_failure(
         &self,
         stop: ExecutionError,
-        has_lost_host: bool,
+        silent: &[String],
         journal: &mut Journal,
         now: Timestamp,
     ) -> Failure {
         let is_locked_out = matches!(stop, ExecutionError::Gate(GateError::LockHeld(_)));
         let untouched =
             !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
-        // A new plan would first be refused for the lost host. `resume --assume-dead` makes it at once, with the options of this run.
-        let awaits_statement = has_lost_host && self.plan.purpose.is_recovery();
         if untouched
-            && !awaits_statement
             && !self.way.goes_back()
             && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
         {
@@ -139,6 +140,9 @@ impl StoppedRun<'_> {
             let needs_plan = over.is_ok() && self.plan.purpose.is_recovery();
             return match () {
                 () if is_locked_out => failure.hint(WAIT_FOR_HOLDER),
+                () if needs_plan && !silent.is_empty() => {
+                    failure.hint("make a new plan").advise(self.offer_plan_without(silent))
+                }
                 () if needs_plan => failure.hint("make a new plan"),
                 () => failure,
             };
@@ -252,4 +256,8 @@ pub fn journal_failure(error: JournalError) -> Failure {
         JournalError::Empty => Failure::usage(error.to_string()).hint("make a plan: `quorate recover run`"),
         JournalError::Io { .. } => Failure::failed(error.to_string()),
     }
+}
+
+fn describe_silent(members: &[String]) -> String {
+    format!("the host of {} does not answer; if it is lost for good: ", members.join(", "))
 }

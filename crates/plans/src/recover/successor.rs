@@ -55,9 +55,12 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
 
 /// `first`: why the best successor was refused, and its options.
 pub fn explain_missing_plan(run: &str, first: Option<(Failure, Repeat)>) -> Failure {
-    let Some((mut failure, options)) = first else { return Failure::failed("no new plan was made") };
-    failure.message = format!("run {run} has ended, but there is no new plan: {}", failure.message);
-    failure.advice.iter_mut().for_each(|advice| advice.add_to_repeats(&options));
+    let Some((refused, options)) = first else { return Failure::failed("no new plan was made") };
+    let message = format!("run {run} has ended, but there is no new plan: {}", refused.message);
+    let failure = refused.list_advice().fold(Failure::new(refused.kind, message), |failure, mut advice| {
+        advice.add_to_repeats(&options);
+        failure.advise(advice)
+    });
     let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
     if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) }
 }

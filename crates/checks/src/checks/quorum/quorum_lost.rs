@@ -16,8 +16,8 @@ mod consul;
 
 use crate::checks::way_out::RECOVER_FROM_SURVIVORS;
 use crate::facts::{
-    BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, ServerActivity, Trouble,
-    TroubleKind,
+    BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, ServerActivity,
+    Trouble, TroubleKind,
 };
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;

@@ -185,8 +185,8 @@ fn describe(
         LastStep::Replace => describe_replacement(name, machine, facts),
         LastStep::Nothing => String::new(),
     };
-    let is_on_machine =
-        !found.fix.is_empty() && !(is_uninitialized && loss.is_some()) || found.then == LastStep::Start;
+    let needs_recovery = is_uninitialized && loss.is_some();
+    let is_on_machine = !found.fix.is_empty() && !needs_recovery || found.then == LastStep::Start;
     let user = if machine.uses_sudo { " as root" } else { "" };
     let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}{user}:"));
     let steps: Vec<String> =
