@@ -39,6 +39,8 @@ mod history_tests;
 #[cfg(test)]
 mod interruption_tests;
 #[cfg(test)]
+mod lost_member_tests;
+#[cfg(test)]
 mod takeover_tests;
 #[cfg(test)]
 pub(crate) mod testing;

@@ -2,7 +2,6 @@
 
 use super::lost_members::STARTED_EMPTY;
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::{
@@ -33,7 +32,7 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
     };
     let done = || plan.steps.iter().filter(is_done);
     let copy = done().find_map(|step| Some((step, find_copy(step)?.clone())));
-    let copy = copy.or_else(|| done().find_map(|step| Some((step, find_fetched_database(plan, step)?))));
+    let copy = copy.or_else(|| done().find_map(|step| Some((step, find_fetched_database(step)?))));
     let files = given.into_iter().chain(copy.as_ref().map(|(_, path)| path)).filter(|path| exists(path));
     let mut options: Vec<Repeat> = files.map(|path| from_file(path)).collect();
     let has_lost_source = copy.is_some_and(|(step, _)| plan.reads_members(step, &lost));
@@ -123,10 +122,9 @@ fn add_loss_of_run(mut plan: Plan, old: &Plan, lines: &[JournalLine]) -> Plan {
 }
 
 /// Of an etcd member whose host was lost before a snapshot was made of its files.
-fn find_fetched_database(plan: &Plan, step: &Step) -> Option<PathBuf> {
+fn find_fetched_database(step: &Step) -> Option<PathBuf> {
     let AnyOperation::FetchTree(fetch) = &step.action else { return None };
-    (plan.backend == BackendKind::Etcd.name() && fetch.to.ends_with("member"))
-        .then(|| fetch.to.join("snap/db"))
+    fetch.to.ends_with("member").then(|| fetch.to.join("snap/db"))
 }
 
 fn inherit(plan: &Plan, options: Repeat, names: &[&'static str]) -> Repeat {
