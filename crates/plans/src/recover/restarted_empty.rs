@@ -61,7 +61,12 @@ impl Situation {
         let common = &self.facts.common;
         let member = common.members.iter().find(|member| member.name == *name);
         let has_files = matches!(site.disk.known(), Some(Some(_)));
+        // A ZooKeeper server that has followed a leader has all data of its ensemble, also if no client has ever written.
+        let files = self.zookeeper.server_files.get(name).and_then(Observed::known);
+        let has_served =
+            files.and_then(|files| files.epochs.as_ref()?.current).is_some_and(|epoch| epoch > 0);
         self.copies.contains_key(name)
+            && !has_served
             && self.judge_disk(name, site) == DiskContent::Empty
             && site.other_data_dir.is_none()
             && site.foreign_entry.is_none()

@@ -64,6 +64,31 @@ fn the_survivor_is_neither_stopped_nor_changed() {
 }
 
 #[test]
+fn a_survivor_of_an_ensemble_without_writes_has_not_restarted_empty() {
+    let plan_in = |epoch| {
+        plan(|situation| {
+            let (at, position) = (situation.sites["n1"].copy_dirs(), Some(Default::default()));
+            situation.copies.insert(
+                "n1".into(),
+                crate::plan::SeenCopy { member: "n1".into(), at, position, stamp: "any".into() },
+            );
+            let files = ZookeeperFiles {
+                epochs: Some(ZookeeperEpochFiles {
+                    accepted: Some(epoch),
+                    current: Some(epoch),
+                    ..Default::default()
+                }),
+                start: Some(ZookeeperReplay { last_zxid: "0x0".into(), ..Default::default() }),
+                ..ZookeeperFiles::default()
+            };
+            situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
+        })
+    };
+    plan_in(1).expect("a plan");
+    assert_eq!(plan_in(0).expect_err("it has never had a leader").rule, RefusalRule::NoSurvivor);
+}
+
+#[test]
 fn members_that_may_still_have_data_are_not_overwritten() {
     let refused = |change: &dyn Fn(&mut Situation)| plan(change).expect_err("refused");
     let site = |situation: &mut Situation, name: &str| situation.sites.remove(name).expect("a site");
