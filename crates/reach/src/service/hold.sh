@@ -8,13 +8,14 @@ unit_hold() { # $1 unit: the path of its drop-in, as the unit's first name has i
     printf '%s\n' "/etc/systemd/system/${unit_id#Id=}.d/zz-quorate-hold.conf"
 }
 
-hold_unit() { # $1 unit; one that is masked does not start as it is
+hold_unit() { # $1 unit, [$2 a file while which it may start]; one that is masked does not start as it is
     [ "$(systemctl show --property=LoadState -- "$1")" != LoadState=masked ] || return 0
     hold=$(unit_hold "$1") || return
-    if [ ! -e "$hold" ]; then
+    hold_condition=ConditionPathExists=${2:-!$hold}
+    if ! grep -qsxF -- "$hold_condition" "$hold"; then
         (umask 022 && mkdir -p -- "${hold%/*}") || return
         printf '%s\n' '# quorate keeps this unit from starting during a recovery. To let it start, remove this file.' \
-            '[Unit]' "ConditionPathExists=!$hold" >"$hold.part" || return
+            '[Unit]' "$hold_condition" >"$hold.part" || return
         chmod 644 -- "$hold.part" && sync -- "$hold.part" && mv -- "$hold.part" "$hold" && sync -- "${hold%/*}" || return
     fi
     systemctl daemon-reload || return

@@ -145,6 +145,21 @@ pub trait Manager: Sync {
         deadline: Deadline,
     ) -> Result<(), ServiceError>;
 
+    /// Starts it, and holds it from the next boot of its host on, until it is released.
+    async fn start_until_reboot(
+        &self,
+        service: &Service<'_>,
+        _: &Consent,
+        _: Deadline,
+    ) -> Result<(), ServiceError> {
+        Err(service.not_started_error("it cannot be held from the next boot on"))
+    }
+
+    /// What a person would type for that; `None` if this kind cannot do it.
+    fn list_commands_until_reboot(&self) -> Option<Vec<Vec<String>>> {
+        None
+    }
+
     /// Need not wait for the end.
     async fn stop(
         &self,

@@ -196,6 +196,15 @@ impl<'a> Service<'a> {
         self.manager.start(self, consent, deadline).await
     }
 
+    /// Like [`Service::start`], but it does not start after the next boot of its host, until it is released.
+    pub async fn start_until_reboot(
+        &self,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        self.manager.start_until_reboot(self, consent, deadline).await
+    }
+
     /// Stops it and waits until it has stopped: by its service manager and, with a process matcher, by its processes.
     pub async fn stop(&self, consent: &Consent, deadline: Deadline) -> Result<(), ServiceError> {
         self.manager.stop(self, consent, deadline).await?;

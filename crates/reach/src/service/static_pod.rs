@@ -6,6 +6,7 @@
 //! renamed manifest in the same directory.
 
 mod api_server;
+mod boot_link;
 mod history;
 mod manifest;
 
@@ -23,6 +24,7 @@ use crate::host::trusted::ServerData;
 use crate::host::{Host, HostError, HostOperation, Signal};
 use api_server::end_waiting_api_server;
 use async_trait::async_trait;
+use boot_link::BootLink;
 use manifest::check_manifest;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -111,7 +113,8 @@ impl Manager for Manifest {
     ) -> Result<ServiceState, ServiceError> {
         let manifest = self.0.as_path();
 
-        let in_place = is_manifest_in_place(service, manifest, deadline).await?;
+        let in_place = is_manifest_in_place(service, manifest, deadline).await?
+            && boot_link::find(service, manifest, deadline).await?.is_none();
         if in_place {
             check_manifest(service, manifest, deadline).await?;
             if is_kubelet_stopped(service, deadline).await? {
@@ -131,12 +134,22 @@ impl Manager for Manifest {
         let manifest = self.0.as_path();
 
         self.release(service, consent, deadline).await?;
-        if is_kubelet_stopped(service, deadline).await? {
-            return Err(
-                service.not_started_error("the kubelet is stopped; run `systemctl start kubelet` there")
-            );
-        }
-        end_waiting_api_server(service, consent, manifest, deadline).await
+        let_kubelet_start(service, consent, manifest, deadline).await
+    }
+
+    async fn start_until_reboot(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        let moved = require_moved_path(service, &self.0)?;
+        boot_link::create(service, consent, (&self.0, &moved), deadline).await?;
+        let_kubelet_start(service, consent, &self.0, deadline).await
+    }
+
+    fn list_commands_until_reboot(&self) -> Option<Vec<Vec<String>>> {
+        Some(boot_link::list_commands(&self.0, &moved_manifest_path(&self.0)?))
     }
 
     async fn stop(
@@ -168,10 +181,14 @@ impl Manager for Manifest {
     ) -> Result<(), ServiceError> {
         let manifest = self.0.as_path();
 
+        let moved = require_moved_path(service, manifest)?;
+        if boot_link::find(service, manifest, deadline).await?.is_some() {
+            return boot_link::replace(service, consent, (manifest, &moved), deadline).await;
+        }
         if is_manifest_in_place(service, manifest, deadline).await? {
             return Ok(());
         }
-        Ok(service.host.rename(consent, &require_moved_path(service, manifest)?, manifest, deadline).await?)
+        Ok(service.host.rename(consent, &moved, manifest, deadline).await?)
     }
 
     /// Moving a manifest takes no time.
@@ -265,12 +282,27 @@ async fn is_kubelet_stopped(service: &Service<'_>, deadline: Deadline) -> Result
     Ok(has("LoadState=loaded") && (has("ActiveState=inactive") || has("ActiveState=failed")))
 }
 
+async fn let_kubelet_start(
+    service: &Service<'_>,
+    consent: &Consent,
+    manifest: &Path,
+    deadline: Deadline,
+) -> Result<(), ServiceError> {
+    if is_kubelet_stopped(service, deadline).await? {
+        return Err(service.not_started_error("the kubelet is stopped; run `systemctl start kubelet` there"));
+    }
+    end_waiting_api_server(service, consent, manifest, deadline).await
+}
+
 async fn move_manifest_out(
     service: &Service<'_>,
     consent: &Consent,
     manifest: &Path,
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
+    if boot_link::find(service, manifest, deadline).await?.is_some() {
+        return boot_link::remove(service, consent, manifest, deadline).await;
+    }
     if !is_manifest_in_place(service, manifest, deadline).await? {
         return Ok(());
     }
@@ -321,7 +353,7 @@ async fn is_manifest_in_place(
     deadline: Deadline,
 ) -> Result<bool, ServiceError> {
     if service.host.stat(manifest, deadline).await?.is_some() {
-        return Ok(true);
+        return Ok(boot_link::find(service, manifest, deadline).await? != Some(BootLink::Broken));
     }
     let moved = require_moved_path(service, manifest)?;
     match service.host.stat(&moved, deadline).await? {

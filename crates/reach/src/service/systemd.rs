@@ -26,6 +26,9 @@ pub const HOLD_LIBRARY: &str = include_str!("hold.sh");
 /// Name of the drop-in that [`HOLD_LIBRARY`] creates. It sorts after others, so that none of them resets its condition.
 const HOLD_FILE: &str = "zz-quorate-hold.conf";
 
+/// `/run` is empty after a boot, so a unit that needs this file starts only until then.
+const BOOT_FILE: &str = "/run/quorate-same-boot";
+
 /// Bytes of a file of variables: it has a few thousand.
 const FILE_LIMIT: u64 = 1 << 20;
 
@@ -52,6 +55,11 @@ impl Unit {
     /// `etcd` and `etcd.service` are one unit.
     pub fn short_name(&self) -> &str {
         self.0.trim_end_matches(".service")
+    }
+
+    fn drop_in_dir(&self) -> String {
+        let suffix = if self.0.contains('.') { "" } else { ".service" };
+        format!("/etc/systemd/system/{}{suffix}.d", self.0)
     }
 }
 
@@ -109,24 +117,29 @@ impl Manager for Unit {
         consent: &Consent,
         deadline: Deadline,
     ) -> Result<(), ServiceError> {
-        let unit = self.0.as_str();
-
         self.release(service, consent, deadline).await?;
-        run_systemctl(service, consent, &["start", "--no-block", "--", unit], deadline).await?;
-        loop {
-            let properties = query_unit(service, unit, deadline).await?;
-            match properties.run_status() {
-                RunStatus::Running => return Ok(()),
-                // Without a job, it will not start any more.
-                RunStatus::Stopped if !properties.has_job() => {
-                    return Err(service.not_started_error(properties.describe()));
-                }
-                _ if deadline.remaining() <= POLL => {
-                    return Err(service.not_started_error(properties.describe()));
-                }
-                _ => diagnostic::pause(POLL).await,
-            }
-        }
+        start_unit(service, consent, &self.0, deadline).await
+    }
+
+    async fn start_until_reboot(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        let call = format!(": >{BOOT_FILE} && hold_unit \"$1\" {BOOT_FILE}");
+        call_hold_library(service, consent, &call, &self.0, deadline).await?;
+        start_unit(service, consent, &self.0, deadline).await
+    }
+
+    fn list_commands_until_reboot(&self) -> Option<Vec<Vec<String>>> {
+        let write = format!("printf '[Unit]\\nConditionPathExists={BOOT_FILE}\\n' > \"$1\"");
+        Some(vec![
+            to_words(&["touch", BOOT_FILE]),
+            to_words(&["sh", "-c", &write, "sh", &format!("{}/{HOLD_FILE}", self.drop_in_dir())]),
+            to_words(&["systemctl", "daemon-reload"]),
+            to_words(&["systemctl", "start", &self.0]),
+        ])
     }
 
     async fn stop(
@@ -150,7 +163,9 @@ impl Manager for Unit {
     ) -> Result<HoldResult, ServiceError> {
         let unit = self.0.as_str();
 
-        call_hold_library(service, consent, "hold_unit", unit, deadline).await.map(|()| HoldResult::Firmly)
+        call_hold_library(service, consent, r#"hold_unit "$1""#, unit, deadline)
+            .await
+            .map(|()| HoldResult::Firmly)
     }
 
     /// Undoes the hold of any run. Does not start the unit.
@@ -162,7 +177,7 @@ impl Manager for Unit {
     ) -> Result<(), ServiceError> {
         let unit = self.0.as_str();
 
-        call_hold_library(service, consent, "release_unit", unit, deadline).await
+        call_hold_library(service, consent, r#"release_unit "$1""#, unit, deadline).await
     }
 
     /// A unit that is stopping, or a queued job for one that is not starting. A unit that is starting does not count: with
@@ -253,8 +268,7 @@ impl Manager for Unit {
 
     fn commands(&self, verb: ServiceVerb, _: &ServerData) -> Vec<Vec<String>> {
         let unit = self.0.as_str();
-        let suffix = if unit.contains('.') { "" } else { ".service" };
-        let dir = format!("/etc/systemd/system/{unit}{suffix}.d");
+        let dir = self.drop_in_dir();
         let file = format!("{dir}/{HOLD_FILE}");
         let reload = to_words(&["systemctl", "daemon-reload"]);
         let write = "printf '[Unit]\\nConditionPathExists=!%s\\n' \"$1\" > \"$1\"";
@@ -326,15 +340,36 @@ fn waits_for_start(shown: &str) -> bool {
     value("UnitFileState=").starts_with("enabled") && waits
 }
 
-/// Calls a function of [`HOLD_LIBRARY`] with the unit.
-async fn call_hold_library(
+async fn start_unit(
     service: &Service<'_>,
     consent: &Consent,
-    function: &str,
     unit: &str,
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
-    let script = format!("{HOLD_LIBRARY}\n{function} \"$1\"");
+    run_systemctl(service, consent, &["start", "--no-block", "--", unit], deadline).await?;
+    loop {
+        let properties = query_unit(service, unit, deadline).await?;
+        match properties.run_status() {
+            RunStatus::Running => return Ok(()),
+            // Without a job, it will not start any more.
+            RunStatus::Stopped if !properties.has_job() => {
+                return Err(service.not_started_error(properties.describe()));
+            }
+            _ if deadline.remaining() <= POLL => return Err(service.not_started_error(properties.describe())),
+            _ => diagnostic::pause(POLL).await,
+        }
+    }
+}
+
+/// `call`: a line that uses [`HOLD_LIBRARY`], with the unit as `$1`.
+async fn call_hold_library(
+    service: &Service<'_>,
+    consent: &Consent,
+    call: &str,
+    unit: &str,
+    deadline: Deadline,
+) -> Result<(), ServiceError> {
+    let script = format!("{HOLD_LIBRARY}\n{call}");
     let words = to_argv(&["sh", "-c", &script, "quorate", unit]);
     service.host.run(consent, &words, None, deadline).await?.require_success(service.host, &words)?;
     Ok(())
