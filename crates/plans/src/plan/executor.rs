@@ -15,6 +15,7 @@
 //! What cannot be seen is never taken for either: the run stops and can be resumed. Cancelling is looked at between
 //! steps only.
 
+mod boot_hold;
 mod error;
 mod lost_members;
 mod gate;
@@ -194,6 +195,7 @@ impl<'a> Executor<'a> {
         }
         let plan = self.plan;
         self.start_held_again(consent).await?;
+        self.start_after_reboot(consent).await?;
         self.remove_lost_members(consent).await?;
         for step in &plan.steps {
             self.check_not_cancelled(step)?;

@@ -32,7 +32,7 @@ impl LiveDriver {
         start: &StartService,
         data: ExpectedData,
     ) -> Option<String> {
-        let StartService { host, service } = start;
+        let StartService { host, service, .. } = start;
         if matches!(service.manager, ServiceManager::Container(_))
             || read_status(self, host, service, true).await == Ok(RunStatus::Running)
         {

@@ -18,6 +18,7 @@ pub mod identity;
 mod jump;
 mod marks;
 pub mod earlier_runs;
+mod lone_voter;
 mod lost_members;
 mod observe;
 mod planner;

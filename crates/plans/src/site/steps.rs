@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 impl Site {
     pub(crate) fn start_service(&self) -> StartService {
-        StartService { host: self.host.clone(), service: self.service.clone() }
+        StartService::new(&self.host, &self.service)
     }
 
     /// Seconds that the effect of a start may take.

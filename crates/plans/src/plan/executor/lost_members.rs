@@ -51,6 +51,7 @@ impl Executor<'_> {
             Ok(()) => ROLLED_BACK,
             Err(ExecutionError::NoReturn { step, why }) => {
                 self.append_record(JournalRecord::Stays { step, why })?;
+                self.end_boot_hold(consent).await?;
                 FINISHED
             }
             Err(other) => return Err(other),

@@ -102,5 +102,5 @@ pub(crate) fn find_repeated_start(action: &AnyOperation) -> Option<(AnyOperation
     let ServiceManager::Container(_) = service.manager else { return None };
     let data = find_program_profile(&service.trace.program)?.files.state_dir;
     let has_data = PathExists { host: host.clone(), path: service.trace.path.join(data) };
-    Some((StartService { host: host.clone(), service: service.clone() }.into(), has_data.into()))
+    Some((StartService::new(host, service).into(), has_data.into()))
 }

@@ -92,7 +92,7 @@ impl Operation for PutFilesBack {
 
 impl PutFilesBack {
     fn start_server(&self) -> StartService {
-        StartService { host: self.host.clone(), service: self.service.clone() }
+        StartService::new(&self.host, &self.service)
     }
 
     /// Its platform starts it seconds after the order. One that does not start shows in the steps that follow.

@@ -29,7 +29,7 @@ impl StartAlone {
     }
 
     fn start(&self) -> StartService {
-        StartService { host: self.host.clone(), service: self.service.clone() }
+        StartService::new(&self.host, &self.service)
     }
 }
 

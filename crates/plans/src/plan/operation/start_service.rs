@@ -11,12 +11,24 @@ pub struct StartService {
     pub host: String,
     /// The service.
     pub service: ServiceSpec,
+    /// Whether it stays held from the next boot of its host on, until a later step releases it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub until_reboot: bool,
+}
+
+impl StartService {
+    pub fn new(host: &str, service: &ServiceSpec) -> StartService {
+        StartService { host: host.to_owned(), service: service.clone(), until_reboot: false }
+    }
 }
 
 #[async_trait(?Send)]
 impl Operation for StartService {
     fn commands(&self) -> Vec<Vec<String>> {
-        self.service.commands(ServiceVerb::Start)
+        let until_reboot = self.service.manager.kind().list_commands_until_reboot();
+        until_reboot
+            .filter(|_| self.until_reboot)
+            .unwrap_or_else(|| self.service.commands(ServiceVerb::Start))
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
@@ -35,6 +47,9 @@ impl Operation for StartService {
         let processes = self.service.trace.to_matcher();
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));
         let deadline = Deadline::after(driver.limits.service);
+        if self.until_reboot {
+            return service.start_until_reboot(consent, deadline).await.map_err(add_advice);
+        }
         service.allow_start(consent, deadline).await.map_err(add_advice)?;
         // A start command is the user's own: given twice, it may start a second server on the directory.
         if service.managed_status(deadline).await.map_err(add_advice)? == RunStatus::Running {
@@ -50,7 +65,10 @@ impl Operation for StartService {
     #[cfg(test)]
     fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
         model.running.insert(self.service.trace.path.clone());
-        model.held.remove(&self.service.trace.path);
+        match self.until_reboot {
+            true => model.held.insert(self.service.trace.path.clone()),
+            false => model.held.remove(&self.service.trace.path),
+        };
         Ok(())
     }
 }

@@ -69,6 +69,7 @@ impl RecoverySteps<'_> {
             step.effect = vec![listed(true)];
             step.undo = Undo::NotNeeded("the whole new cluster is removed".into());
         });
+        self.steps.release_first_voter(&c.seed.member.label(), c.seed.site, Phase::Rejoin);
         self.mark_rejoined(&name, site);
     }
 

@@ -191,7 +191,7 @@ impl RecoverySteps<'_> {
         let c = self.chosen;
         let site = c.seed.site;
         let name = c.seed.member.label();
-        let start = site.start_service();
+        let start = c.situation.start_first_voter(site, !c.joiners.is_empty());
         self.steps.add(&format!("start-{name}"), Phase::Start, &site.host, start, |step| {
             step.what = format!("Start {name} as the new cluster");
             step.why = "A cluster with one member has a quorum: reads and writes succeed from now on.".into();

@@ -10,7 +10,8 @@ use crate::plan::SendTree;
 use crate::plan::run_files::{RESTORED, run_path};
 use crate::plan::{
     AnyCondition, AnyOperation, AwaitUnseal, CopyTree, LOCAL_HOST, MakeVaultLog, NoClientWrite, Ownership,
-    Phase, QuorumServes, RestoreVaultDatabase, SaveBackup, Step, StepList, VerifyQuorum, WriteFile,
+    Phase, QuorumServes, RestoreVaultDatabase, SaveBackup, StartService, Step, StepList, VerifyQuorum,
+    WriteFile,
 };
 use crate::recover::reseed::ReseedChoice;
 use crate::recover::reseed::steps::{ReseedSteps, SERVE_TIMEOUT_S};
@@ -44,9 +45,13 @@ pub(super) fn build_steps<'a>(
     others.iter().for_each(|place| steps.prepare_joiner(*place));
     steps.prepare_seed();
     let mut serving = Vec::new();
-    steps.start_server(first, &mut serving);
+    steps.start_server(
+        first,
+        chosen.situation.start_first_voter(seed.site, !joining.is_empty()),
+        &mut serving,
+    );
     steps.verify_write(&serving);
-    joining.iter().for_each(|place| steps.start_server(*place, &mut serving));
+    joining.iter().for_each(|place| steps.start_server(*place, place.1.start_service(), &mut serving));
     steps.finish(&serving);
     let mut all = steps.list.steps.0;
     chosen.situation.guard_positions(
@@ -297,11 +302,11 @@ impl VaultSteps<'_> {
     }
 
     /// `serving`: the client URLs of the servers before it; it adds its own.
-    fn start_server(&mut self, (member, site): Place<'_>, serving: &mut Vec<String>) {
+    fn start_server(&mut self, (member, site): Place<'_>, start: StartService, serving: &mut Vec<String>) {
         let (chosen, name, is_first) = (self.list.chosen, member.label(), serving.is_empty());
         let phase = if is_first { Phase::Start } else { Phase::Rejoin };
         let (emptied, can_roll_back) = (self.list_emptied(), self.no_client_write());
-        self.list.steps.add(&format!("start-{name}"), phase, &site.host, site.start_service(), |step| {
+        self.list.steps.add(&format!("start-{name}"), phase, &site.host, start, |step| {
             step.what = format!("Start {name}{}", if is_first { " as the only voter" } else { "" });
             step.why = if is_first {
                 "It reads peers.json when it is unsealed."
@@ -367,6 +372,7 @@ impl VaultSteps<'_> {
             step.effect = vec![path_exists(LOCAL_HOST, &to), QuorumServes { voters: serving.len(), except }.into()];
             step.settle_s = SERVE_TIMEOUT_S;
         });
+        self.list.steps.release_first_voter(&self.seed.member.label(), self.seed.site, Phase::Finish);
         self.list.mark_finished();
         for step in &mut self.list.steps.0 {
             if let AnyOperation::SaveBackup(save) = &step.action {
