@@ -207,6 +207,7 @@ impl<'a> Executor<'a> {
         }
         if !journal::is_over(self.journal.lines()) {
             self.mark_end(FINISHED, consent).await?;
+            self.check_still_serves().await?;
             self.append_record(JournalRecord::Finished)?;
         }
         Ok(())

@@ -5,7 +5,9 @@ use super::{CheckResult, Driver, ExecutionError, Executor, LAPSE_LIMIT};
 use crate::consent::Consent;
 use crate::plan::journal::{self, JournalLine, JournalRecord, StepProgress};
 use crate::plan::run_files::{FINISHED, ROLLED_BACK};
-use crate::plan::{AnyOperation, MemberPlan, PathExists, Phase, Plan, QuorumServes, Step, Undo};
+use crate::plan::{
+    AnyCondition, AnyOperation, EtcdCondition, MemberPlan, PathExists, Phase, Plan, QuorumServes, Step, Undo,
+};
 use crate::transport::Deadline;
 
 /// `plan`: without the lost members.
@@ -58,6 +60,25 @@ impl Executor<'_> {
         };
         self.mark_end(suffix, consent).await?;
         Ok(self.append_record(JournalRecord::RolledBack)?)
+    }
+
+    /// A host can be lost while the last steps save a backup. Success is reported only for what is seen after them.
+    pub(super) async fn check_still_serves(&self) -> Result<(), ExecutionError> {
+        let effects =
+            self.plan.steps.iter().flat_map(|step| step.effect.iter().map(move |effect| (step, effect)));
+        let mut serving = effects.filter(|(_, effect)| {
+            matches!(effect, AnyCondition::QuorumServes(_) | AnyCondition::Etcd(EtcdCondition::Whole(_)))
+        });
+        let Some((step, effect)) = serving.next_back().filter(|_| self.plan.purpose.is_recovery()) else {
+            return Ok(());
+        };
+        let patience = Deadline::after(LAPSE_LIMIT);
+        while let Some(not) = self.find_unmet(step, std::slice::from_ref(effect)).await? {
+            if !self.driver.wait_for_retry(patience).await {
+                return Err(ExecutionError::Regressed { step: step.id.clone(), why: not.why });
+            }
+        }
+        Ok(())
     }
 
     pub(super) async fn remove_lost_members(&self, consent: &Consent) -> Result<(), ExecutionError> {
