@@ -85,7 +85,7 @@ impl RecoverySteps<'_> {
     }
 
     /// Stops a server and keeps it from starting.
-    fn hold_server(&mut self, member: &Member, site: &Site, why: &str) {
+    pub(super) fn hold_server(&mut self, member: &Member, site: &Site, why: &str) {
         let c = self.chosen;
         let record = c.record_path(&format!("fenced-{}", member.label()));
         self.steps.hold_server(&member.label(), site, Some(record), |step| {

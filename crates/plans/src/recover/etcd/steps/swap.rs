@@ -109,6 +109,13 @@ impl RecoverySteps<'_> {
         let c = self.chosen;
         let site = c.seed.site;
         let name = c.seed.member.label();
+        if !c.seed.member.reachable {
+            return self.hold_server(
+                c.seed.member,
+                site,
+                "It must not start while its directory is exchanged.",
+            );
+        }
         let host = site.host.as_str();
         let stop = site.stop_service(None);
         self.steps.add(&format!("stop-{name}"), Phase::Swap, host, stop, |step| {
