@@ -6,8 +6,8 @@
 
 use super::run_files::{data_names, run_path};
 use super::{
-    AnyCondition, AnyOperation, EtcdCondition, LOCAL_HOST, MemberOutcome, MemberPlan, Phase, Plan, Resource,
-    Statement, Step, Undo, WriteFile,
+    AnyCondition, AnyOperation, EtcdCondition, LOCAL_HOST, MemberOutcome, MemberPlan, Phase, Plan, Position,
+    Resource, SeenCopy, Statement, Step, Undo, Unmoved, WriteFile,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -97,6 +97,19 @@ impl Plan {
     }
 }
 
+/// That the server which this step starts has got no data. `None` if the plan does not say where its log is.
+fn require_empty_copy(step: &Step) -> Option<AnyCondition> {
+    let data_dir = &step.action.find_start()?.service.trace.path;
+    let mut servers = step.undo_pre.iter().flat_map(|condition| match condition {
+        AnyCondition::NoClientWrite(unwritten) => unwritten.servers.as_slice(),
+        _ => &[],
+    });
+    let at = servers.find(|at| at.host == step.host && at.dir.starts_with(data_dir))?.clone();
+    let empty =
+        SeenCopy { member: step.host.clone(), at, position: Some(Position::default()), stamp: String::new() };
+    Some(Unmoved { copies: vec![empty], own_term: None }.into())
+}
+
 impl<'a> LostMembers<'a> {
     fn new(plan: &'a Plan, names: &[String]) -> LostMembers<'a> {
         let (members, others): (Vec<&MemberPlan>, Vec<&MemberPlan>) =
@@ -139,8 +152,10 @@ impl<'a> LostMembers<'a> {
             .iter()
             .any(|member| matches!(member.becomes, MemberOutcome::Seed | MemberOutcome::Alone));
         let may_have_only_copy = has_lost_first && step.phase == Phase::Rejoin || self.has_source;
+        let may_have_only_copy = may_have_only_copy && step.action.operation().starts_server();
+        let is_still_empty = require_empty_copy(step).filter(|_| may_have_only_copy);
         let undo = match &step.undo {
-            _ if may_have_only_copy && step.action.operation().starts_server() => {
+            _ if may_have_only_copy && is_still_empty.is_none() => {
                 Undo::Impossible("this member may have the only copy of what clients have written".to_owned())
             }
             Undo::By { action, pre, effect } => match self.narrow(action) {
@@ -149,10 +164,10 @@ impl<'a> LostMembers<'a> {
             },
             other => other.clone(),
         };
-        let undo_pre = if undo == step.undo || !matches!(undo, Undo::Impossible(_)) {
-            conditions(&step.undo_pre)
-        } else {
-            Vec::new()
+        let undo_pre = match is_still_empty {
+            Some(empty) => vec![empty],
+            None if may_have_only_copy => Vec::new(),
+            None => conditions(&step.undo_pre),
         };
         let (pre, effect) = (conditions(&step.pre), conditions(&step.effect));
         Some(Step { action: self.narrow(&step.action)?, pre, effect, undo, undo_pre, ..step.clone() })
