@@ -12,6 +12,7 @@ mod disks;
 mod duration;
 pub mod etcd;
 
+mod fetched_files;
 mod given_backup;
 mod packed_backup;
 pub mod identity;

@@ -168,6 +168,7 @@ pub(super) async fn complete_situation(
         sites,
         missing_keys: gather::list_missing_keys(&target.members),
         copies,
+        fetched: super::fetched_files::read_fetched_files(run_dirs, &target.name),
         program_here,
         files_backup: None,
         backup_origin: None,

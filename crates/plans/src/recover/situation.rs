@@ -2,6 +2,7 @@
 
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
+use super::fetched_files::FetchedFiles;
 use super::packed_backup::PackedBackup;
 use crate::facts::BackendKind;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
@@ -61,6 +62,7 @@ pub struct Situation {
     pub missing_keys: BTreeMap<String, Vec<&'static str>>,
     /// By name: how far the data goes of members whose host answers.
     pub copies: BTreeMap<String, SeenCopy>,
+    pub fetched: Option<FetchedFiles>,
     /// The server's program on this machine, with its version: it replays what is on other hosts.
     pub program_here: Observed<(PathBuf, String)>,
     /// A backup that is to be used instead of what is left, where a recovery reseeds.

@@ -1,5 +1,6 @@
 //! The options of the plan that takes the place of an abandoned recovery. Pure.
 
+use super::fetched_files::describe_files;
 use super::lost_members::STARTED_EMPTY;
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::failure::Failure;
@@ -38,9 +39,12 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
     let has_lost_source = copy.is_some_and(|(step, _)| plan.reads_members(step, &lost));
     match (journal::keeps_new_data(lines), given) {
         _ if has_only_given_up_disks(plan, lines) => {
+            let fetched = describe_files(lines, |path| exists(path).then_some(0));
+            options.splice(..0, fetched.map(|_| from_disks.clone()));
             options.extend(options.is_empty().then(|| from_file(Path::new("FILE"))));
             // They may still serve, and the operator has already given their data up.
-            options.push(options[0].clone().and_switch("--replace-data"));
+            let last = options.last().filter(|last| **last != from_disks).cloned();
+            options.extend(last.map(|last| last.and_switch("--replace-data")));
         }
         (true, _) => options.insert(0, from_disks),
         // The disks have what the operator has given up.

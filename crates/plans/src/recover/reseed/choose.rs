@@ -157,6 +157,10 @@ fn check_quorum_lost<'a>(
     let (named, unnamed): (Vec<&Member>, Vec<&Member>) = silent()
         .filter(|member| judge(member) == Some(DiskContent::Intact))
         .partition(|member| situation.is_assumed_dead(member));
+    let unnamed: Vec<&Member> = unnamed
+        .into_iter()
+        .chain(silent().filter(|member| situation.find_fetched(member).is_some()))
+        .collect();
     let has_other_source =
         !survivors.is_empty() || situation.files_backup.is_some() || find_observers(common).next().is_some();
     match (unnamed.is_empty(), has_other_source) {

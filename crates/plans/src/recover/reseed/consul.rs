@@ -58,7 +58,7 @@ pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a 
     let facts = find_facts(chosen)?;
     let all: Vec<&Member> = chosen.survivors.iter().chain(&chosen.disks).copied().collect();
     let find_end = |member: &Member| {
-        read_report(facts, member).map(|(end, _)| end).or(chosen.situation.find_position(&member.name))
+        read_report(facts, member).map(|(end, _)| end).or(chosen.situation.find_data_end(member))
     };
     let ranked = all.iter().filter_map(|member| Some((find_end(member)?, *member)));
     match (ranked.min_by_key(|(end, _)| Reverse(*end)), all.as_slice()) {
@@ -90,14 +90,16 @@ pub(super) fn choose_data<'a>(
     }
     let source = source.ok_or_else(|| refuse_undecided("no server has data"))?;
     let report = read_report(facts, source);
-    let end =
-        situation.find_position(&source.name).max(report.map(|(end, _)| end)).filter(|end| end.index > 0);
+    let end = situation.find_data_end(source).max(report.map(|(end, _)| end)).filter(|end| end.index > 0);
     let shown = report.map(|(end, _)| end).or(end.filter(|_| !source.reachable));
     let position = shown.map_or("the end of its log".to_owned(), |end| format!("index {}", end.index));
-    let site = situation.sites.get(&source.name).filter(|_| chosen.is_rebuilt);
-    let copied = site.map(|site| CopiedLog { site, node_ids: choose_node_ids(chosen, &[]) });
+    let files = situation.find_source_files(source).filter(|_| chosen.is_rebuilt);
+    let copied = files.map(|files| CopiedLog { files, node_ids: choose_node_ids(chosen, &[]) });
     let terms = facts.members.iter().filter_map(|native| Some(native.raft.known()?.term));
-    let seen = terms.chain(situation.copies.values().filter_map(|copy| Some(copy.position?.term))).max();
+    let seen = terms
+        .chain(situation.copies.values().filter_map(|copy| Some(copy.position?.term)))
+        .chain(end.map(|end| end.term))
+        .max();
     let term = situation.plan_term(seen.unwrap_or_default());
     // It would have to write the snapshot to its disk first.
     let is_full = situation.sites.get(&source.name).is_some_and(|site| site.lacks_room(site.data_bytes()));
@@ -239,7 +241,7 @@ impl<'a> Reseed<'a> for SentData<'a> {
 
     fn take_stopped_data(&self, list: &mut ReseedSteps<'_>) {
         if let Some(copied) = &self.copied {
-            list.fetch_log(self, copied);
+            list.prepare_log(self, copied);
         }
     }
 

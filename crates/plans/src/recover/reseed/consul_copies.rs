@@ -6,14 +6,14 @@ use super::consul::SentData;
 use super::steps::ReseedSteps;
 use crate::facts::Member;
 use crate::plan::{CopyRaftDir, FetchTree, LOCAL_HOST, LogReplayable, Phase, SendTree};
+use crate::recover::fetched_files::SourceFiles;
 use crate::site::Site;
 use crate::site::steps::{free_space, path_absent, path_exists};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 pub(super) struct CopiedLog<'a> {
-    /// Of the source.
-    pub(super) site: &'a Site,
+    pub(super) files: SourceFiles<'a>,
     /// By name of the member.
     pub(super) node_ids: BTreeMap<String, String>,
 }
@@ -37,15 +37,16 @@ impl ReseedSteps<'_> {
     }
 
     pub(super) fn require_replayable(&mut self, copied: &CopiedLog<'_>) {
-        self.require([
-            LogReplayable { host: copied.site.host.clone(), raft_dir: copied.site.data_part() }.into()
-        ]);
+        let (host, raft_dir) = match copied.files {
+            SourceFiles::OnHost(site) => (site.host.clone(), site.data_part()),
+            SourceFiles::Fetched(files) => (LOCAL_HOST.into(), files.log.clone()),
+        };
+        self.require([LogReplayable { host, raft_dir }.into()]);
     }
 
-    pub(super) fn fetch_log(&mut self, data: &SentData<'_>, copied: &CopiedLog<'_>) {
-        let (site, name) = (copied.site, data.source.label());
-        let (from, fetched, prepared) =
-            (site.data_part(), self.evidence_dir().join(format!("raft-{name}")), self.prepared_log_path());
+    /// Returns where it is on this machine.
+    fn fetch_log(&mut self, name: &str, site: &Site) -> PathBuf {
+        let (from, fetched) = (site.data_part(), self.evidence_dir().join(format!("raft-{name}")));
         let run_dir = &self.chosen.situation.run_dir;
         let fetch = FetchTree { host: site.host.clone(), from: from.clone(), to: fetched.clone() };
         self.steps.add(&format!("fetch-data-{name}"), Phase::Restore, &site.host, fetch, |step| {
@@ -59,6 +60,15 @@ impl ReseedSteps<'_> {
             ]);
             step.effect = vec![path_exists(LOCAL_HOST, &fetched)];
         });
+        fetched
+    }
+
+    pub(super) fn prepare_log(&mut self, data: &SentData<'_>, copied: &CopiedLog<'_>) {
+        let fetched = match copied.files {
+            SourceFiles::OnHost(site) => self.fetch_log(&data.source.label(), site),
+            SourceFiles::Fetched(files) => files.log.clone(),
+        };
+        let prepared = self.prepared_log_path();
         let copy = CopyRaftDir {
             host: LOCAL_HOST.into(),
             from: fetched.clone(),
@@ -69,7 +79,8 @@ impl ReseedSteps<'_> {
         };
         self.steps.add("raise-term", Phase::Restore, LOCAL_HOST, copy, |step| {
             step.what = format!(
-                "Copy them to {}, and add a new epoch of fencing tokens to the log, in term {}",
+                "Copy {} to {}, and add a new epoch of fencing tokens to the log, in term {}",
+                fetched.display(),
                 prepared.display(),
                 data.term
             );
@@ -95,7 +106,7 @@ impl ReseedSteps<'_> {
             step.pre = site.unused_conditions();
             step.pre.extend([
                 path_absent(&site.host, &path),
-                free_space(&site.host, &site.data_dir, copied.site.data_bytes()),
+                free_space(&site.host, &site.data_dir, copied.files.data_bytes()),
             ]);
             step.effect = vec![path_exists(&site.host, &proof)];
             step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));

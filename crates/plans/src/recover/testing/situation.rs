@@ -38,6 +38,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
     };
     let sites = members.iter().map(|member| (member.name.clone(), sample_site(&member.name)));
     Situation {
+        fetched: None,
         run_id: "r1".into(),
         now: Timestamp::UNIX_EPOCH,
         quorate: "0".into(),

@@ -11,12 +11,14 @@ use crate::plan::journal::{self, Journal, JournalRecord};
 use crate::plan::model::{MemoryStorage, test_consent};
 use crate::plan::ways_on::{RunMode, StoppedRun};
 use crate::plan::{DataLoss, Plan};
+use crate::recover::fetched_files::find_fetched_files;
 use crate::recover::plan_recovery;
 use crate::recover::successor::{explain_missing_plan, list_successors, review_successor};
 use futures_util::FutureExt;
 use quorate_checks::checks::{Selection, evaluate_checks};
 use quorate_checks::finding::{Finding, Status, fill_template};
 use std::cell::RefCell;
+use std::path::PathBuf;
 
 /// quorate on the operator's machine.
 pub(super) struct Quorate {
@@ -96,7 +98,10 @@ impl Quorate {
         }
         let ended: Vec<&str> =
             self.journals.iter().filter_map(|one| Some(one.plan()?.run_id.as_str())).collect();
-        let situation = self.world.observe_situation(&format!("r{}", ended.len() + 1), options, &ended);
+        let mut situation = self.world.observe_situation(&format!("r{}", ended.len() + 1), options, &ended);
+        let journals = self.journals.iter().rev().map(|journal| journal.lines().to_vec());
+        situation.fetched =
+            find_fetched_files(journals, |path| self.world.state.paths.get(path).map(|_| 1 << 20));
         Ok(plan_recovery(&situation)?)
     }
 
@@ -106,7 +111,11 @@ impl Quorate {
         let world = &mut self.world;
         world.story.push(format!("  plan {}: {:?}", plan.run_id, plan.loss));
         if matches!(plan.loss, Some(DataLoss::AtRisk { .. })) {
-            world.accept_stated_loss(options.snapshot.as_ref());
+            let is_used =
+                |path: &&PathBuf| plan.steps.iter().any(|step| step.what.contains(&*path.to_string_lossy()));
+            let fetched =
+                ["raft-", "log-"].iter().find_map(|start| world.find_fetched(start).filter(is_used)).cloned();
+            world.accept_stated_loss(options.snapshot.as_ref().or(fetched.as_ref()));
         }
         // These are of the cluster that a run makes.
         (world.state.listed, world.state.key, world.state.client_writes) = Default::default();

@@ -8,7 +8,6 @@ mod commands;
 mod driver;
 mod emergency;
 mod facts;
-mod known;
 mod operator;
 mod situation;
 mod world;
@@ -18,7 +17,6 @@ use crate::plan::Plan;
 use crate::plan::dice::Dice;
 use commands::Quorate;
 use emergency::Emergency;
-use known::KnownFault;
 use std::collections::BTreeMap;
 use world::World;
 
@@ -26,8 +24,6 @@ use world::World;
 const HISTORIES_PER_EMERGENCY: u64 = 10;
 /// For each system: every emergency once.
 const SAMPLE: u64 = HISTORIES_PER_EMERGENCY * Emergency::ALL.len() as u64;
-/// Of the histories of one system.
-const MOST_KNOWN_PERCENT: u64 = 8;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Ending {
@@ -36,7 +32,6 @@ enum Ending {
     /// No sound copy or no host is left.
     Hopeless,
     Fault(&'static str),
-    Known(KnownFault),
 }
 
 struct History {
@@ -93,12 +88,7 @@ fn play_all(backend: BackendKind, count: u64, change_plan: fn(&mut Plan)) -> imp
 
 fn play(seed: u64, world: World, change_plan: fn(&mut Plan)) -> History {
     let mut quorate = Quorate { world, journals: Vec::new(), change_plan };
-    let ending = match judge(&mut quorate) {
-        Ending::Fault(fault) => {
-            known::recognise_fault(fault, &quorate).map_or(Ending::Fault(fault), Ending::Known)
-        }
-        ending => ending,
-    };
+    let ending = judge(&mut quorate);
     History { seed, ending, quorate }
 }
 
@@ -117,17 +107,9 @@ fn assert_operator_arrives(backend: BackendKind, count: u64) {
     let shortest = stories.into_values().filter_map(|all| all.into_iter().min_by_key(String::len));
     let shortest: Vec<String> = shortest.collect();
     assert!(shortest.is_empty(), "the shortest history of each kind:\n{}", shortest.join("\n\n"));
-    let sum = |wanted: fn(&Ending) -> bool| {
-        counts.iter().filter(|(ending, _)| wanted(ending)).map(|(_, found)| found).sum::<u64>()
-    };
-    assert!(
-        sum(|ending| matches!(ending, Ending::Known(_))) * 100 <= count * MOST_KNOWN_PERCENT,
-        "{counts:?}"
-    );
-    assert!(
-        sum(|ending| matches!(ending, Ending::Serves(_))) * 4 >= count * 3,
-        "too few histories prove anything: {counts:?}"
-    );
+    let serving = counts.iter().filter(|(ending, _)| matches!(ending, Ending::Serves(_)));
+    let serving: u64 = serving.map(|(_, found)| found).sum();
+    assert!(serving * 4 >= count * 3, "too few histories prove anything: {counts:?}");
 }
 
 /// As if a plan did not say whose steps they are: then no run can go on without a lost host.

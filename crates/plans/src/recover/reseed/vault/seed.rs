@@ -4,6 +4,7 @@ use crate::address::Address;
 use crate::facts::{FileFacts, Member, VaultData};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, RecoveryStart};
+use crate::recover::fetched_files::SourceFiles;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data, refuse_undecided};
 use crate::recover::reseed::ReseedChoice;
@@ -12,11 +13,13 @@ use crate::site::Site;
 use crate::site::UnusableData;
 use std::cmp::Reverse;
 
+type Source<'a> = (&'a Member, SourceFiles<'a>);
+
 pub(super) struct Seed<'a> {
     pub(super) member: &'a Member,
     pub(super) site: &'a Site,
-    /// Whose files it gets, without a backup: its own, unless the disk with the newest data is full.
-    pub(super) source: Place<'a>,
+    /// Whose files it gets, without a backup: its own, unless the disk with the newest data is full or lost.
+    pub(super) source: Source<'a>,
     pub(super) node_id: String,
     /// `HOST:PORT` of its cluster port.
     pub(super) address: String,
@@ -78,11 +81,18 @@ fn read_backup(backup: &GivenBackup) -> Result<(&GivenBackup, &VaultData), Refus
 }
 
 /// A sealed server tells nothing, so all are ranked by their files.
-fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Place<'a>, Position), Refusal> {
+fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Position), Refusal> {
     let mut ranked = Vec::new();
     let answering = chosen.common.members.iter().filter(|member| chosen.situation.answers_with_data(member));
     for member in answering.chain(chosen.disks.iter().copied()) {
-        let Some(site) = chosen.situation.sites.get(&member.name) else { continue };
+        let site = match chosen.situation.find_source_files(member) {
+            Some(SourceFiles::OnHost(site)) => site,
+            Some(files @ SourceFiles::Fetched(fetched)) => {
+                ranked.push(((member, files), fetched.end));
+                continue;
+            }
+            None => continue,
+        };
         let (name, dir) = (member.label(), site.data_dir.display());
         // Only a drill of readiness has no copies. A host that did not answer has been refused.
         let end =
@@ -109,7 +119,7 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Place<'a>, Position
                 ),
             ));
         };
-        ranked.push(((member, site), end));
+        ranked.push(((member, SourceFiles::OnHost(site)), end));
     }
     let best = ranked.into_iter().min_by_key(|((member, _), end)| {
         (Reverse(*end), chosen.destination.find_place(&member.name).is_none(), !member.voter)
@@ -121,7 +131,7 @@ fn choose_for_backup<'a>(
     chosen: &ReseedChoice<'a>,
     places: &[Place<'a>],
     data: &VaultData,
-) -> Result<(Place<'a>, Position), Refusal> {
+) -> Result<(Source<'a>, Position), Refusal> {
     let end = Position { term: data.term, index: data.index };
     for (member, site) in places {
         // After a recovery from a survivor that lagged, an old backup can have the higher index.
@@ -137,7 +147,8 @@ fn choose_for_backup<'a>(
         }
         check_seal(chosen, (member, site), data)?;
     }
-    Ok((choose_place(places)?, end))
+    let (member, site) = choose_place(places)?;
+    Ok(((member, SourceFiles::OnHost(site)), end))
 }
 
 fn choose_place<'a>(places: &[Place<'a>]) -> Result<Place<'a>, Refusal> {

@@ -13,6 +13,7 @@ use crate::plan::{
     Phase, QuorumServes, RestoreVaultDatabase, SaveBackup, StartService, Step, StepList, VerifyQuorum,
     WriteFile,
 };
+use crate::recover::fetched_files::SourceFiles;
 use crate::recover::reseed::ReseedChoice;
 use crate::recover::reseed::steps::{ReseedSteps, SERVE_TIMEOUT_S};
 use crate::site::Site;
@@ -68,7 +69,9 @@ impl VaultSteps<'_> {
     }
 
     fn find_owner(&self, site: &Site) -> Option<Ownership> {
-        site.owner().or(site.vault.dir_owner.filter(|owner| owner.uid != 0)).or(self.seed.source.1.owner())
+        site.owner()
+            .or(site.vault.dir_owner.filter(|owner| owner.uid != 0))
+            .or_else(|| self.seed.source.1.site()?.owner())
     }
 
     fn list_voters(&self) -> BTreeMap<String, String> {
@@ -77,13 +80,14 @@ impl VaultSteps<'_> {
 
     /// What can fail for lack of space does so before a server is stopped.
     fn begin(&mut self) {
-        let (chosen, (_, site)) = (self.list.chosen, self.seed.source);
-        let log_bytes = site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes);
+        let (chosen, (_, files)) = (self.list.chosen, self.seed.source);
+        let log_bytes =
+            files.site().and_then(|site| site.disk.known()?.as_ref()).map_or(0, |disk| disk.db_bytes);
         let (bytes, local_bytes) = match self.seed.backup {
             // A page of bbolt can be half empty.
             Some((_, data)) => (data.entries.total.bytes * 2, data.entries.total.bytes * 2),
-            None if self.is_transferred() => (site.data_bytes() + log_bytes, site.data_bytes() + log_bytes),
-            None => (site.vault.database_bytes.unwrap_or_default() + log_bytes, log_bytes),
+            None if self.is_transferred() => (files.data_bytes() + log_bytes, files.data_bytes() + log_bytes),
+            None => (files.data_bytes(), log_bytes),
         };
         self.list.steps.keep_evidence(
             &self.list.evidence_dir(),
@@ -137,29 +141,39 @@ impl VaultSteps<'_> {
         self.seed.source.0.name != self.seed.member.name
     }
 
-    /// From a disk that has no room for the copy.
+    /// Returns where it is on this machine.
+    fn fetch_part(&mut self, part: &str, source: &Site, from: PathBuf) -> PathBuf {
+        let here = self.list.evidence_dir().join(format!("{part}-{}", self.seed.source.0.label()));
+        let what =
+            format!("Copy {} of {} to {} on this machine", from.display(), source.host, here.display());
+        let fetch: AnyOperation = match from == source.data_part() {
+            true => FetchTree { host: source.host.clone(), from, to: here.clone() }.into(),
+            false => FetchFile { host: source.host.clone(), from, to: here.clone() }.into(),
+        };
+        self.list.steps.add(&format!("fetch-{part}"), Phase::Restore, &source.host, fetch, |step| {
+            step.what = what;
+            step.why = "That host has no room for a copy. The hashes are compared.".into();
+            step.pre = source.unused_conditions();
+            step.effect = vec![path_exists(LOCAL_HOST, &here)];
+        });
+        here
+    }
+
+    /// From a disk that has no room for the copy, or that is lost.
     fn transfer_files(&mut self) {
-        let ((member, source), site) = (self.seed.source, self.seed.site);
-        for (part, from, to) in [
-            ("log", source.data_part(), site.data_part()),
-            ("database", source.data_dir.join(DATABASE_FILE), site.data_dir.join(DATABASE_FILE)),
-        ] {
-            let (here, to) = (
-                self.list.evidence_dir().join(format!("{part}-{}", member.label())),
-                self.run_path(&to, RESTORED),
-            );
-            let what =
-                format!("Copy {} of {} to {} on this machine", from.display(), source.host, here.display());
-            let fetch: AnyOperation = match from == source.data_part() {
-                true => FetchTree { host: source.host.clone(), from, to: here.clone() }.into(),
-                false => FetchFile { host: source.host.clone(), from, to: here.clone() }.into(),
-            };
-            self.list.steps.add(&format!("fetch-{part}"), Phase::Restore, &source.host, fetch, |step| {
-                step.what = what;
-                step.why = "That host has no room for a copy. The hashes are compared.".into();
-                step.pre = source.unused_conditions();
-                step.effect = vec![path_exists(LOCAL_HOST, &here)];
-            });
+        let ((member, files), site) = (self.seed.source, self.seed.site);
+        let (log, database) = match files {
+            SourceFiles::OnHost(source) => (
+                self.fetch_part("log", source, source.data_part()),
+                self.fetch_part("database", source, source.data_dir.join(DATABASE_FILE)),
+            ),
+            SourceFiles::Fetched(files) => (files.log.clone(), files.database.clone().unwrap_or_default()),
+        };
+        for (part, here, to) in
+            [("log", log, site.data_part()), ("database", database, site.data_dir.join(DATABASE_FILE))]
+        {
+            let to = self.run_path(&to, RESTORED);
+            let what = format!("Copy {} of this machine to {}", here.display(), to.display());
             let send = SendTree {
                 host: site.host.clone(),
                 from: here,
@@ -168,7 +182,7 @@ impl VaultSteps<'_> {
                 voters: BTreeMap::new(),
             };
             self.list.steps.add(&format!("send-{part}"), Phase::Restore, &site.host, send, |step| {
-                step.what = format!("Copy it to {}", to.display());
+                step.what = what;
                 step.why =
                     format!("{} starts with the data of {}.", self.seed.member.label(), member.label());
                 step.effect = vec![path_exists(&site.host, &to)];
