@@ -40,7 +40,7 @@ pub struct ConsulSetup {
     /// Whether another datacenter is the primary one.
     pub is_secondary: bool,
     pub address: ConsulAddress,
-    /// Its `retry_join`.
+    /// Whom it joins at its start, also in other datacenters.
     pub joins: BTreeSet<String>,
 }
 
@@ -195,7 +195,7 @@ fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {
             server_port: port("server-port", "ports.server"),
             gossip_port: port("serf-lan-port", "ports.serf_lan"),
         },
-        joins: retry_join(&server.command, settings),
+        joins: list_all_joins(&server.command, settings),
         // The second is the older way to turn them on.
         has_acls: settings.is_true("acl.enabled") || settings.text("acl_datacenter").is_some(),
         initial_token: find(&["acl.tokens.initial_management", "acl.tokens.master", "acl_master_token"])
@@ -259,6 +259,17 @@ fn retry_join(command: &LaunchCommand, settings: &Settings) -> BTreeSet<String> 
     let listed = settings.text("retry_join[]").unwrap_or_default();
     let given = command.flags("retry-join").into_iter().chain(command.flags("join"));
     given.chain(listed.lines()).map(str::to_owned).collect()
+}
+
+fn list_all_joins(command: &LaunchCommand, settings: &Settings) -> BTreeSet<String> {
+    let mut joins = retry_join(command, settings);
+    for key in ["start_join[]", "retry_join_wan[]", "start_join_wan[]"] {
+        joins.extend(settings.text(key).unwrap_or_default().lines().map(str::to_owned));
+    }
+    joins.extend(
+        command.flags("retry-join-wan").into_iter().chain(command.flags("join-wan")).map(str::to_owned),
+    );
+    joins
 }
 
 /// `retry_join` is no member list: it can have this server, a name for several, or a query of a cloud.

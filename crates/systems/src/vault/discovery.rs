@@ -39,7 +39,11 @@ impl VaultSetup {
             cluster_address: address.map(|address| address.authority()),
             log_store: if settings.uses_wal { ConsulLogStore::Wal } else { ConsulLogStore::BoltDb },
             seal: settings.seal.clone(),
-            joins: list_joins(settings).map(|address| address.url()).collect(),
+            joins: settings
+                .joins
+                .iter()
+                .map(|join| join.address.clone().unwrap_or_else(|| "the servers of `auto_join`".to_owned()))
+                .collect(),
         }
     }
 }

@@ -15,6 +15,7 @@ mod consul_restart;
 mod consul_store;
 mod listed_ids;
 mod liveness;
+mod original;
 mod rollback;
 mod shape;
 mod steps;
@@ -239,6 +240,7 @@ impl ReseedChoice<'_> {
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         notes.extend(self.destination.describe());
+        notes.extend(self.warn_about_unread_joins());
         notes.extend(describe_unusable_hosts(self.situation));
         let left_out = self.left_out.iter().filter(|member| {
             self.list_returning().all(|(other, _)| other.name != member.name) && !self.is_replaced(member)

@@ -8,7 +8,6 @@ use super::alone::check_survivor;
 use crate::advice::Advice;
 use crate::facts::{BackendKind, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::recover::destination::is_same_host;
 use crate::site::Site;
 use crate::site::joining::is_node_id;
 
@@ -120,39 +119,5 @@ impl<'a> ReseedChoice<'a> {
                 "Install the server on a host, and add `host`, `data_dir` and `service` of that member to the config file.",
             ),
         )
-    }
-
-    /// A copy has the keys, and for Consul the node ids, of its original. Settings that were copied too would join the two.
-    pub(super) fn check_original_is_left_alone(&self) -> Result<(), Refusal> {
-        if !self.situation.is_copy() {
-            return Ok(());
-        }
-        let places: Vec<(&Member, &Site)> = self.destination.list_sites(self.situation).collect();
-        let saved = self.situation.list_backup_members();
-        let is_own = |url: &str| {
-            places.iter().any(|(member, _)| {
-                member.endpoint.iter().chain(&member.peer_urls).any(|own| is_same_host(own, url))
-            })
-        };
-        let is_original = |url: &&String| {
-            !is_own(url)
-                && saved.iter().flat_map(|member| &member.peer_urls).any(|theirs| is_same_host(theirs, url))
-        };
-        Refusal::join(places.iter().filter_map(|(member, site)| {
-            let of_consul = site.consul.setup.iter().flat_map(|setup| &setup.joins);
-            let url =
-                of_consul.chain(site.vault.setup.iter().flat_map(|setup| &setup.joins)).find(is_original)?;
-            Some(Err(Refusal::new(
-                RefusalRule::CannotStart,
-                format!(
-                    "{} would join {url}, a server of the cluster that the backup is from",
-                    member.label()
-                ),
-                Advice::by_hand(format!(
-                    "Give its `retry_join` on {} only addresses of the new servers.",
-                    site.host
-                )),
-            )))
-        }))
     }
 }

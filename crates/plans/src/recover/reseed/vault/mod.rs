@@ -169,6 +169,7 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
         notes.push("The servers show no common member list. Make sure that the cluster has no server but those of this plan.".to_owned());
     }
     notes.extend(chosen.destination.describe());
+    notes.extend(chosen.warn_about_unread_joins());
     notes.extend(chosen.situation.is_copy().then(|| {
         "WARNING: the copy has the leases of its original, and revokes each when it ends, in the database or cloud account that \
          issued it. Keep it from reaching them."
