@@ -88,10 +88,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
             glance.refuse_open_recovery(&glance.list(None)?)?;
         }
     }
-    let way = match journal::is_over(found.lines()) {
-        true => way,
-        false => narrowed.choose_way(way, found.lines(), &target, context)?,
-    };
+    let way = narrowed.choose_way(way, found.lines(), &target, context)?;
     if way == RunMode::Resume {
         check_inputs(plan, found.lines(), args, &run_dirs)?;
     }

@@ -63,7 +63,8 @@ impl NarrowedRun {
         if self.lost.is_empty() {
             return Ok(way);
         }
-        if way == RunMode::Resume && !plan.purpose.is_recovery() {
+        let is_open = !journal::is_over(lines);
+        if is_open && way == RunMode::Resume && !plan.purpose.is_recovery() {
             let end = QuorateCommand::on_run("rollback", run).with(ASSUME_DEAD, &self.lost);
             let replace = QuorateCommand::new("member replace").operand(&self.lost[0]);
             return Err(Failure::refused(format!(
@@ -79,7 +80,7 @@ impl NarrowedRun {
             plan.members.iter().filter(|member| self.newly_lost.contains(&member.name)).collect();
         let (answering, goes_on) = block_on(async {
             tokio::join!(driver.find_answering(&named), async {
-                way == RunMode::Resume && can_continue(plan, lines, &driver).await
+                !is_open || way == RunMode::Resume && can_continue(plan, lines, &driver).await
             })
         })?;
         if let Some(member) = answering.first() {
