@@ -302,7 +302,11 @@ impl Repeat {
 
     fn merge(&mut self, other: &Repeat) {
         for option in other.set.iter().filter(|option| !self.unset.contains(&option.name)) {
-            match self.set.iter_mut().find(|own| own.name == option.name) {
+            // `--replace` is given once for each member.
+            let is_same = |own: &&mut CommandOption| {
+                own.name == option.name && (own.name != "--replace" || *own == option)
+            };
+            match self.set.iter_mut().find(is_same) {
                 Some(own) if own.name == ASSUME_DEAD => {
                     let more: Vec<String> =
                         option.values.iter().filter(|value| !own.values.contains(value)).cloned().collect();

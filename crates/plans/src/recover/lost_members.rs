@@ -1,7 +1,7 @@
 //! Why members that do not answer are not taken for lost.
 
-use super::situation::Situation;
 use super::situation::is_called;
+use super::situation::{Replacement, Situation};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::facts::{CommonFacts, Member};
 use crate::format::consul::explain_refused_start;
@@ -26,7 +26,7 @@ pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) 
         };
         Statement { member: Some(name), says }
     });
-    stated.collect()
+    stated.chain(situation.replacements.iter().map(Replacement::to_statement)).collect()
 }
 
 /// Refuses while the cluster has a quorum, or may have one.

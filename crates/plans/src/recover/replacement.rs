@@ -8,10 +8,15 @@ use crate::facts::BackendKind;
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::{HostSpec, open_host};
+use crate::plan::{Plan, Statement};
 use crate::site::parse_peer_urls;
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
+use std::fmt;
 use std::time::Duration;
+
+/// Stored plans are recognised by it: it must not change.
+const OPTION_START: &str = " (--replace=";
 
 /// For the machine of the new member.
 const MACHINE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -46,6 +51,36 @@ pub fn parse_replacement(text: &str) -> Result<GivenReplacement, String> {
     }
 }
 
+/// As it is typed.
+impl fmt::Display for GivenReplacement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}={},{}", self.old, self.name, self.peer_url)?;
+        self.ssh.iter().try_for_each(|login| write!(f, ",ssh={login}"))?;
+        f.write_str(if self.sudo { ",sudo" } else { "" })
+    }
+}
+
+impl Replacement {
+    pub(super) fn to_statement(&self) -> Statement {
+        let says = format!("{} takes the place of {}{OPTION_START}{})", self.new.name, self.old, self.given);
+        Statement { member: None, says }
+    }
+}
+
+/// The values of `--replace` that a plan was made with, for members that are not lost. A copy of a journal is not trusted, so
+/// only hosts count that the plan has.
+pub(super) fn list_stated_replacements(plan: &Plan, lost: &[String]) -> Vec<String> {
+    let texts =
+        plan.statements.iter().filter_map(|one| one.says.split_once(OPTION_START)?.1.strip_suffix(')'));
+    let is_usable = |given: &GivenReplacement| {
+        !lost.contains(&given.name) && plan.hosts.values().any(|host| *host == given.host(&given.peer_url))
+    };
+    texts
+        .filter(|text| parse_replacement(text).is_ok_and(|given| is_usable(&given)))
+        .map(str::to_owned)
+        .collect()
+}
+
 impl GivenReplacement {
     /// Adds the new member to the target, as the config file declares it, else as its machine has it.
     pub async fn declare(&self, target: &mut Target) -> Result<Replacement, Failure> {
@@ -77,7 +112,7 @@ impl GivenReplacement {
             peer_urls,
             ..Member::default()
         };
-        Ok(Replacement { old: self.old.clone(), new })
+        Ok(Replacement { old: self.old.clone(), new, given: self.to_string() })
     }
 
     fn host(&self, peer_url: &str) -> HostSpec {

@@ -242,6 +242,8 @@ pub struct Replacement {
     /// Name of the member that does not come back.
     pub old: String,
     pub new: Member,
+    /// The value of `--replace`.
+    pub given: String,
 }
 
 pub(super) fn is_called(member: &Member, name: &String) -> bool {

@@ -21,6 +21,9 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
     let stated = plan.statements.iter().filter_map(|statement| statement.member.clone());
     let mut from_disks =
         inherit(plan, Repeat::with(ASSUME_DEAD, stated.chain(lost.iter().cloned())), &ABOUT_CLUSTER);
+    for given in super::replacement::list_stated_replacements(plan, &lost) {
+        from_disks = from_disks.and("--replace", [given]);
+    }
     if plan.statements.iter().any(|one| one.says.starts_with(super::token_risk::NO_JOBS)) {
         from_disks = from_disks.and_switch("--assume-no-jobs");
     }
