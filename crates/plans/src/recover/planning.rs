@@ -1,16 +1,19 @@
 //! A plan made of what is seen now.
 
+use super::destination::FORMER;
 use super::given_backup::ReadBackup;
 use super::observe::observe_situation;
 use super::situation::{Replacement, Situation};
+use crate::advice::{Advice, Repeat};
 use crate::backend::{ObserveOptions, open_backend};
 use crate::diagnostic;
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::access::advise_on_certificate;
+use crate::plan::condition::find_open_port;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
-use crate::plan::{Plan, Resource};
+use crate::plan::{AnyCondition, Plan, Resource};
 use crate::target::Target;
 use crate::transport::Deadline;
 use jiff::Timestamp;
@@ -142,7 +145,33 @@ pub async fn plan_recovery(
         }
     })?;
     check_credentials(&plan, target)?;
+    check_former_addresses(&plan, target).await.map_err(PlanningError::Refused)?;
     Ok(RecoveryPlan { plan, situation: Box::new(situation) })
+}
+
+/// The first step checks it again. Here the operator learns it before the confirmation, and with a way on.
+async fn check_former_addresses(plan: &Plan, target: &Target) -> Result<(), Refusal> {
+    let first = plan.steps.iter().take(1).flat_map(|step| &step.pre);
+    let former = first.flat_map(|condition| match condition {
+        AnyCondition::PortsClosed(closed) if closed.member.starts_with(FORMER) => closed.addresses.as_slice(),
+        _ => &[],
+    });
+    let former: Vec<String> = former.cloned().collect();
+    let Some(open) = find_open_port(&target.dialer, &former).await else { return Ok(()) };
+    let copy = Repeat::with("--snapshot", ["FILE"]).and_switch("--allow-foreign-snapshot");
+    Err(Refusal::new(
+        RefusalRule::NotProvenDead,
+        format!(
+            "the disks list a member at {open}, and a server is still running there: they may be clones of a cluster that serves"
+        ),
+        Advice::by_hand("If the cluster has moved, stop the servers at its old addresses.").and(
+            Advice::offer(
+                "To make a copy of it, start with empty data directories, and use a backup: ",
+                copy,
+            )
+            .say("."),
+        ),
+    ))
 }
 
 /// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.

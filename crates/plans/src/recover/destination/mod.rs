@@ -17,8 +17,12 @@ use crate::address::Address;
 use crate::advice::Advice;
 use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{PortsClosed, Step};
 use crate::site::Site;
 pub(super) use peers::{find_own_line, is_same_host};
+
+/// Before the name of a member, for whatever runs at its old address.
+pub(super) const FORMER: &str = "the former ";
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Destination {
@@ -59,10 +63,12 @@ impl Situation {
         for (name, member) in listed.chain(new.map(|name| (name, None))) {
             let site = self.sites.get(name).filter(|site| site.running.known().is_some());
             let Some(site) = site.filter(|_| !self.is_replaced(name)) else { continue };
-            let has_data = self.judge_disk(name, site) != DiskContent::Empty;
-            let is_asked_for =
-                self.assumed_dead.contains(name) || self.replacements.iter().any(|one| one.new.name == *name);
-            if member.is_none() && has_data && !is_asked_for && !self.replaces_data && !self.replaces_run {
+            // A server that runs with data of its own may have clients.
+            let is_in_use = self.runs_with_data(name, site);
+            let is_asked_for = self.replaces_run || self.replacements.iter().any(|one| one.new.name == *name);
+            let may_be_taken =
+                self.assumed_dead.contains(name) || self.replaces_data || is_asked_for && !is_in_use;
+            if member.is_none() && !self.has_empty_disk(name) && !may_be_taken {
                 let why = format!(
                     "it is not a member of the cluster, and has data. To use its host, add --assume-dead={name}"
                 );
@@ -95,6 +101,18 @@ impl Situation {
     /// Whether no server starts on its files, however often its service tries. Files that a server writes to can look damaged.
     pub(super) fn cannot_start(&self, name: &str, site: &Site) -> bool {
         site.has_process != Some(true) && matches!(self.judge_disk(name, site), DiskContent::Damaged(_))
+    }
+
+    fn has_empty_disk(&self, name: &str) -> bool {
+        self.sites.get(name).is_some_and(|site| self.judge_disk(name, site) == DiskContent::Empty)
+    }
+
+    /// The package of etcd starts a cluster of one member, to which nobody has written.
+    fn runs_with_data(&self, name: &str, site: &Site) -> bool {
+        let database = site.etcd_files().and_then(|files| files.database.as_ref());
+        site.running.known() == Some(&true)
+            && !self.has_empty_disk(name)
+            && database.is_none_or(|database| database.revision > 1)
     }
 
     fn is_replaced(&self, name: &String) -> bool {
@@ -161,8 +179,8 @@ impl Destination {
         self.places.iter().filter(|place| place.change == PlaceChange::New).map(|place| &place.member)
     }
 
-    /// Old members whose name is now that of an empty host at another address. Nothing shows that their own hosts are off.
-    pub(super) fn list_vacated<'a>(&'a self, situation: &'a Situation) -> impl Iterator<Item = &'a Member> {
+    /// Members that have moved, at their old addresses, unless another place has those now.
+    fn list_former(&self) -> impl Iterator<Item = &Member> {
         let old = self.places.iter().filter_map(|place| match &place.change {
             PlaceChange::Moved(old) => Some(old.as_ref()),
             PlaceChange::None | PlaceChange::New => None,
@@ -171,11 +189,30 @@ impl Destination {
             let mut used = self.places.iter().flat_map(|place| &place.member.peer_urls);
             used.any(|url| old.peer_urls.contains(url))
         };
-        old.filter(move |old| {
-            let site = situation.sites.get(&old.name);
-            !is_taken(old)
-                && site.is_some_and(|site| situation.judge_disk(&old.name, site) == DiskContent::Empty)
-        })
+        old.filter(move |old| !is_taken(old))
+    }
+
+    /// Old members whose name is now that of an empty host at another address. Nothing shows that their own hosts are off.
+    pub(super) fn list_vacated<'a>(&'a self, situation: &'a Situation) -> impl Iterator<Item = &'a Member> {
+        self.list_former().filter(|old| situation.has_empty_disk(&old.name))
+    }
+
+    /// A member's disk at a new address may be a clone, and its original may serve at the old one.
+    pub(super) fn require_old_addresses_closed(&self, situation: &Situation, steps: &mut [Step]) {
+        let is_declared = |url: &String| {
+            let host = Address::parse(url, false, 1).map(|address| address.host).unwrap_or_default();
+            let mut running = situation.sites.values().filter(|site| site.running.known() == Some(&true));
+            running.any(|site| site.is_container() || site.addresses.has_ip(&host) == Some(true))
+        };
+        let moved =
+            self.list_former().filter(|old| !situation.has_empty_disk(&old.name) && !situation.for_scripts);
+        let closed = moved.filter(|old| !old.peer_urls.iter().any(is_declared)).map(|old| {
+            PortsClosed { member: format!("{FORMER}{}", old.label()), addresses: old.peer_urls.clone() }
+                .into()
+        });
+        if let Some(first) = steps.first_mut() {
+            first.pre.extend(closed);
+        }
     }
 
     /// What only the operator can confirm about those, and members that were asked for and cannot be used.
@@ -202,7 +239,15 @@ impl Destination {
             )
         });
         let missing = situation.replacements.iter().filter(|one| self.find_place(&one.new.name).is_none()).map(|one| {
-            let site = situation.sites.get(&one.new.name);
+            let (name, site) = (&one.new.name, situation.sites.get(&one.new.name));
+            if let Some(site) = site.filter(|site| situation.runs_with_data(name, site)) {
+                return Refusal::new(
+                    RefusalRule::NoSite,
+                    format!("the host of the new member {name} runs a server with data in {}, perhaps of another cluster", site.data_dir.display()),
+                    Advice::by_hand("Check the address in --replace.")
+                        .and(Advice::offer("To stop that server, and set its data aside: ", situation.repeat_with_dead([name])).say(".")),
+                );
+            }
             let why = site.and_then(|site| site.running.reason()).unwrap_or("its host is not known");
             Refusal::new(
                 RefusalRule::NoSite,

@@ -59,6 +59,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         members.map(|member| chosen.member_plan(member)).chain(chosen.list_unknown_members()).collect();
     let mut steps = steps::build_steps(&chosen);
     situation.guard_positions(&mut steps, chosen.list_watched_members(), None);
+    chosen.destination.require_old_addresses_closed(situation, &mut steps);
     let loss = situation.name_newer_copies(chosen.expected_loss()?, chosen.find_source_position());
     let mut plan = situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, loss, steps);
     plan.source = Some(chosen.describe_source());

@@ -79,7 +79,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     zookeeper_login::check_login(situation)?;
     chosen.restarted = chosen.choose_restart(data)?;
     let id = &chosen.cluster_id;
-    let steps = steps::build_steps(&chosen, data);
+    let mut steps = steps::build_steps(&chosen, data);
+    chosen.destination.require_old_addresses_closed(situation, &mut steps);
     let loss = chosen.expected_loss(data.source(), data.position(), data.backup().is_some());
     let loss = situation.name_newer_copies(loss, data.find_original_end());
     let mut plan = situation.new_plan(id, id, loss, steps);

@@ -42,7 +42,8 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     let joining = if situation.alone { &[][..] } else { &others };
 
     let id = &chosen.cluster_id;
-    let steps = steps::build_steps(&chosen, &seed, &others, joining);
+    let mut steps = steps::build_steps(&chosen, &seed, &others, joining);
+    chosen.destination.require_old_addresses_closed(situation, &mut steps);
     let members = chosen.list_all_members().map(|member| {
         let becomes = match joining.iter().any(|(joiner, _)| joiner.name == member.name) {
             true => MemberOutcome::Rejoins,
