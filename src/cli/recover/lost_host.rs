@@ -13,7 +13,7 @@ use crate::plan::journal::{self, JournalLine};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberPlan, Plan};
 use crate::recover::request::PlanPurpose;
-use crate::recover::successor::{explain_missing_plan, list_successors, review_successor};
+use crate::recover::successor::{explain_missing_plan, list_successors};
 use crate::render;
 use crate::target::Target;
 use clap::{Args, FromArgMatches};
@@ -127,10 +127,7 @@ pub(super) fn replace_run(
         .for_each(|(_, member)| member.host = None);
     let mut first_failure = None;
     for options in list_successors(whole, lines, Path::exists) {
-        let review = |made: PlannedRecovery| {
-            Ok(PlannedRecovery { plan: review_successor(made.plan, whole, lines)?, ..made })
-        };
-        match plan_successor(&options, &target, args, context).and_then(review) {
+        match plan_successor(&options, &target, args, context) {
             Ok(made) => {
                 context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
                 return execute_new_run(
@@ -157,11 +154,7 @@ fn plan_successor(
     let parsed =
         command.try_get_matches_from(words).and_then(|matches| PlanningArgs::from_arg_matches(&matches));
     let planning = parsed.map_err(|error| Failure::failed(error.to_string()))?;
-    let planning = PlanningArgs {
-        hosts: args.hosts.clone(),
-        backup_login: args.backup_login.clone(),
-        replaces_run: true,
-        ..planning
-    };
+    let planning =
+        PlanningArgs { hosts: args.hosts.clone(), backup_login: args.backup_login.clone(), ..planning };
     make_plan(target.clone(), &planning, PlanPurpose::Unattended, context)
 }

@@ -132,9 +132,6 @@ struct PlanningArgs {
     restart_survivor: Option<bool>,
     #[command(flatten)]
     hosts: HostArgs,
-    /// Whether the plan takes the place of an abandoned run.
-    #[arg(skip)]
-    replaces_run: bool,
 }
 
 #[derive(Debug, Clone, Args)]

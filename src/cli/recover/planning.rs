@@ -69,7 +69,6 @@ pub(super) fn make_plan(
         ignores_repository: args.ignore_repository,
         allow_foreign_snapshot: args.allow_foreign_snapshot,
         replaces_data: args.replace_data,
-        replaces_run: args.replaces_run,
         alone: args.alone,
         restart_survivor: args.restart_survivor,
         host_timeout: args.hosts.host_timeout,

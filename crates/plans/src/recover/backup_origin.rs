@@ -69,7 +69,7 @@ impl Situation {
     fn is_first_use(&self) -> bool {
         let common = &self.facts.common;
         let is_empty = |(name, site)| {
-            self.judge_disk(String::as_str(name), site) == DiskContent::Empty || self.replaces_run
+            self.judge_disk(String::as_str(name), site) == DiskContent::Empty || self.replaces_run()
         };
         matches!(common.membership.known(), None | Some(MembershipSource::Declared | MembershipSource::Given))
             && common.cluster_ids.is_empty()

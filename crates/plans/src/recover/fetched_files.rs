@@ -3,8 +3,7 @@
 
 use super::situation::Situation;
 use crate::facts::Member;
-use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
-use crate::plan::runs::RunDirs;
+use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::{AnyCondition, AnyOperation, Position};
 use crate::site::Site;
 use std::path::{Path, PathBuf};
@@ -47,7 +46,9 @@ impl Situation {
     /// They are a source only while the operator confirms that their member is dead, and its own disk cannot be read.
     pub(super) fn find_fetched(&self, member: &Member) -> Option<&FetchedFiles> {
         let is_lost = self.is_assumed_dead(member) && self.find_position(&member.name).is_none();
-        self.fetched
+        self.abandoned
+            .as_ref()?
+            .fetched
             .as_ref()
             .filter(|files| files.member == member.name && is_lost && self.files_backup.is_none())
     }
@@ -63,16 +64,7 @@ impl Situation {
     }
 }
 
-/// `journals`: of one cluster, the newest first. After a recovery that has finished, older copies are out of date.
 /// `measure`: the bytes at a path of this machine, if it exists.
-pub(super) fn find_fetched_files(
-    journals: impl IntoIterator<Item = Vec<JournalLine>>,
-    measure: impl Fn(&Path) -> Option<u64>,
-) -> Option<FetchedFiles> {
-    let mut abandoned = journals.into_iter().take_while(|lines| journal::is_rolled_back(lines));
-    abandoned.find_map(|lines| describe_files(&lines, &measure))
-}
-
 pub(super) fn describe_files(
     lines: &[JournalLine],
     measure: impl Fn(&Path) -> Option<u64>,
@@ -103,26 +95,4 @@ pub(super) fn describe_files(
         end: source.position?,
         bytes,
     })
-}
-
-/// A journal that cannot be read refuses every plan elsewhere.
-pub(super) fn read_fetched_files(run_dirs: &RunDirs, cluster: &str) -> Option<FetchedFiles> {
-    let runs = run_dirs.list_runs().ok()?;
-    let journals = runs
-        .iter()
-        .rev()
-        .filter_map(|run| journal::read_journal(&run_dirs.run_dir(run).join(JOURNAL_FILE)).ok());
-    let is_own = |lines: &Vec<JournalLine>| {
-        journal::recorded_plan(lines)
-            .is_some_and(|plan| plan.cluster == cluster && plan.purpose.is_recovery())
-    };
-    find_fetched_files(journals.filter(is_own), measure_tree)
-}
-
-fn measure_tree(path: &Path) -> Option<u64> {
-    let found = path.symlink_metadata().ok()?;
-    if !found.is_dir() {
-        return Some(found.len());
-    }
-    path.read_dir().ok()?.map(|entry| measure_tree(&entry.ok()?.path())).sum()
 }

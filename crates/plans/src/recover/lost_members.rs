@@ -157,7 +157,8 @@ pub(super) fn resolve_assumed_dead<'a>(
             || members.iter().chain(&saved).any(|member| is_called(member, name))
     };
     // The cluster that an earlier run has made lacks the members that were dead then.
-    if let Some(name) = situation.assumed_dead.iter().find(|name| !is_known(name) && !situation.replaces_run)
+    if let Some(name) =
+        situation.assumed_dead.iter().find(|name| !is_known(name) && !situation.replaces_run())
     {
         let known: Vec<String> = members.iter().map(Member::label).collect();
         return Err(Refusal::new(

@@ -12,6 +12,7 @@ mod disks;
 mod duration;
 pub mod etcd;
 
+mod abandoned_run;
 mod fetched_files;
 mod given_backup;
 mod packed_backup;

@@ -1,5 +1,6 @@
 //! What a plan is made from.
 
+use super::abandoned_run::AbandonedRun;
 use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::is_called;
@@ -158,7 +159,7 @@ pub(super) async fn complete_situation(
         assumed_dead: operator.dead.to_vec(),
         assume_no_jobs: operator.assume_no_jobs,
         replacements: operator.replacements.to_vec(),
-        replaces_run: operator.replaces_run,
+        abandoned: AbandonedRun::read(run_dirs, &target.name, operator.dead, now),
         given_up: Vec::new(),
         ends_quorum: false,
         alone: operator.alone,
@@ -168,7 +169,6 @@ pub(super) async fn complete_situation(
         sites,
         missing_keys: gather::list_missing_keys(&target.members),
         copies,
-        fetched: super::fetched_files::read_fetched_files(run_dirs, &target.name),
         program_here,
         files_backup: None,
         backup_origin: None,

@@ -23,10 +23,11 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 
 fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
     Refusal::refuse_keeper(&situation.facts)?;
-    match situation.facts.common.backend {
+    let plan = match situation.facts.common.backend {
         BackendKind::Etcd => etcd::plan_recovery(situation),
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => reseed::plan_recovery(situation),
-    }
+    };
+    super::successor::review_successor(plan?, situation.abandoned.as_ref())
 }
 
 /// Returns whether the situation has changed. A member that only has to be started is not taken for dead: what a recovery

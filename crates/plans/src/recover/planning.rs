@@ -78,8 +78,6 @@ pub struct OperatorInput<'a> {
     /// Whether the snapshot is wanted although members have newer data, or serve.
     pub replaces_data: bool,
     pub replacements: &'a [Replacement],
-    /// See [`Situation::replaces_run`].
-    pub replaces_run: bool,
     pub alone: bool,
     pub restart_survivor: Option<bool>,
     pub for_scripts: bool,

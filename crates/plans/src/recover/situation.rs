@@ -1,8 +1,8 @@
 //! What a plan is made of: everything that was seen, and everything that would else be a choice, a clock or a lookup.
 
+use super::abandoned_run::AbandonedRun;
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
-use super::fetched_files::FetchedFiles;
 use super::packed_backup::PackedBackup;
 use crate::facts::BackendKind;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
@@ -44,8 +44,8 @@ pub struct Situation {
     pub alone: bool,
     /// New members that join in the place of dead ones. Their sites are known by their names.
     pub replacements: Vec<Replacement>,
-    /// Whether the plan takes the place of a run that has stopped members. Those are not offered to be started.
-    pub replaces_run: bool,
+    /// The run whose place the plan takes.
+    pub abandoned: Option<AbandonedRun>,
     /// Members that have started without their data. They are stopped first, and what they have is not used.
     pub given_up: Vec<String>,
     /// Whether those serve, or answer as another cluster. Then no answer counts, and the plan is made from the disks.
@@ -62,7 +62,6 @@ pub struct Situation {
     pub missing_keys: BTreeMap<String, Vec<&'static str>>,
     /// By name: how far the data goes of members whose host answers.
     pub copies: BTreeMap<String, SeenCopy>,
-    pub fetched: Option<FetchedFiles>,
     /// The server's program on this machine, with its version: it replays what is on other hosts.
     pub program_here: Observed<(PathBuf, String)>,
     /// A backup that is to be used instead of what is left, where a recovery reseeds.

@@ -1,10 +1,12 @@
 //! The options of the plan that takes the place of an abandoned recovery. Pure.
 
+use super::abandoned_run::AbandonedRun;
 use super::fetched_files::describe_files;
 use super::lost_members::STARTED_EMPTY;
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::failure::Failure;
 use crate::plan::journal::{self, JournalLine, StepProgress};
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, DataLoss, EtcdCondition, EtcdOperation, MemberOutcome, MemberPlan, Phase,
     Plan, Step,
@@ -96,8 +98,9 @@ fn was_started(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool 
     })
 }
 
-/// Applies what only the abandoned run knows. `old` is its plan.
-pub fn review_successor(plan: Plan, old: &Plan, lines: &[JournalLine]) -> Result<Plan, Failure> {
+/// Applies what only the abandoned run knows.
+pub(super) fn review_successor(plan: Plan, abandoned: Option<&AbandonedRun>) -> Result<Plan, Refusal> {
+    let Some(AbandonedRun { plan: old, lines, .. }) = abandoned else { return Ok(plan) };
     let copies = plan.steps.iter().filter(|step| step.phase < Phase::Start && find_copy(step).is_some());
     let mut sources = copies.filter_map(|step| {
         old.members
@@ -105,10 +108,11 @@ pub fn review_successor(plan: Plan, old: &Plan, lines: &[JournalLine]) -> Result
             .find(|member| plan.find_step_member(step).is_some_and(|source| source.name == member.name))
     });
     match sources.find(|member| has_given_up_disk(member, old, lines)) {
-        Some(member) => {
-            Err(Failure::refused(format!("only {} has data, and it {STARTED_EMPTY}", member.name))
-                .advise(Advice::offer("use a backup: ", Repeat::with("--snapshot", ["FILE"]))))
-        }
+        Some(member) => Err(Refusal::new(
+            RefusalRule::NoSurvivor,
+            format!("only {} has data, and it {STARTED_EMPTY}", member.name),
+            Advice::offer("use a backup: ", Repeat::with("--snapshot", ["FILE"])),
+        )),
         None => Ok(add_loss_of_run(plan, old, lines)),
     }
 }

@@ -65,9 +65,11 @@ impl Situation {
             let Some(site) = site.filter(|_| !self.is_replaced(name)) else { continue };
             // A server that runs with data of its own may have clients.
             let is_in_use = self.runs_with_data(name, site);
-            let is_asked_for = self.replaces_run || self.replacements.iter().any(|one| one.new.name == *name);
-            let may_be_taken =
-                self.assumed_dead.contains(name) || self.replaces_data || is_asked_for && !is_in_use;
+            let is_asked_for =
+                self.replaces_data || self.replacements.iter().any(|one| one.new.name == *name);
+            let may_be_taken = self.assumed_dead.contains(name)
+                || self.was_in_abandoned_run(name)
+                || is_asked_for && !is_in_use;
             if member.is_none() && !self.has_empty_disk(name) && !may_be_taken {
                 let why = format!(
                     "it is not a member of the cluster, and has data. To use its host, add --assume-dead={name}"

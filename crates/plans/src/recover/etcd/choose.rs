@@ -270,7 +270,7 @@ fn check_quorum_lost(
     let enough = able.len() >= needed
         && !able.iter().all(|member| destination.has_moved(member))
         && !situation.ends_quorum
-        && !situation.replaces_run;
+        && !situation.replaces_run();
     let mut unproven = Vec::new();
     let mut startable = Vec::new();
     let mut waiting = Vec::new();
@@ -282,7 +282,7 @@ fn check_quorum_lost(
         let may_help = can_vote(&member) && enough;
         let about_to_start = site.and_then(|site| Some((site, site.about_to_start_s?)));
         match runs {
-            Some(true) if !whole && !situation.replaces_run || may_help => {
+            Some(true) if !whole && !situation.replaces_run() || may_help => {
                 waiting.push(Err(refuse_silent_server(situation, &name, site)));
             }
             Some(false) if !may_help => {}

@@ -21,7 +21,7 @@ const CLOCK_DIFFERENCE: SignedDuration = SignedDuration::from_secs(60);
 pub(super) fn is_backup_newest(situation: &Situation) -> bool {
     // The copy that an abandoned run has kept has no manifest.
     let is_own = situation.backup_origin.as_ref().is_some_and(|origin| {
-        situation.is_own_backup(origin) || situation.replaces_run && !origin.may_be_foreign
+        situation.is_own_backup(origin) || situation.replaces_run() && !origin.may_be_foreign
     });
     is_own && !has_later_write(situation) && goes_further(situation) && check_lineage(situation).is_ok()
 }

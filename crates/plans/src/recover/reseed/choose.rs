@@ -152,7 +152,7 @@ fn check_quorum_lost<'a>(
             && matches!(judge(member), Some(DiskContent::Intact | DiskContent::Unread(_)))
     };
     let able = survivors.iter().copied().chain(silent().filter(may_start)).filter(can_vote);
-    let enough = quorum::have_quorum(common, able) && !situation.ends_quorum && !situation.replaces_run;
+    let enough = quorum::have_quorum(common, able) && !situation.ends_quorum && !situation.replaces_run();
     check_lost_members(situation, destination, silent(), enough)?;
     let (named, unnamed): (Vec<&Member>, Vec<&Member>) = silent()
         .filter(|member| judge(member) == Some(DiskContent::Intact))
@@ -200,7 +200,7 @@ fn check_lost_members<'a>(
         let content = situation.judge_disk(&member.name, site);
         // Why its server cannot take part, whatever its process does.
         let is_explained = situation.ends_quorum
-            || situation.replaces_run
+            || situation.replaces_run()
             || destination.has_moved(member)
             || site.is_full()
             || matches!(content, DiskContent::Damaged(_)) && (is_assumed || site.has_process != Some(true))

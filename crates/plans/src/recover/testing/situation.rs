@@ -38,7 +38,6 @@ pub(in crate::recover) fn sample_situation() -> Situation {
     };
     let sites = members.iter().map(|member| (member.name.clone(), sample_site(&member.name)));
     Situation {
-        fetched: None,
         run_id: "r1".into(),
         now: Timestamp::UNIX_EPOCH,
         quorate: "0".into(),
@@ -93,7 +92,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         assumed_dead: Vec::new(),
         assume_no_jobs: false,
         replacements: Vec::new(),
-        replaces_run: false,
+        abandoned: None,
         given_up: Vec::new(),
         ends_quorum: false,
         has_login: false,

@@ -11,9 +11,9 @@ use crate::plan::journal::{self, Journal, JournalRecord};
 use crate::plan::model::{MemoryStorage, test_consent};
 use crate::plan::ways_on::{RunMode, StoppedRun};
 use crate::plan::{DataLoss, Plan};
-use crate::recover::fetched_files::find_fetched_files;
+use crate::recover::abandoned_run::AbandonedRun;
 use crate::recover::plan_recovery;
-use crate::recover::successor::{explain_missing_plan, list_successors, review_successor};
+use crate::recover::successor::{explain_missing_plan, list_successors};
 use futures_util::FutureExt;
 use quorate_checks::checks::{Selection, evaluate_checks};
 use quorate_checks::finding::{Finding, Status, fill_template};
@@ -76,9 +76,9 @@ impl Quorate {
         let lines = &self.journals.last().map_or(Vec::new(), |journal| journal.lines().to_vec());
         let mut first_failure: Option<(Failure, Repeat)> = None;
         for repeat in list_successors(whole, lines, |path| self.world.state.paths.contains_key(path)) {
-            let options = Options { replaces_run: true, ..Options::default().repeat(&repeat) };
+            let options = Options::default().repeat(&repeat);
             self.world.story.push(format!("  tries {options}"));
-            match self.make_plan(&options).and_then(|plan| review_successor(plan, whole, lines)) {
+            match self.make_plan(&options) {
                 Ok(plan) => return self.begin(plan, &options),
                 Err(failure) => {
                     self.world.story.push(format!("  refused: {}", failure.message));
@@ -100,8 +100,9 @@ impl Quorate {
             self.journals.iter().filter_map(|one| Some(one.plan()?.run_id.as_str())).collect();
         let mut situation = self.world.observe_situation(&format!("r{}", ended.len() + 1), options, &ended);
         let journals = self.journals.iter().rev().map(|journal| journal.lines().to_vec());
-        situation.fetched =
-            find_fetched_files(journals, |path| self.world.state.paths.get(path).map(|_| 1 << 20));
+        situation.abandoned = AbandonedRun::find(journals, (&options.dead, read_clock()), |path| {
+            self.world.state.paths.get(path).map(|_| 1 << 20)
+        });
         Ok(plan_recovery(&situation)?)
     }
 

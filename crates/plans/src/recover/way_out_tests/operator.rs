@@ -18,8 +18,6 @@ pub(super) struct Options {
     pub(super) dead: Vec<String>,
     pub(super) snapshot: Option<PathBuf>,
     pub(super) others: BTreeSet<String>,
-    /// No option: only `recover resume` sets it.
-    pub(super) replaces_run: bool,
 }
 
 enum Command {

@@ -38,7 +38,6 @@ impl World {
             assumed_dead: options.dead.clone(),
             assume_no_jobs: options.has("--assume-no-jobs"),
             replaces_data: options.has("--replace-data"),
-            replaces_run: options.replaces_run,
             program_here: Observed::Known(("/bin/etcd".into(), "3.6.16".into())),
             ..sample
         };
