@@ -94,13 +94,19 @@ impl Situation {
 
     /// Whether the operator has also called all members of the backup dead.
     pub(super) fn is_move_confirmed(&self) -> bool {
-        self.may_have_moved() && self.list_backup_members().iter().all(|member| self.is_assumed_dead(member))
+        self.may_have_moved() && self.are_backup_members_dead()
     }
 
     /// Whether the backup is known to be of another cluster, which the operator has allowed. That cluster may be running.
     pub(super) fn is_copy(&self) -> bool {
         self.backup_origin.as_ref().is_some_and(|origin| origin.may_be_foreign && !self.is_own_backup(origin))
-            && !self.list_backup_members().iter().any(|member| self.is_assumed_dead(member))
+            && !self.are_backup_members_dead()
+    }
+
+    /// Some of them say nothing: a copy often has members of the same names.
+    fn are_backup_members_dead(&self) -> bool {
+        let saved = self.list_backup_members();
+        !saved.is_empty() && saved.iter().all(|member| self.is_assumed_dead(member))
     }
 
     pub(super) fn refuse_other_cluster(&self, why: String) -> Refusal {
@@ -167,8 +173,21 @@ pub(crate) fn compare_origins(backup: &ClusterOrigin, own: &ClusterOrigin) -> Or
         OriginMatch::Unknown(_) if !has_same_id && have_other_names(backup, own) => {
             OriginMatch::Different("it has another name".to_owned())
         }
+        // A copy of Consul or Vault has the node ids of its original.
+        OriginMatch::Same if have_other_names(backup, own) && !has_same_id && is_elsewhere(backup, own) => {
+            OriginMatch::Different("it has another name and other addresses".to_owned())
+        }
         verdict => verdict,
     }
+}
+
+fn is_elsewhere(backup: &ClusterOrigin, own: &ClusterOrigin) -> bool {
+    let without_ids = |origin: &ClusterOrigin| {
+        let mut origin = origin.clone();
+        origin.traits.node_ids.clear();
+        origin
+    };
+    matches!(without_ids(backup).compare(&without_ids(own)), OriginMatch::Different(_))
 }
 
 pub(super) fn have_other_names(backup: &ClusterOrigin, own: &ClusterOrigin) -> bool {

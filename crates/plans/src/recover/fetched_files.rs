@@ -9,7 +9,7 @@ use crate::site::Site;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FetchedFiles {
+pub(super) struct FetchedFiles {
     pub(super) member: String,
     /// Its directory `raft`.
     pub(super) log: PathBuf,

@@ -19,7 +19,7 @@ use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{PortsClosed, Step};
 use crate::site::Site;
-pub(super) use peers::{find_own_line, is_same_host};
+pub(super) use peers::{find_own_line, is_address_of, is_same_host};
 
 /// Before the name of a member, for whatever runs at its old address.
 pub(super) const FORMER: &str = "the former ";

@@ -23,7 +23,9 @@ pub(super) fn find_place(
     let declared =
         site.addresses.declared_peer.as_ref().and_then(|text| parse_peer_urls(site.backend, text).ok());
     // The entry script of a container completes its settings.
-    let own = || read_own_urls(site, &member).filter(|_| !site.is_container() || known.is_empty());
+    let own = || {
+        read_own_urls(site, &member, situation.is_copy()).filter(|_| !site.is_container() || known.is_empty())
+    };
     let has_left = old.is_some_and(|old| has_other_endpoint(old, site, cluster));
     let (urls, is_address_assumed) = match declared.or_else(own) {
         Some(urls) if is_same_peer(&member, &urls, site) => (known.clone(), false),
@@ -46,7 +48,8 @@ pub(super) fn find_place(
     Some(Place { member: Member { peer_urls: urls, ..member }, change, is_address_assumed })
 }
 
-fn read_own_urls(site: &Site, member: &Member) -> Option<Vec<String>> {
+/// `is_copy`: its settings may be those of the original.
+fn read_own_urls(site: &Site, member: &Member, is_copy: bool) -> Option<Vec<String>> {
     match site.backend {
         BackendKind::Etcd => {
             let peers = &site.etcd.peers;
@@ -74,7 +77,8 @@ fn read_own_urls(site: &Site, member: &Member) -> Option<Vec<String>> {
                 site.zookeeper.config.known()?.find_property("zookeeper.quorumListenOnAllIPs");
             let quorum = parse(&line.quorum)?;
             let is_gone = site.addresses.has_ip(&quorum.host) == Some(false)
-                && listens_on_all.is_none_or(|value| value != "true");
+                && listens_on_all.is_none_or(|value| value != "true")
+                || is_copy && !site.is_container() && !is_address_of(&line.quorum, site);
             let host = match quorum.is_unspecified() {
                 true if !member.peer_urls.is_empty() && !is_elsewhere(member, site) => return None,
                 true => find_host_ip(site)?,
@@ -195,6 +199,15 @@ fn assume_etcd_url(situation: &Situation, site: &Site, cluster: &CommonFacts) ->
     kinds.dedup();
     let [(tls, port)] = kinds[..] else { return None };
     Some(Address { tls, port, ..endpoint }.url())
+}
+
+/// Whether the address is known to mean this server. A name may resolve differently on each host, so it has to be one by which the
+/// config file knows the server.
+pub(in crate::recover) fn is_address_of(address: &str, site: &Site) -> bool {
+    let login = site.spec.ssh_destination().and_then(|login| login.rsplit('@').next());
+    let declared = site.addresses.endpoint.iter().chain(&site.addresses.declared_peer);
+    declared.map(String::as_str).chain(login).any(|own| is_same_host(own, address))
+        || parse(address).is_some_and(|at| at.is_loopback() || site.addresses.has_ip(&at.host) == Some(true))
 }
 
 pub(in crate::recover) fn is_same_host(one: &str, other: &str) -> bool {

@@ -1,5 +1,6 @@
 use super::*;
 use crate::facts::Observed;
+use crate::recover::situation::Replacement;
 use crate::recover::testing::sample_situation;
 
 fn find_destination(situation: &Situation) -> Destination {
@@ -65,4 +66,43 @@ fn full_disks_are_left_out_unless_all_are_full() {
     situation.sites.get_mut("n1").expect("a site").free = Observed::Known(0);
     assert_eq!(find_destination(&situation).leave_out_full(&situation, 1 << 30), ["n1"]);
     assert!(find_destination(&situation).leave_out_full(&situation, 1 << 50).is_empty());
+}
+
+#[test]
+fn an_address_means_a_server_only_if_that_is_known() {
+    let mut site = sample_situation().sites.remove("n1").expect("a site");
+    site.addresses.ips = ["10.0.0.4".parse().expect("an address")].into();
+    site.addresses.endpoint = Some("http://staging-1:8500".into());
+    for (address, is_own) in [
+        ("10.0.0.4", true),
+        ("staging-1:8301", true),
+        ("10.0.0.1", false),
+        ("prod-1", false),
+        ("provider=aws tag_key=consul", false),
+    ] {
+        assert_eq!(is_address_of(address, &site), is_own, "{address}");
+    }
+}
+
+#[test]
+fn a_running_server_with_data_is_not_taken_by_replace() {
+    let mut situation = sample_situation();
+    declare_n4(&mut situation, true);
+    situation.sites.get_mut("n4").expect("a site").running = Observed::Known(true);
+    let new = Member { name: "n4".into(), ..Member::default() };
+    situation.replacements.push(Replacement { old: "n3".into(), new, given: String::new() });
+    let refusal = find_destination(&situation).check(&situation).expect_err("it may have clients");
+    assert!(refusal.instead.to_string().contains("--assume-dead=n4"), "{}", refusal.instead);
+    situation.assumed_dead.push("n4".into());
+    assert_eq!(find_destination(&situation).list_new().count(), 1);
+}
+
+#[test]
+fn the_old_address_of_a_disk_that_has_moved_is_probed_first() {
+    let mut situation = sample_situation();
+    situation.sites.get_mut("n2").expect("a site").addresses.declared_peer = Some("http://m2:2380".into());
+    let mut steps = crate::plan::model::sample_plan().steps;
+    find_destination(&situation).require_old_addresses_closed(&situation, &mut steps);
+    let closed = PortsClosed { member: "the former n2".into(), addresses: vec!["http://n2:2380".into()] };
+    assert_eq!(steps[0].pre, [closed.into()]);
 }

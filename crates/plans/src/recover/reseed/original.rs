@@ -2,11 +2,10 @@
 //! two would merge, and the copy's data would replace the original's.
 
 use super::ReseedChoice;
-use crate::address::Address;
 use crate::advice::Advice;
 use crate::facts::{BackendKind, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::recover::destination::is_same_host;
+use crate::recover::destination::{is_address_of, is_same_host};
 use crate::site::Site;
 
 /// `None` if its settings were not read.
@@ -19,15 +18,6 @@ fn list_joins(site: &Site) -> Option<Vec<&String>> {
     }
 }
 
-/// Whether an entry of `retry_join` is known to mean this server. A name may resolve differently on each host, so it has to be one
-/// by which the config file knows the server.
-fn is_address_of(join: &str, (member, site): (&Member, &Site)) -> bool {
-    let login = site.spec.ssh_destination().and_then(|login| login.rsplit('@').next());
-    let mut known = member.endpoint.iter().chain(&member.peer_urls).map(String::as_str).chain(login);
-    known.any(|own| is_same_host(own, join))
-        || Address::parse(join, false, 1).is_ok_and(|at| site.addresses.has_ip(&at.host) == Some(true))
-}
-
 impl ReseedChoice<'_> {
     fn list_places_of_copy(&self) -> Vec<(&Member, &Site)> {
         self.destination.list_sites(self.situation).filter(|_| self.situation.is_copy()).collect()
@@ -37,9 +27,10 @@ impl ReseedChoice<'_> {
         let (places, saved) = (self.list_places_of_copy(), self.situation.list_backup_members());
         let is_saved =
             |join: &str| saved.iter().flat_map(|one| &one.peer_urls).any(|url| is_same_host(url, join));
+        let names: Vec<String> = saved.iter().map(Member::label).collect();
         Refusal::join(places.iter().filter_map(|(member, site)| {
             let mut others = list_joins(site)?;
-            others.retain(|join| !places.iter().any(|place| is_address_of(join, *place)));
+            others.retain(|join| !places.iter().any(|(_, site)| is_address_of(join, site)));
             let (join, what) = match others.iter().find(|join| is_saved(join)) {
                 Some(join) => (join, "a server of the cluster that the backup is from"),
                 // Containers find each other by the name of a service.
@@ -53,7 +44,7 @@ impl ReseedChoice<'_> {
                     "Give its `retry_join` on {} only the IP addresses of the new servers, or their names in the config file, and \
                      remove `retry_join_wan`. A copy that reaches its original overwrites it.",
                     site.host
-                )),
+                )).and(Advice::offer("If the original is gone, confirm that instead: ", self.situation.repeat_with_dead(&names)).say(".")),
             )))
         }))
     }
@@ -71,27 +62,5 @@ impl ReseedChoice<'_> {
                 names.join(", ")
             )
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::recover::testing::sample_situation;
-
-    #[test]
-    fn only_what_is_known_to_be_a_new_server_may_be_joined() {
-        let mut site = sample_situation().sites.remove("n1").expect("a site");
-        site.addresses.ips = ["10.0.0.4".parse().expect("an address")].into();
-        let member = Member { endpoint: Some("http://staging-1:8500".into()), ..Member::default() };
-        for (join, is_own) in [
-            ("10.0.0.4", true),
-            ("staging-1:8301", true),
-            ("10.0.0.1", false),
-            ("prod-1", false),
-            ("provider=aws tag_key=consul", false),
-        ] {
-            assert_eq!(is_address_of(join, (&member, &site)), is_own, "{join}");
-        }
     }
 }
