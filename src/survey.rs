@@ -217,7 +217,7 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
 pub async fn add_machine_of(member: &str, target: &Target, facts: &mut Facts, timeout: Duration) {
     let [member] = crate::checks::find_members(facts, member)[..] else { return };
     let name = member.label();
-    if let Some(machine) = look_at_member(target, &name, &facts.common, Deadline::after(timeout)).await {
+    if let Some(machine) = look_at_member(target, &name, facts, Deadline::after(timeout)).await {
         facts.common.machines.insert(name, Observed::from_result(machine));
     }
 }

@@ -158,7 +158,7 @@ pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Star
     let (harmful, harmless): (Vec<_>, Vec<_>) = [
         starter.facts.recovery.as_deref().map(judge_recovery),
         judge_other_cluster(starter, scene),
-        judge_history(starter, scene.backend),
+        judge_history(starter),
         settings.and_then(|settings| judge_member_list(settings, scene)),
         judge_peers_file(starter, scene),
         starter.obstacle.map(|(service, obstacle)| judge_service(service, obstacle)),
@@ -192,14 +192,7 @@ fn judge_recovery(run: &str) -> StartProblem {
     problem(StartFault::Fenced, why, "Bring that run to its end first: `quorate recover status`.")
 }
 
-fn judge_history(starter: &Starter<'_>, backend: BackendKind) -> Option<StartProblem> {
-    let profile = backend.profile();
-    // The file with its number has to stay.
-    let part = if profile.members.joining == JoinMethod::ByNumber {
-        format!(" {}", profile.files.state_dir)
-    } else {
-        String::new()
-    };
+fn judge_history(starter: &Starter<'_>) -> Option<StartProblem> {
     let later = Some(&starter.facts.later_histories).filter(|later| !later.is_empty())?.join(" and ");
     let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
     (starter.data != ExpectedData::Replaced).then(|| {
@@ -207,8 +200,8 @@ fn judge_history(starter: &Starter<'_>, backend: BackendKind) -> Option<StartPro
             StartFault::LosesData,
             format!("it has the data from before {later} started empty, and one side would overwrite the other"),
             format!(
-                "It may have the only copy. To continue with its data, stop the other servers, rename their data directories{part}, \
-                 start only this one, and run `quorate recover run`. To continue with theirs: `{replace}`."
+                "It may have the only copy. To continue with its data: `quorate recover run`, which asks before it sets \
+                 theirs aside. To continue with theirs: `{replace}`."
             ),
         )
     })

@@ -43,7 +43,7 @@ pub async fn compare_histories(
 ) {
     for (name, site) in sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&false)) {
         site.start.later_histories =
-            list_later_histories(name, &facts.common, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
+            list_later_histories(name, facts, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::position::{CopyReader, find_first_transaction, find_transaction};
 use super::{MemberDirs, Position};
-use crate::facts::{CommonFacts, Member, Role};
+use crate::facts::{Facts, Member, NativeFacts, Role};
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
 use crate::profile::{Consensus, LogFormat};
@@ -20,15 +20,36 @@ pub(crate) fn begins_later(first: &TxnHeader, last: &TxnHeader) -> bool {
     first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew)
 }
 
+/// As the leader has reported it, a moment before any disk is read.
+fn find_leader_end(facts: &Facts) -> Option<Position> {
+    let leader =
+        facts.common.reachable_members().find(|member| member.role == Role::Leader && !member.inferred)?;
+    match &facts.native {
+        NativeFacts::Zookeeper(zookeeper) => {
+            zookeeper.find_leader_position(&facts.common).map(Position::from_zxid)
+        }
+        NativeFacts::Etcd(etcd) => {
+            let (_, _, status) =
+                etcd.members_with_status(&facts.common).find(|(member, ..)| member.id == leader.id)?;
+            Some(Position { term: status.raft_term, index: status.raft_index })
+        }
+        NativeFacts::Consul(consul) => {
+            let raft = consul.find_member(&leader.id)?.raft.known()?;
+            Some(Position { term: raft.last_log_term, index: raft.last_log_index })
+        }
+        NativeFacts::Vault(_) => None,
+    }
+}
+
 /// The members that answer, and whose log has begun again since that of this stopped member ended. A log that cannot be read in time
 /// is left out. Raft entries have no time, so there it shows only while the stopped member is ahead of the leader.
 pub(crate) async fn list_later_histories(
     name: &str,
-    facts: &CommonFacts,
+    all_facts: &Facts,
     (target, hosts): (&Target, &Hosts),
     deadline: Deadline,
 ) -> Vec<String> {
-    let backend = target.backend;
+    let (backend, facts) = (target.backend, &all_facts.common);
     let open = |name: &str| {
         let member = target.members.get(name)?;
         let spec = member.host.as_ref()?;
@@ -46,15 +67,22 @@ pub(crate) async fn list_later_histories(
         Some(end).filter(|end| *end > Position::default())
     };
     let others = || facts.reachable_members().filter(|member| member.label() != name);
+    let Some(end) = deadline.run(read_end(name)).await.flatten() else { return Vec::new() };
+    // A member that answered may have got entries after the leader's report.
+    let was_silent = facts.reachable_members().all(|member| member.label() != name);
+    // This needs no login to another host, for which a check may have no time.
+    if find_leader_end(all_facts).is_some_and(|leader| end > leader && was_silent) {
+        return others().map(Member::label).collect();
+    }
     let compare_with_leader = async {
         let leader = others().find(|member| member.role == Role::Leader)?.label();
         // In this order: a leader has every entry of its term that another member has got before.
-        let is_ahead = read_end(name).await? > read_end(&leader).await?;
+        let is_ahead = end > read_end(&leader).await?;
         is_ahead.then(|| others().map(Member::label).collect())
     };
     let compare_times = async {
         let (host, at) = open(name)?;
-        let last = find_transaction(host.as_ref(), &at, read_end(name).await?).await.ok()??;
+        let last = find_transaction(host.as_ref(), &at, end).await.ok()??;
         let compare = async |peer: String| {
             let (host, at) = open(&peer)?;
             begins_later(&find_first_transaction(host.as_ref(), &at).await.ok()??, &last).then_some(peer)

@@ -61,7 +61,7 @@ impl LiveDriver {
             // A member that this process has stopped was serving with the others a moment ago.
             if self.last_stopped.borrow().as_ref() != Some(service) && facts.has_data.known() == Some(&true) {
                 // The session of this look is in the log of a ZooKeeper ensemble that no client has used yet.
-                let cluster = self.observe_quorum().await.common;
+                let cluster = self.observe_quorum().await;
                 facts.later_histories =
                     list_later_histories(name, &cluster, (&self.target, &self.machines), deadline).await;
             }

@@ -72,7 +72,7 @@ pub async fn look_at_machines(
             let look = async {
                 let host = hosts.open(at).map_err(|error| error.to_string())?;
                 let mut look = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?;
-                compare_history(name, &mut look.machine, (target, hosts), &facts.common, deadline).await;
+                compare_history(name, &mut look.machine, (target, hosts), facts, deadline).await;
                 look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
                 Ok(MachineLook { doubt, ..look })
             };
@@ -287,7 +287,7 @@ async fn compare_history(
     name: &str,
     machine: &mut MemberMachine,
     machines: (&Target, &Hosts),
-    facts: &CommonFacts,
+    facts: &Facts,
     deadline: Deadline,
 ) {
     if let Some(start) =
@@ -302,7 +302,7 @@ async fn compare_history(
 pub async fn look_at_member(
     target: &Target,
     name: &str,
-    facts: &CommonFacts,
+    facts: &Facts,
     deadline: Deadline,
 ) -> Option<Result<MemberMachine, String>> {
     let member = target.members.get(name).filter(|_| target.containers.is_none())?;
