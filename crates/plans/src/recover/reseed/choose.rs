@@ -36,6 +36,11 @@ pub(super) fn list_old_members(situation: &Situation) -> CommonFacts {
             }
         }
     }
+    if matches!(common.membership.known(), None | Some(MembershipSource::Declared | MembershipSource::Given))
+    {
+        let undeclared = super::listed_ids::list_undeclared_voters(situation, &common.members);
+        common.members.extend(undeclared);
+    }
     // A ZooKeeper server with data can have joined since quorate last saw the ensemble.
     if matches!(common.membership.known(), Some(MembershipSource::Remembered { .. })) {
         for name in situation.zookeeper.server_files.keys() {

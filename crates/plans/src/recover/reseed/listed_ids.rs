@@ -1,11 +1,13 @@
 //! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
 //! has it, and without a survivor that of the new machines, else their `myid`, else the manifest of the backup.
 
-use crate::facts::{Member, ZookeeperConfig};
+use crate::facts::{Member, ZookeeperConfig, ZookeeperServer};
+use crate::plan::Position;
 use crate::profile::JoinMethod;
+use crate::recover::destination::{find_own_line, is_same_host};
 use crate::recover::situation::Situation;
 use crate::site::Site;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether it is the number of a server, and no address.
 pub(super) fn is_server_id(id: &str) -> bool {
@@ -50,6 +52,42 @@ pub fn adopt_listed_ids(situation: &mut Situation) {
     }
 }
 
+/// The voters in the `zoo.cfg` of a server with data that the config file lacks. They may be running, and have newer data.
+pub(super) fn list_undeclared_voters(situation: &Situation, declared: &[Member]) -> Vec<Member> {
+    let has_data =
+        |name: &&String| situation.find_position(name).is_some_and(|end| end > Position::default());
+    let lists = situation.sites.iter().filter(|(name, site)| has_data(name) && !site.is_container());
+    let lines: BTreeMap<String, ZookeeperServer> = lists
+        .filter_map(|(_, site)| site.zookeeper.config.known()?.read_member_list())
+        .flat_map(|list| list.servers)
+        .collect();
+    let is_declared = |id: &String, line: &ZookeeperServer| {
+        declared.iter().any(|member| {
+            let site = situation.sites.get(&member.name);
+            member.id == *id
+                || member.name == format!("server.{id}")
+                || member
+                    .endpoint
+                    .iter()
+                    .chain(&member.client_urls)
+                    .any(|url| is_same_host(url, &line.quorum))
+                || site.is_some_and(|site| {
+                    site.identity.known().is_some_and(|own| own.as_ref() == Some(id))
+                        || find_own_line(site, member).is_some_and(|(own, _)| own == *id)
+                })
+        })
+    };
+    let lacking = lines.into_iter().filter(|(id, line)| !line.observer && !is_declared(id, line));
+    let describe = |(id, line): (String, ZookeeperServer)| Member {
+        name: format!("server.{id}"),
+        id,
+        voter: true,
+        peer_urls: vec![line.quorum, line.election],
+        ..Member::default()
+    };
+    lacking.map(describe).collect()
+}
+
 /// By its client address, else by its host, if no other server of the list is there.
 fn find_listed_id(list: &ZookeeperConfig, member: &Member) -> Option<String> {
     let host = |address: &str| address.rsplit_once(':').map(|(host, _)| host.to_owned());
@@ -72,7 +110,7 @@ mod tests {
     use super::*;
     use crate::facts::BackendKind;
     use crate::facts::Observed;
-    use crate::plan::Ownership;
+    use crate::plan::{Ownership, SeenCopy};
     use crate::recover::testing::sample_situation;
     use crate::site::ServerConfig;
 
@@ -110,6 +148,20 @@ mod tests {
         let found = situation("server.3=n1:1:2\nserver.1=n2:1:2\nserver.2=n3:1:2:observer\n");
         assert_eq!(ids(&found), ["3", "1", "2"]);
         assert!(!found.facts.common.members[2].voter);
+    }
+
+    #[test]
+    fn voters_that_only_a_disk_lists_are_old_members() {
+        let mut found = situation("server.1=n1:1:2\nserver.8=old8:1:2\nserver.9=old9:1:2:observer\n");
+        let list = |found: &Situation| -> Vec<String> {
+            list_undeclared_voters(found, &found.facts.common.members).iter().map(Member::label).collect()
+        };
+        let (at, position) = (found.sites["n1"].copy_dirs(), Some(Position { term: 1, index: 5 }));
+        found.copies =
+            [("n1".into(), SeenCopy { member: "n1".into(), at, position, stamp: "any".into() })].into();
+        assert_eq!(list(&found), ["server.8"]);
+        found.copies.clear();
+        assert!(list(&found).is_empty(), "the settings of an empty host say nothing about the old ensemble");
     }
 
     #[test]
