@@ -260,13 +260,14 @@ impl Destination {
         Refusal::join(vacated.into_iter().chain(unaddressed).chain(missing).map(Err))
     }
 
-    /// Leaves out the places that have no room for `bytes`, unless none has. Returns their names.
+    /// Leaves out the places that have no room for `bytes`, unless none has. Returns their names. A cluster whose data
+    /// is only replaced keeps its size.
     pub(super) fn leave_out_full(&mut self, situation: &Situation, bytes: u64) -> Vec<String> {
         let full =
             self.list_sites(situation).filter(|(_, site)| site.lacks_room(bytes) && !site.is_container());
         let full: Vec<(String, String)> =
             full.map(|(member, site)| (member.name.clone(), describe_lack(site, bytes))).collect();
-        if full.len() == self.places.len() {
+        if full.len() == self.places.len() || situation.replaces_data {
             return Vec::new();
         }
         self.places.retain(|place| full.iter().all(|(name, _)| *name != place.member.name));
