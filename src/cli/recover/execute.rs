@@ -1,7 +1,7 @@
 //! Carrying a plan out, going on with one, going back.
 
 use super::fetched::remove_unused_copies;
-use super::lost_host::{NarrowedRun, offer_successor, replace_run};
+use super::lost_host::{NarrowedRun, drop_repeated_names, offer_successor, replace_run};
 use super::open_run::{FoundRun, find_run};
 use super::planning::{PlannedRecovery, resolve_target};
 use super::{AbandonArgs, ResumeArgs};
@@ -71,7 +71,8 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         SharedRuns { target: &target, host_timeout: args.hosts.host_timeout, dead: &args.assume_dead };
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)
         .inspect_err(|_| copies.warn_about_sudo(context))?;
-    let narrowed = NarrowedRun::new(&found.plan, found.lines(), &args.assume_dead)?;
+    let lost = drop_repeated_names(&args.assume_dead, (&found.plan, found.lines()), &target, context)?;
+    let narrowed = NarrowedRun::new(&found.plan, found.lines(), &lost)?;
     let plan = &narrowed.plan;
     let undoes_keys =
         plan.purpose == Purpose::Keys && way == RunMode::Rollback && !journal::is_rolled_back(found.lines());

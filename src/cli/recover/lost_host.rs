@@ -9,7 +9,7 @@ use crate::cli::{Context, block_on};
 use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::can_continue;
-use crate::plan::journal::{self, JournalLine};
+use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberPlan, Plan};
 use crate::recover::request::PlanPurpose;
@@ -25,6 +25,35 @@ pub(super) struct NarrowedRun {
     /// Those that its journal does not name yet.
     pub(super) newly_lost: Vec<String>,
     pub(super) lost: Vec<String>,
+}
+
+/// A plan can rebuild members that the operator has called dead. The same option on a later command does not mean that they are
+/// lost now, unless their hosts are silent or a step of theirs has failed.
+pub(super) fn drop_repeated_names(
+    given: &[String],
+    (whole, lines): (&Plan, &[JournalLine]),
+    target: &Target,
+    context: &Context,
+) -> Result<Vec<String>, Failure> {
+    let has_failed = |name: &String| {
+        let mut own = whole
+            .steps
+            .iter()
+            .filter(|step| whole.find_step_member(step).is_some_and(|member| member.name == *name));
+        own.any(|step| journal::step_progress(lines, &step.id) == StepProgress::Failed)
+    };
+    let is_repeated = |name: &String| {
+        target.containers.is_none()
+            && whole.statements.iter().any(|one| one.member.as_ref() == Some(name))
+            && whole.members.iter().any(|member| member.name == *name && whole.uses_member(member))
+            && !has_failed(name)
+    };
+    if !given.iter().any(is_repeated) {
+        return Ok(given.to_vec());
+    }
+    let silent =
+        block_on(open_driver(whole, target, Timeouts::default(), context)?.find_silent_hosts(whole))?;
+    Ok(given.iter().filter(|name| !is_repeated(name) || silent.contains(name)).cloned().collect())
 }
 
 impl NarrowedRun {
