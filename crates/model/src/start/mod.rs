@@ -9,7 +9,6 @@ pub mod zookeeper;
 pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
 use crate::facts::{BackendKind, CommonFacts, Member, Observed, StartFacts, StartObstacle, StartSettings};
-use crate::profile::JoinMethod;
 use crate::quorum::assess_quorum;
 
 /// A member that is about to start.
