@@ -1,8 +1,11 @@
 //! Hosts and servers of one plan: what operations and conditions work with.
 
-use super::EtcdOperation;
+mod awaited;
+mod timeouts;
+
+pub use timeouts::Timeouts;
+
 use super::MemberPlan;
-use super::Resource;
 use super::access::RequestError;
 use super::executor::{CheckResult, Driver, StepWatch};
 use super::member_change::ChangeResult;
@@ -15,14 +18,15 @@ use crate::backend::vault::Vault;
 use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
-use crate::diagnostic::{self, Wait};
+use crate::diagnostic;
 use crate::facts::{BackendKind, Facts};
-use crate::host::{FileContent, FileKind, HOST_TIMEOUT, Host, HostError, HostSpec, Hosts};
+use crate::host::{FileContent, FileKind, Host, HostError, HostSpec, Hosts};
 use crate::quorum::{self, Quorum};
 use crate::start::ExpectedData;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
+use awaited::AwaitedCondition;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -44,65 +48,6 @@ pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A new leader refuses logins until it has applied its log.
 const LOGIN_DELAY: Duration = Duration::from_secs(10);
-
-/// How long hosts and servers are waited for, where it depends on them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Timeouts {
-    /// A service to stop or to start: more than the 90 s after which systemd kills what does not stop.
-    pub service: Duration,
-    /// A stream to go on.
-    pub idle: Duration,
-    /// A machine to log in, and to answer one query.
-    pub host: Duration,
-    /// Upkeep: a member to catch up, or the servers to accept a change.
-    pub ready: Duration,
-}
-
-impl Default for Timeouts {
-    fn default() -> Timeouts {
-        Timeouts {
-            service: Duration::from_secs(120),
-            idle: Duration::from_secs(30),
-            host: HOST_TIMEOUT,
-            ready: Duration::from_secs(300),
-        }
-    }
-}
-
-impl Timeouts {
-    /// The limit that ends an action, and the option that raises it.
-    fn find_limit(&self, action: &AnyOperation) -> Option<(Duration, &'static str)> {
-        use AnyOperation as Any;
-        match action {
-            Any::SaveBackup(_)
-            | Any::Etcd(EtcdOperation::SaveSnapshot(_) | EtcdOperation::KeepSnapshot(_)) => {
-                Some((self.idle, "--idle"))
-            }
-            Any::AwaitUnseal(_) | Any::AwaitMember(_) | Any::AwaitContainer(_) | Any::ChangeMembers(_) => {
-                Some((self.ready, "--timeout"))
-            }
-            _ => {
-                let mut resources = action.operation().resources().into_iter();
-                resources
-                    .any(|resource| matches!(resource, Resource::Servers(_)))
-                    .then_some((self.service, "--service-timeout"))
-            }
-        }
-    }
-
-    /// Names the option, if the action has failed after its whole time.
-    fn explain_failure(&self, action: &AnyOperation, why: String, took: Duration) -> String {
-        match self
-            .find_limit(action)
-            .filter(|(limit, option)| took >= limit.mul_f32(0.9) && !why.contains(option))
-        {
-            Some((limit, option)) => {
-                format!("{why} ({option} raises the limit of {})", humantime::format_duration(limit))
-            }
-            None => why,
-        }
-    }
-}
 
 #[derive(Debug, thiserror::Error)]
 pub enum OpenDriverError {
@@ -130,40 +75,6 @@ impl Servers {
             BackendKind::Consul => Servers::Consul(Consul::open(target)?),
             BackendKind::Vault => Servers::Vault(Vault::open(target)?),
         })
-    }
-}
-
-/// The executor asks for a pause without naming the condition that it waits for: that is the last one that did not hold.
-#[derive(Default)]
-struct AwaitedCondition {
-    last_unmet: Option<String>,
-    wait: Option<(String, Wait)>,
-}
-
-impl AwaitedCondition {
-    fn note_result(&mut self, condition: &AnyCondition, result: &CheckResult) {
-        let reason = describe_awaited(condition);
-        match result {
-            CheckResult::Yes => drop(self.wait.take_if(|(awaited, _)| *awaited == reason)),
-            CheckResult::No(_) | CheckResult::Unknown(_) => self.last_unmet = Some(reason),
-        }
-    }
-
-    fn note_pause(&mut self) {
-        if let Some(reason) = self.last_unmet.take()
-            && self.wait.as_ref().is_none_or(|(awaited, _)| *awaited != reason)
-        {
-            self.wait = Some((reason.clone(), Wait::begin(reason)));
-        }
-    }
-}
-
-/// Without the result of its check, which can quote a command line of the config file.
-fn describe_awaited(condition: &AnyCondition) -> String {
-    let condition = condition.condition();
-    match condition.explain_delay() {
-        Some(delay) => format!("until {}; {delay}", condition.describe()),
-        None => format!("until {}", condition.describe()),
     }
 }
 
@@ -518,38 +429,4 @@ pub(super) fn met_or(is: bool, otherwise: impl FnOnce() -> String) -> CheckResul
 
 pub(super) fn error_text(error: impl std::fmt::Display) -> String {
     error.to_string()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::plan::{ProcessSpec, ServiceRunning, ServiceSpec};
-    use crate::service::ServiceState;
-
-    fn running_condition(manager: serde_json::Value) -> AnyCondition {
-        let manager = serde_json::from_value(manager).expect("a service");
-        let trace = ProcessSpec { program: "etcd".into(), path: "/var/lib/etcd".into(), data_dir: None };
-        let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
-        ServiceRunning { host: "m1".to_owned(), service }.into()
-    }
-
-    #[test]
-    fn the_wait_for_a_static_pod_names_the_back_off_until_the_pod_runs() {
-        let condition = running_condition(serde_json::json!({ "static-pod": "/manifests/etcd.yaml" }));
-        let mut awaited = AwaitedCondition::default();
-        awaited.note_result(&condition, &CheckResult::No("it is starting".to_owned()));
-        assert!(awaited.wait.is_none(), "before its step, an effect is absent without a wait");
-        awaited.note_pause();
-        assert!(awaited.wait.as_ref().is_some_and(|(reason, _)| reason.contains("kubelet's back-off")));
-        awaited.note_result(&condition, &CheckResult::Yes);
-        assert!(awaited.wait.is_none());
-    }
-
-    #[test]
-    fn a_wait_names_no_command_of_the_config_file() {
-        let commands =
-            serde_json::json!({ "start": "up secret", "stop": "down secret", "status": "is secret" });
-        let condition = running_condition(serde_json::json!({ "commands": commands }));
-        assert_eq!(describe_awaited(&condition), "until the server of /var/lib/etcd runs");
-    }
 }
