@@ -1,6 +1,9 @@
 //! `quorate recover`: a stuck cluster back to full size.
 
+mod abandon;
 mod commands;
+mod confirmation;
+mod ending;
 mod execute;
 
 mod fetched;
@@ -351,7 +354,7 @@ pub(super) fn run(verb: &RecoverCommand, context: &Context) -> Result<u8, Failur
         RecoverCommand::Run(args) => start_recovery(args, context),
         RecoverCommand::Resume(args) => execute::continue_run(args, RunMode::Resume, context),
         RecoverCommand::Rollback(args) => execute::continue_run(args, RunMode::Rollback, context),
-        RecoverCommand::Abandon(args) => execute::abandon_run(args, context),
+        RecoverCommand::Abandon(args) => abandon::abandon_run(args, context),
         RecoverCommand::Status(args) => status::show_status(args, context),
     }
 }
