@@ -393,12 +393,16 @@ impl<'a> Executor<'a> {
     async fn await_effect(&self, step: &Step, answer: Result<(), String>) -> Result<(), String> {
         let limit = self.driver.extend_wait(Duration::from_secs(u64::from(step.settle_s)));
         let settled = Deadline::after(limit);
+        // The caller names the step.
+        let describe = |unseen: ExecutionError| {
+            unseen.to_string().trim_start_matches(&format!("step {}: ", step.id)).to_owned()
+        };
         loop {
             let not = match (self.find_unmet(step, &step.effect).await, &answer) {
                 (Ok(None), _) => return Ok(()),
                 // A server that is being started may not let itself be seen yet.
-                (Err(unseen), Ok(())) if step.settle_s > 0 => unseen.to_string(),
-                (Err(unseen), _) => return Err(unseen.to_string()),
+                (Err(unseen), Ok(())) if step.settle_s > 0 => describe(unseen),
+                (Err(unseen), _) => return Err(describe(unseen)),
                 (Ok(Some(not)), Ok(())) => {
                     format!("it was carried out. Expected: {}. Found: {}", not.what, not.why)
                 }
