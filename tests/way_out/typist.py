@@ -13,7 +13,7 @@ from hosts import QUORATE, list_variables
 # The first `check` is one of them.
 MOST_COMMANDS = 4
 SECONDS_FOR_A_COMMAND = int(os.environ.get("WAY_OUT_SECONDS", "300"))
-# Where the first `check` asks only for that, the operator waits for the key holders and an election, and checks again.
+# Where the first `check` asks only for that, the operator waits for the key holders and an election before the next one.
 SECONDS_TO_UNSEAL = 8
 # In the order of preference. The others only show something, or end a run and leave the cluster down.
 VERBS = [["recover", "resume"], ["recover", "run"], ["member", "replace"], ["member", "add"], ["recover", "rollback"]]
@@ -120,6 +120,6 @@ class Operator:
             last, words = words, self.choose_next(text)
             if not words and len(self.typed) == 1 and "`vault operator unseal" in text:
                 time.sleep(SECONDS_TO_UNSEAL)
-                words = last
+                words = next((words for words in list_printed_commands(text) if words[0] == "check"), None)
             assert words, f"dead end: `quorate {shlex.join(last)}` prints no command that helps and is true"
             assert len(self.typed) < MOST_COMMANDS, f"{MOST_COMMANDS} commands are not enough"

@@ -23,8 +23,8 @@ pub(super) const CHECK: Check = Check {
 };
 
 /// The remedy of what only follows from sealed voters.
-pub(in crate::checks) const FOLLOWS: &str =
-    "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them.";
+pub(in crate::checks) const FOLLOWS: &str = "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them \
+                    yet. If they still do not serve then, `quorate check` says why.";
 
 const UNSEAL: &str = "Each key holder runs `{unseal}`, and enters a key.";
 const UNSEAL_JOINER: &str = "Each key holder runs `{unseal}`, and enters a key. If they have done that, the active server does not \
