@@ -9,6 +9,7 @@ import contextlib
 import http.client
 import json
 import logging
+import re
 import shutil
 import socket
 import subprocess
@@ -55,6 +56,10 @@ class System:
 
     def unseal(self, host):
         """Only Vault has a seal."""
+
+    def list_announced_addresses(self, host):
+        """Those that a server gives to clients which ask for the members. Only ZooKeeper's can differ from its voters."""
+        return set()
 
     def wait_until_noticed(self):
         """Servers name their old leader for a moment, and nobody is called before they have noticed its loss."""
@@ -144,6 +149,10 @@ class Zookeeper(System):
 
     def list_keys(self, host):
         return self.read(host) or set()
+
+    def list_announced_addresses(self, host):
+        text = self.ask(host, lambda client: client.get_async("/zookeeper/config").get(timeout=2)[0].decode())
+        return set(re.findall(r"server\.\d+=([\d.]+)", text))
 
     def count_voters(self, host):
         """A standalone server lists nobody."""

@@ -11,6 +11,7 @@ pub(crate) mod condition;
 mod command_lines;
 mod container_ref;
 mod copies;
+mod relisted_file;
 #[doc(hidden)]
 pub mod dice;
 pub mod driver;
@@ -92,7 +93,8 @@ pub struct Plan {
     /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
     /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
     /// `quorate.plan/v10` for a key restore, `quorate.plan/v11` for Vault, `quorate.plan/v12` if it takes the files of Consul or Vault
-    /// to another host, `quorate.plan/v13` if a service starts only until a reboot. Each has all fields of the versions before it.
+    /// to another host, `quorate.plan/v13` if a service starts only until a reboot or ZooKeeper gets a new member list.
+    /// Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
@@ -149,7 +151,8 @@ impl Plan {
             Some(BackendKind::Vault) => true,
             Some(BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) | None => false,
         };
-        if self.steps.iter().any(Step::starts_until_reboot) {
+        let relists = |step: &Step| matches!(&step.action, AnyOperation::SeedServer(seed) if !seed.member_list.is_empty());
+        if self.steps.iter().any(|step| step.starts_until_reboot() || relists(step)) {
             BOOT_HOLD_SCHEMA.clone_into(&mut self.schema);
         } else if self.steps.iter().any(|step| matches!(step.action, AnyOperation::SendTree(_))) {
             TRANSFER_SCHEMA.clone_into(&mut self.schema);

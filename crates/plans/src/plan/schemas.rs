@@ -3,7 +3,8 @@ use crate::stored::StoredFormat;
 
 /// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
 pub const PLAN_SCHEMA: &str = BOOT_HOLD_SCHEMA;
-/// Of a recovery whose first voter does not start after a reboot, as long as it is the only one.
+/// Of a recovery whose first voter does not start after a reboot, as long as it is the only one, or which writes a new member
+/// list into the data of ZooKeeper.
 pub const BOOT_HOLD_SCHEMA: &str = "quorate.plan/v13";
 /// Of a recovery that takes the files of Consul or Vault from one host to another.
 pub const TRANSFER_SCHEMA: &str = "quorate.plan/v12";

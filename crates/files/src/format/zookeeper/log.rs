@@ -12,7 +12,7 @@ pub const FILE_HEADER_BYTES: u64 = 16;
 /// Checksum and length before a record.
 pub(super) const RECORD_HEADER_BYTES: usize = 12;
 /// The last byte of every record.
-const END_MARK: u8 = b'B';
+pub(super) const END_MARK: u8 = b'B';
 /// The longest record that is decoded; of a longer one only the checksum and the header are read.
 const MAX_DECODED_BYTES: usize = 4 << 20;
 /// How much is read at once.

@@ -12,6 +12,8 @@ mod names;
 mod nodes;
 mod snappy;
 mod snapshot;
+mod snapshot_copy;
+mod stored_lists;
 mod summary;
 mod txn;
 
@@ -24,6 +26,7 @@ pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
 pub use snappy::MAGIC as SNAPPY_MAGIC;
 pub use snapshot::{SnapshotTrailer, TreeDigest, looks_like_snapshot};
+pub use stored_lists::StoredLists;
 pub use summary::{TreeSummary, summarize_snapshot};
 pub(super) use txn::decode_txn;
 pub use txn::{Txn, TxnAcl, TxnDigest, TxnHeader, TxnKind, TxnOperation};

@@ -19,7 +19,7 @@ const MAX_TRACKED: usize = 1 << 20;
 /// Name of the total for further top-level nodes.
 pub(super) const OTHER_PREFIX: &str = "(further)";
 /// The dynamic configuration.
-const CONFIG_PATH: &[u8] = b"/zookeeper/config";
+pub(super) const CONFIG_PATH: &[u8] = b"/zookeeper/config";
 /// The digest does not include nodes below this path.
 const PATHS_WITHOUT_DIGEST: &[u8] = b"/zookeeper/";
 /// Versions of the digest differ in how it is computed.

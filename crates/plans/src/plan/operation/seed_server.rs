@@ -1,7 +1,7 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::format::zookeeper::FileName;
-use crate::host::HostError;
 use crate::plan::prelude::*;
+use crate::plan::relisted_file::relist_file;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::ffi::OsString;
 
@@ -28,6 +28,9 @@ pub struct SeedServer {
     pub accepted_epoch: u64,
     /// Whom the files have to belong to.
     pub owner: Option<Ownership>,
+    /// The `server.N` lines that take the place of a list of other servers in `/zookeeper/config`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub member_list: Vec<String>,
 }
 
 /// Which of a server's files.
@@ -80,7 +83,7 @@ impl Operation for SeedServer {
         make_parent(host, consent, &self.to, self.owner).await?;
         let part = new_part_path(&self.to)?;
         host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-        self.copy_files(host, consent, &names, &part).await.map_err(error_text)?;
+        self.copy_files(driver, consent, &names, &part).await?;
         if self.files != SeededFiles::Logs {
             let epoch = self.accepted_epoch.to_string();
             let content = FileContent::Bytes(epoch.as_bytes());
@@ -102,17 +105,23 @@ impl Operation for SeedServer {
 impl SeedServer {
     async fn copy_files(
         &self,
-        host: &dyn Host,
+        driver: &LiveDriver,
         consent: &Consent,
         names: &[OsString],
         to: &Path,
-    ) -> Result<(), HostError> {
-        let work = Deadline::after(TRANSFER_TIMEOUT);
+    ) -> Result<(), String> {
+        let (host, work) = (driver.find_host(&self.host)?, Deadline::after(TRANSFER_TIMEOUT));
         let names = names.iter().filter_map(|name| name.to_str());
         let copies =
             names.filter(|name| *name != ACCEPTED_EPOCH && self.files.contain(name)).map(async |name| {
                 let from = self.from.join(name);
-                host.write_new_file(consent, &to.join(name), FileContent::File(&from), 0o600, work).await
+                let relisted = relist_file(&from, &self.member_list).await?;
+                let (name, from) = match &relisted {
+                    Some(file) => (file.name.as_str(), file.path.as_ref()),
+                    None => (name, from.as_path()),
+                };
+                let content = FileContent::File(from);
+                host.write_new_file(consent, &to.join(name), content, 0o600, work).await.map_err(error_text)
             });
         stream::iter(copies).buffer_unordered(PARALLEL_COPIES).try_collect().await
     }

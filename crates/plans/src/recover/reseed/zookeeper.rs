@@ -425,6 +425,12 @@ impl ReseedSteps<'_> {
             to: to.to_owned(),
             accepted_epoch: data.accepted_epoch,
             owner: self.chosen.owner_at(site),
+            member_list: data
+                .servers
+                .iter()
+                .map(|server| server.line.clone())
+                .collect::<Option<_>>()
+                .unwrap_or_default(),
         };
         let seeded = ServerSeeded {
             host: host.into(),

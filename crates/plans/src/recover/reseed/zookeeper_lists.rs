@@ -30,7 +30,7 @@ pub(super) struct ListedServer {
     /// Its quorum address. `None` if its settings were not read.
     address: Option<String>,
     /// Its `server.N` line, likewise.
-    line: Option<String>,
+    pub(super) line: Option<String>,
 }
 
 impl ServerConfig {
@@ -170,8 +170,7 @@ fn check_config(
         let names: Vec<&str> = list.0.iter().map(|server| server.name.as_str()).collect();
         let instead = format!(
             "Give each of {} a zoo.cfg that lists only these servers, with `standaloneEnabled=false`, and let `service` in the \
-             config file be the unit or the pod that names it. Or set up new machines at the old addresses, and add them to the \
-             config file.",
+             config file be the unit or the pod that names it.",
             names.join(", ")
         );
         Err(Refusal::new(RefusalRule::NoSite, why, Advice::by_hand(instead)))
