@@ -1,4 +1,4 @@
-"""Eight emergencies for each system, on real hosts. Needs root, and a Python with kazoo.
+"""Nine emergencies for each system, on real hosts. Needs root, and a Python with kazoo.
 
     QUORATE=FILE SHOW=1 /usr/bin/python3 -B -m unittest test_emergencies.OnConsul.test_new_hosts
 
@@ -118,6 +118,27 @@ class Emergencies:
         time.sleep(SECONDS_TO_DO_HARM)
         self.assert_one_cluster([survivor, kept], [victim])
 
+    def test_first_server_cut_after_its_start(self):
+        old = self.start_cluster([1, 2, 3])
+        self.save_backup()
+        self.lose(old)
+        victim, *others = self.install([4, 5, 6])
+
+        def cut_after_start(line):
+            if victim not in self.knowledge.dead and re.match(rf"\d+-start-{victim.name}: done", line):
+                victim.cut()
+                self.knowledge.dead.append(victim)
+                self.operator.note(f"(the power of {victim.name} is cut)\n")
+
+        self.operator.on_line = cut_after_start
+        self.recover(others, may_serve=[victim])
+        self.assertIn(victim, self.knowledge.dead, "the run has ended before the cut")
+        victim.boot()
+        # As a seal service would.
+        self.repeat(lambda: self.system.unseal(victim))
+        time.sleep(SECONDS_TO_DO_HARM)
+        self.assert_one_cluster(others, [victim])
+
     def setUp(self):
         self.machines = self.enterContext(bench.open_machines(QUORATE, self.kind.name))
         self.system, self.variant = self.kind(self.machines), SEED + SYSTEMS.index(self.kind)
@@ -212,6 +233,8 @@ class Emergencies:
             self.write(host)
         for host, keys in zip(serving, on_each(serving, self.system.list_keys)):
             self.assertEqual(keys, self.written, f"the keys of {host.name}")
+            own = {other.address for other in [*serving, *may_serve]}
+            self.assertLessEqual(self.system.list_announced_addresses(host), own, f"{host.name} sends clients elsewhere")
         for host in may_serve:
             self.assertIn(self.system.read(host), (None, self.written), f"{host.name} serves a second cluster")
         voters = range(len(serving), len(serving) + len(may_serve) + 1)

@@ -1,4 +1,4 @@
-//! An operator who only types what quorate prints, in eight emergencies for each system (`tests/way_out/`).
+//! An operator who only types what quorate prints, in nine emergencies for each system (`tests/way_out/`).
 
 use std::process::Command;
 
@@ -26,6 +26,7 @@ macro_rules! emergencies {
                 crash_loop_or_empty($class, "crash_loop_or_empty"),
                 staging_copy($class, "staging_copy"),
                 host_cut_during_run($class, "host_cut_during_run"),
+                first_server_cut_after_its_start($class, "first_server_cut_after_its_start"),
             });
         })*
     };
