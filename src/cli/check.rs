@@ -15,7 +15,6 @@ use super::inspect::read_all_files;
 use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
 use crate::activity::{ActivityOptions, SavedLog};
-use crate::advice::Advice;
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
 use crate::config::values::{DEFAULT_TIMEOUT, duration};
@@ -270,9 +269,6 @@ pub(super) fn start_survey(
     )
 }
 
-const WAIT_FOR_RESTART: &str = "A restart is running, and starts each member that it stops: wait for its end. If it was interrupted, \
-                                continue it with `quorate recover resume`.";
-
 pub(super) fn complete_remedies(
     report: &mut ClusterReport,
     facts: &Facts,
@@ -291,30 +287,18 @@ pub(super) fn complete_remedies(
 }
 
 /// Replaces the fixes that would work against a run.
-pub(super) fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
-    let runs = facts.common.list_open_runs();
-    // A member that a recovery has stopped would serve old data beside the new, so no other fix is safe.
-    let first = runs.iter().find(|run| run.is_recovery).map(|run| checks::advise_to_end_run(run));
-    // Without a quorum, and with a second member down, the usual fixes come first.
-    let lacks_one = report.quorum.state.is_serving() && report.quorum.serving + 1 == report.quorum.voters;
-    let restart = report.is_restarting.then(|| Advice::from(WAIT_FOR_RESTART));
-    let mut missing = facts.common.voters().filter(|voter| !voter.reachable);
-    let holding = missing.find_map(|voter| runs.iter().find(|run| run.stopped.contains(&voter.label())));
-    let restart = restart.or_else(|| holding.map(|run| checks::advise_to_end_run(run)));
-    let restart = restart.filter(|_| lacks_one);
+fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
+    let runs = checks::RunAdvice::new(&facts.common, report.is_restarting);
     for finding in &mut report.findings {
         let Some(remedy) = &mut finding.remedy else { continue };
-        let is_only_stopped = finding.check == "quorum-margin"
-            || finding.check == "start-failure" && is_stop(&finding.evidence);
-        if let Some(advice) = first.as_ref().or(restart.as_ref().filter(|_| is_only_stopped)) {
+        let cause = finding.evidence.iter().find(|(name, _)| *name == "cause");
+        if let Some(advice) =
+            runs.find_replacement(finding.check, cause.and_then(|(_, cause)| cause.as_str()))
+        {
             *remedy = advice.to_string();
             finding.advice = Some(advice.clone()).filter(|advice| advice.steps().next().is_some());
         }
     }
-}
-
-fn is_stop(evidence: &[(&str, serde_json::Value)]) -> bool {
-    evidence.iter().any(|(name, value)| *name == "cause" && value == "stopped")
 }
 
 /// Judges clusters one at a time. Facts are many times larger than the report, and are kept only to be saved.

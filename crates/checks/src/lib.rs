@@ -2,7 +2,9 @@
 //!
 //! Internal to quorate: any release may change it. Each module uses only those declared before it.
 
-use quorate_model::{address, advice, facts, policy, profile, quorum, quote, start, stored, value};
+use quorate_model::{
+    address, advice, facts, membership, policy, profile, quorum, quote, start, stored, value,
+};
 
 pub mod runbook;
 pub mod finding;
@@ -10,3 +12,4 @@ pub mod logs;
 pub mod causes;
 pub mod baseline;
 pub mod checks;
+pub mod guards;

@@ -25,6 +25,7 @@ mod quorum;
 mod remedies_without_quorum;
 mod replication;
 mod resources;
+mod run_advice;
 mod selection;
 #[doc(hidden)]
 pub mod testing;
@@ -49,8 +50,8 @@ pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
 pub use pods::chart_values::name_chart_value;
 pub use quorum::before_restart::find_members;
-pub use quorum::unfinished_run::advise_to_end_run;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
+pub use run_advice::RunAdvice;
 pub use selection::{Selection, list_groups, list_selectors};
 pub use transport::certificate_expiry::is_renewed_by_consul;
 

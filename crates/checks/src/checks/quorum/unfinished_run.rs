@@ -94,7 +94,7 @@ fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> 
 }
 
 /// Sentences. They also take the place of other fixes, which would work against the run.
-pub fn advise_to_end_run(run: &OpenRun) -> Advice {
+pub(in crate::checks) fn advise_to_end_run(run: &OpenRun) -> Advice {
     let id = &run.id;
     let state = match (run.is_recovery, run.stopped.join(", ")) {
         (true, _) => format!("Recovery {id} is not finished: start and change no member by hand."),

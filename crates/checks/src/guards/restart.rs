@@ -3,7 +3,6 @@
 use crate::checks::{self, Selection};
 use crate::facts::{EtcdFiles, Facts, FileFacts};
 use crate::finding::{Finding, Severity, Status, Waiver};
-use crate::plan::executor::CheckResult;
 use crate::policy::Policy;
 
 pub const UPGRADE_GATE: &str = "upgrade-gate";
@@ -26,19 +25,6 @@ pub enum RestartObstacle {
 }
 
 /// As `check --before-restart`. The quorum is judged whatever is skipped.
-pub fn judge_restart(
-    facts: &Facts,
-    member: &str,
-    policy: &Policy,
-    waivers: &[Waiver],
-    skipped: &[String],
-) -> CheckResult {
-    match find_restart_obstacle(facts, member, policy, waivers, skipped) {
-        Some(RestartObstacle::Skippable(why) | RestartObstacle::Binding(why)) => CheckResult::No(why),
-        None => CheckResult::Yes,
-    }
-}
-
 pub fn find_restart_obstacle(
     facts: &Facts,
     member: &str,

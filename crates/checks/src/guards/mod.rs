@@ -4,6 +4,4 @@ mod member_changes;
 mod restart;
 
 pub use member_changes::{ForbiddingFinding, find_forbidding_finding, find_stop_obstacle};
-pub use restart::{
-    RestartObstacle, UPGRADE_GATE, find_restart_obstacle, find_upgrade_obstacle, judge_restart,
-};
+pub use restart::{RestartObstacle, UPGRADE_GATE, find_restart_obstacle, find_upgrade_obstacle};
