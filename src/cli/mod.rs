@@ -44,8 +44,6 @@ mod status;
 mod suggest;
 mod context;
 #[cfg(test)]
-mod history_tests;
-#[cfg(test)]
 mod tests;
 
 pub use context::Context;

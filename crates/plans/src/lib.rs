@@ -16,3 +16,5 @@ pub mod plan;
 pub mod site;
 pub mod recover;
 pub mod maintain;
+#[cfg(test)]
+mod way_out_tests;

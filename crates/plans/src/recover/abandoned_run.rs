@@ -23,7 +23,7 @@ pub struct AbandonedRun {
 impl AbandonedRun {
     /// The last recovery, if it was abandoned for the members that the operator names again. `journals`: of one cluster, the newest
     /// first. `measure`: the bytes at a path of this machine, if it exists.
-    pub(super) fn find(
+    pub(crate) fn find(
         journals: impl IntoIterator<Item = Vec<JournalLine>>,
         (dead, now): (&[String], Timestamp),
         measure: impl Fn(&Path) -> Option<u64>,

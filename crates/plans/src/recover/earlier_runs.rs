@@ -127,7 +127,7 @@ pub async fn find_earlier_runs(
 }
 
 impl EarlierRuns {
-    pub(super) fn from_leftovers(
+    pub(crate) fn from_leftovers(
         mut found: Vec<UnfinishedRun>,
         mut newer: Vec<NewerRun>,
         is_over: impl Fn(&str) -> bool,

@@ -3,7 +3,7 @@
 
 mod applications;
 pub mod backup_ancestry;
-mod backup_origin;
+pub(crate) mod backup_origin;
 mod containers;
 #[cfg(test)]
 mod declaration_tests;
@@ -12,7 +12,7 @@ mod disks;
 mod duration;
 pub mod etcd;
 
-mod abandoned_run;
+pub(crate) mod abandoned_run;
 mod fetched_files;
 mod given_backup;
 mod packed_backup;
@@ -47,8 +47,6 @@ mod lost_member_tests;
 mod takeover_tests;
 #[cfg(test)]
 pub(crate) mod testing;
-#[cfg(test)]
-mod way_out_tests;
 mod token_risk;
 pub mod trial;
 

@@ -3,7 +3,7 @@
 pub(super) mod scenario;
 mod situation;
 
-pub(super) use situation::{list_peer_urls, sample_situation};
+pub(crate) use situation::{list_peer_urls, sample_situation};
 
 use super::etcd;
 use super::situation::Situation;
@@ -42,7 +42,7 @@ impl SampleLayout {
     }
 
     /// As the situation has it: n1 runs, n2 and n3 are dead and their disks are not whole.
-    pub(super) fn stuck_cluster(self) -> ModelState {
+    pub(crate) fn stuck_cluster(self) -> ModelState {
         let data = |name: &str| PathBuf::from(format!("/data/{name}"));
         let mut paths: BTreeMap<PathBuf, String> = ["n1", "n2", "n3"]
             .map(|name| (join_part(&data(name), self.part()), OLD_CLUSTER.to_owned()))

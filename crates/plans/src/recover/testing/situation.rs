@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// Three members, of which `n1` is left.
-pub(in crate::recover) fn sample_situation() -> Situation {
+pub(crate) fn sample_situation() -> Situation {
     let members = ["n1", "n2", "n3"].map(sample_member);
     let native = EtcdMember {
         id: "1".into(),
@@ -110,7 +110,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
     }
 }
 
-pub(in crate::recover) fn list_peer_urls(backend: BackendKind, host: &str) -> Vec<String> {
+pub(crate) fn list_peer_urls(backend: BackendKind, host: &str) -> Vec<String> {
     match backend {
         BackendKind::Etcd => vec![format!("http://{host}:2380")],
         BackendKind::Zookeeper => vec![format!("{host}:1"), format!("{host}:2")],

@@ -65,6 +65,7 @@ impl World {
         common.machines =
             self.declared.iter().map(|name| (name.clone(), self.describe_machine(name))).collect();
         common.forming = self.describe_forming();
+        common.runs.clone_from(&self.open_runs);
         (common.backend, common.members, common.membership) = (backend, members, Observed::Known(source));
         facts
     }

@@ -1,15 +1,14 @@
-//! Generated emergencies, and an operator who only types what quorate prints. Any one host can be lost at any step, and may return
-//! at the end. While one sound copy and one host exist, the cluster serves within four commands. No refusal is repeated, there is
-//! never a second cluster, and nothing is lost beyond what a plan has stated.
-#![allow(clippy::print_stdout, reason = "how the histories have ended")]
+//! Generated emergencies. Any one host can be lost at any step, and may return at the end. While one sound copy and one host
+//! exist, the cluster serves within four commands. No refusal is repeated, there is never a second cluster, and nothing is lost
+//! beyond what a plan has stated.
 
 mod cases;
 mod commands;
 mod driver;
 mod emergency;
 mod facts;
-mod operator;
 mod situation;
+mod way;
 mod world;
 
 use crate::facts::BackendKind;
@@ -41,7 +40,7 @@ struct History {
 }
 
 fn judge(quorate: &mut Quorate) -> Ending {
-    let followed = operator::follow_advice(quorate);
+    let followed = way::follow_advice(quorate);
     let world = &mut quorate.world;
     world.watch_for_harm();
     let commands = match (world.harm, followed) {

@@ -2,7 +2,6 @@
 
 use super::driver::WorldDriver;
 use super::facts::read_clock;
-use super::operator::Options;
 use super::world::World;
 use crate::advice::Repeat;
 use crate::failure::Failure;
@@ -14,9 +13,8 @@ use crate::plan::{DataLoss, Plan};
 use crate::recover::abandoned_run::AbandonedRun;
 use crate::recover::plan_recovery;
 use crate::recover::successor::{explain_missing_plan, list_successors};
+use crate::way_out_tests::operator::Options;
 use futures_util::FutureExt;
-use quorate_checks::checks::{Selection, evaluate_checks};
-use quorate_checks::finding::{Finding, Status, fill_template};
 use std::cell::RefCell;
 use std::path::PathBuf;
 
@@ -29,19 +27,6 @@ pub(super) struct Quorate {
 }
 
 impl Quorate {
-    /// The fixes, for the worst finding first.
-    pub(super) fn check(&mut self) -> Vec<String> {
-        let selection = Selection { only: vec!["quorum".into()], skip: Vec::new() };
-        let mut findings = evaluate_checks(&self.world.observe(), &Default::default(), &[], &selection);
-        findings.sort_by_key(|finding| std::cmp::Reverse((finding.status == Status::Fail, finding.severity)));
-        let read = |finding: &Finding| match finding.status {
-            Status::Fail => Some(fill_template(finding.remedy?, &finding.evidence)),
-            Status::Unknown => Some(finding.summary.clone()).filter(|summary| summary.contains('`')),
-            Status::Pass | Status::Waived => None,
-        };
-        findings.iter().filter_map(read).collect()
-    }
-
     pub(super) fn run(&mut self, options: &Options) -> Result<(), Failure> {
         let plan = self.make_plan(options)?;
         self.begin(plan, options)

@@ -1,7 +1,7 @@
 //! What is true in an emergency, whether quorate can see it or not.
 
 use super::emergency::Emergency;
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, OpenRun};
 use crate::plan::dice::Dice;
 use crate::plan::model::replication::Replica;
 use crate::plan::model::{ModelState, find_data_dir};
@@ -10,8 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-/// Where the operator keeps a backup.
-pub(super) const BACKUP: &str = "/backups/last";
 /// Every copy of the cluster's data has it, and no cluster that has begun again.
 pub(super) const FIRST_WRITE: u32 = 0;
 /// With the number of a member: where it was before all addresses changed. Nothing answers there.
@@ -31,6 +29,8 @@ pub(super) struct World {
     pub(super) original: Vec<String>,
     /// The voters that quorate has seen last.
     pub(super) remembered: Option<Vec<String>>,
+    /// Upkeep that the emergency has interrupted.
+    pub(super) open_runs: Vec<OpenRun>,
     /// Acknowledged writes whose loss no plan has stated.
     pub(super) promised: BTreeSet<u32>,
     /// Those whose loss was stated although a copy has them.

@@ -1,12 +1,14 @@
 //! The emergencies, each made from a seed.
 
-use super::world::{BACKUP, FORMER_NETWORK, World};
+use super::world::{FORMER_NETWORK, World};
 use crate::facts::BackendKind;
 use crate::plan::dice::Dice;
 use crate::plan::model::replication::{Entry, Replica};
 use crate::plan::model::voter_lists::find_zoo_cfg;
 use crate::plan::model::{OLD_CLUSTER, find_data_dir};
 use crate::recover::testing::{SampleLayout, list_peer_urls};
+use crate::way_out_tests::operator::BACKUP;
+use crate::way_out_tests::upkeep::{self, InterruptedUpkeep};
 use std::path::Path;
 
 /// Above any that a cluster reaches which has begun again.
@@ -28,10 +30,12 @@ pub(super) enum Emergency {
     RestartedEmpty,
     /// The backup of a cluster that serves goes onto three other hosts.
     Staging,
+    /// A history of upkeep ends when all members but one lose their hosts or their disks.
+    DuringUpkeep,
 }
 
 impl Emergency {
-    pub(super) const ALL: [Emergency; 8] = [
+    pub(super) const ALL: [Emergency; 9] = [
         Emergency::Survivors,
         Emergency::OnlyDisks,
         Emergency::NewHosts,
@@ -40,12 +44,20 @@ impl Emergency {
         Emergency::CrashLoops,
         Emergency::RestartedEmpty,
         Emergency::Staging,
+        Emergency::DuringUpkeep,
     ];
 
     pub(super) fn build(self, backend: BackendKind, mut dice: Dice) -> World {
         let count = match self {
             Emergency::NewHosts => [1, 3, 5][dice.below(3)],
             Emergency::RestartedEmpty => 3,
+            Emergency::DuringUpkeep => {
+                return World::after_upkeep(
+                    backend,
+                    upkeep::interrupt(backend, dice.below(1 << 30) as u64),
+                    dice,
+                );
+            }
             _ => [3, 3, 5][dice.below(3)],
         };
         let old: Vec<String> = (1..=count).map(|number| format!("n{number}")).collect();
@@ -86,7 +98,7 @@ impl Emergency {
             Emergency::FullDisk => world.full.extend(survivors.iter().cloned()),
             Emergency::CrashLoops => others.iter().for_each(|name| world.put_files(name)),
             Emergency::RestartedEmpty => world.restart_empty(others, &voters),
-            Emergency::NewAddresses | Emergency::NewHosts | Emergency::Staging => {}
+            Emergency::NewAddresses | Emergency::NewHosts | Emergency::Staging | Emergency::DuringUpkeep => {}
         }
         // A Consul server that was restarted without a leader sends no snapshot.
         if world.dice.one_in(3) {
@@ -140,6 +152,7 @@ impl World {
             full: Default::default(),
             original: Vec::new(),
             remembered: None,
+            open_runs: Vec::new(),
             promised: (0..OLD_WRITES).collect(),
             passed_over: Default::default(),
             next_write: OLD_WRITES,
@@ -150,6 +163,23 @@ impl World {
             harm: None,
             story: Vec::new(),
         }
+    }
+
+    fn after_upkeep(backend: BackendKind, upkeep: InterruptedUpkeep, dice: Dice) -> World {
+        let InterruptedUpkeep { members, voters, survivor, log, runs, is_running, is_held } = upkeep;
+        let mut world = World::new(Emergency::DuringUpkeep, backend, dice, &members);
+        let voters: Vec<String> = voters.iter().map(|name| list_peer_urls(backend, name).remove(0)).collect();
+        world.write_zoo_cfgs(&members);
+        world.promised = log.iter().copied().collect();
+        world.next_write = log.len() as u32;
+        let log = log.into_iter().map(|write| Entry { term: OLD_TERM, write: Some(write) }).collect();
+        world.put_data(&survivor, Replica { log, ..make_replica(&voters, 0) });
+        world.state.running.extend(is_running.then(|| find_data_dir(&survivor)));
+        world.state.held.extend(is_held.then(|| find_data_dir(&survivor)));
+        world.lost = members.into_iter().filter(|name| *name != survivor && world.dice.one_in(2)).collect();
+        (world.remembered, world.open_runs) = (Some(voters), runs);
+        world.state.settle();
+        world
     }
 
     fn declare_new_hosts(&mut self, voters: &[String]) {

@@ -1,9 +1,6 @@
 //! The model as facts and sites, and what the real planners, guards and checks say about them.
 
 use super::cluster::{Listing, Process, Server, View, name};
-use crate::checks::testing::{consul_cluster, etcd_cluster, vault_cluster, zookeeper_ensemble};
-use crate::checks::{Selection, evaluate_checks};
-use crate::cli::check::prefer_open_runs;
 use crate::facts::*;
 use crate::host::HostSpec;
 use crate::maintain::Upkeep;
@@ -11,11 +8,11 @@ use crate::maintain::members::{Joining, Machine, plan_joining};
 use crate::maintain::restart::{RestartOptions, plan_restart};
 use crate::membership::MembershipChange;
 use crate::plan::{Ownership, Plan, ProcessSpec, ServiceSpec};
-use crate::policy::Policy;
-use crate::report::{ClusterReport, JudgedCluster};
 use crate::service::{ServiceManager, ServiceState};
 use crate::site::{MemberDisk, Site};
 use crate::target::Target;
+use crate::way_out_tests::operator::{Fix, check};
+use quorate_checks::checks::testing::{consul_cluster, etcd_cluster, vault_cluster, zookeeper_ensemble};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -142,13 +139,12 @@ pub(super) fn make_plan(backend: BackendKind, view: &View, work: Work) -> Option
     plan_joining(&upkeep, &changes, &joining).ok().filter(|_| old.is_none_or(|old| !old.reachable))
 }
 
-/// The fixes of the findings that fail, in the order of the report, each with its member.
 pub(super) fn list_fixes(
     backend: BackendKind,
     view: &View,
     runs: &[OpenRun],
     reads_settings: bool,
-) -> Vec<(Option<String>, String)> {
+) -> Vec<Fix> {
     let mut facts = build_facts(backend, view);
     let is_silent =
         |(_, server): &(usize, &Server)| server.process != Process::Running || view.leader.is_none();
@@ -174,13 +170,7 @@ pub(super) fn list_fixes(
         };
         (name(at), Observed::Known(machine))
     });
-    crate::survey::set_machines(&mut facts, machines.collect());
+    facts.common.machines = machines.collect();
     facts.common.runs = runs.to_vec();
-    let selection = Selection { only: vec!["quorum".into()], skip: Vec::new() };
-    let findings = evaluate_checks(&facts, &Policy::default(), &[], &selection);
-    let judged = JudgedCluster { facts, findings, declared_at: None };
-    let mut report = ClusterReport::new(&judged, crate::config::values::FailOn::Critical);
-    prefer_open_runs(&mut report, &judged.facts);
-    let failed = report.findings.into_iter().filter(|finding| finding.status == crate::finding::Status::Fail);
-    failed.filter_map(|finding| Some((finding.member, finding.remedy?))).collect()
+    check(&facts)
 }

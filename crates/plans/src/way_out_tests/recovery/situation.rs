@@ -2,8 +2,7 @@
 
 use super::emergency::make_member_id;
 use super::facts::{make_endpoint, read_clock};
-use super::operator::Options;
-use super::world::{BACKUP, World, find_ip, read_host, read_name};
+use super::world::{World, find_ip, read_host, read_name};
 use crate::facts::*;
 use crate::host::HostSpec;
 use crate::offline::{ClusterOrigin, EtcdFilesKind, EtcdStoredMember, FileDamage, LogPosition};
@@ -18,6 +17,7 @@ use crate::recover::etcd::GivenSnapshot;
 use crate::recover::situation::{GivenBackup, Situation};
 use crate::recover::testing::{list_peer_urls, sample_situation};
 use crate::site::{MemberDisk, ServerConfig, Site, UnusableData};
+use crate::way_out_tests::operator::{BACKUP, Options};
 use std::path::Path;
 
 const OWNER: Ownership = Ownership { uid: 0, gid: 0, mode: 0o755 };
@@ -66,6 +66,9 @@ impl World {
         let (backend, dir) = (self.state.backend, find_data_dir(name));
         let mut service = sample.service.clone();
         service.trace.path.clone_from(&dir);
+        if self.state.held.contains(&dir) {
+            service.standing = crate::service::ServiceState::Held;
+        }
         let mut site = Site::unread(backend, HostSpec::Ssh(name.to_owned()), service, dir.clone());
         site.part.clone_from(&self.state.part);
         site.addresses.endpoint = Some(make_endpoint(backend, name));

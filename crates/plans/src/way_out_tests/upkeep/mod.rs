@@ -1,17 +1,18 @@
 //! Generated histories of upkeep with people. Between any two steps a member dies or freezes, a disk is lost, a setting is left behind,
-//! a colleague begins other work, or someone types the first fix of `check`; a laptop can be lost in any step. The planners, the
-//! executor, the guards and the checks are the real ones. The lock and the copy of the journal are modelled.
-#![allow(clippy::print_stdout, reason = "how the histories have ended")]
+//! a colleague begins other work, or someone types the first fix of `check`; a laptop can be lost in any step. The lock and
+//! the copy of the journal are modelled.
 
 mod cluster;
 mod driver;
 mod seen;
 
-use crate::consent::{Consent, ConsentRequest};
+use super::operator::{Command, Fix};
 use crate::facts::{BackendKind, OpenRun};
 use crate::plan::dice::Dice;
 use crate::plan::executor::{Executor, StepEvent};
 use crate::plan::journal::{self, Journal, JournalLine, JournalRecord, MemoryStorage};
+use crate::plan::model::test_consent;
+use crate::plan::ways_on::RunMode;
 use crate::plan::{Plan, Purpose, list_held_members};
 use cluster::{Cluster, Listing, Process, View, find_server, name};
 use driver::Laptop;
@@ -27,14 +28,13 @@ use std::rc::Rc;
 const MOST_FIXES: usize = 16;
 
 type Answers<K, V> = RefCell<HashMap<K, V>>;
-type Fixes = Vec<(Option<String>, String)>;
 
 /// What the real code has said about a state. Most states come again and again.
 #[derive(Default)]
 struct Known {
     plans: Answers<(View, Work), Option<Rc<Plan>>>,
     guards: Answers<(View, String), bool>,
-    fixes: Answers<(View, String), Fixes>,
+    fixes: Answers<(View, String), Vec<Fix>>,
     /// Whether the executor judges a start, and whether `check` does.
     guards_steps: bool,
     guards_advice: bool,
@@ -196,8 +196,7 @@ impl World {
                 self.cause_event();
             }
         };
-        let consent =
-            Consent::obtain(ConsentRequest { what: "", word: "w", yes: true }, |_| Ok(None)).expect("agreed");
+        let consent = test_consent();
         let clock = &|| Timestamp::UNIX_EPOCH;
         let mut executor = Executor {
             plan: &plan,
@@ -246,7 +245,7 @@ impl World {
         let (backend, view, runs) = (self.cluster.borrow().backend, self.view(), self.list_open_runs());
         let ask = || seen::list_fixes(backend, &view, &runs, self.known.guards_advice);
         let fixes = remember(&self.known.fixes, (view.clone(), format!("{runs:?}")), ask);
-        if fixes.iter().any(|(member, fix)| self.follow(member.as_deref(), fix)) {
+        if fixes.iter().any(|fix| fix.list_commands().into_iter().any(|command| self.follow(command, fix))) {
             return;
         }
         self.tell(format!("no fix to follow in {fixes:?}"));
@@ -256,46 +255,31 @@ impl World {
         }
     }
 
-    /// Returns whether it has a command to type, or a setting to correct.
-    fn follow(&self, member: Option<&str>, fix: &str) -> bool {
-        let tell = || self.tell(format!("fix for {member:?}: {fix}"));
-        if let Some(at) = member.map(find_server).filter(|_| fix.starts_with("Do not start it yet.")) {
-            tell();
-            self.cluster.borrow_mut().view.servers[at].leaves_others = false;
-            return true;
+    /// Returns whether it is one for a cluster that can be repaired.
+    fn follow(&self, command: Command, fix: &Fix) -> bool {
+        if matches!(command, Command::Recover(_) | Command::GoOn { run: None, .. }) {
+            return false;
         }
-        fix.split('`').skip(1).step_by(2).any(|command| {
-            let number = || command.rsplit('=').next()?.parse().ok();
-            let server =
-                || command.rsplit([' ', '=']).next().filter(|word| word.starts_with('n')).map(find_server);
-            match (command.split(' ').take(3).collect::<Vec<_>>().as_slice(), number(), server()) {
-                (["systemctl", "restart", _], _, Some(at)) => {
-                    tell();
-                    self.cluster.borrow_mut().stop(at);
-                    self.cluster.borrow_mut().start(at);
-                }
-                (["quorate", "restart", _], _, Some(at)) => (tell(), self.begin(Work::Restart(at))).1,
-                (["quorate", "member", "replace" | "add"], _, Some(at)) => {
-                    (tell(), self.begin(Work::Replace(at))).1
-                }
-                (["quorate", "member", "promote"], ..) if let Some(at) = member.map(find_server) => {
-                    tell();
-                    self.cluster.borrow_mut().promote(at);
-                }
-                (["quorate", "runbook", _], ..)
-                    if let Some(at) =
-                        member.map(find_server).filter(|_| command.ends_with("unfinished-run")) =>
-                {
-                    tell();
-                    self.cluster.borrow_mut().view.servers[at].is_held = false;
-                }
-                (["quorate", "recover", verb], Some(run), _) => {
-                    (tell(), self.take_over(run, *verb == "rollback")).1
-                }
-                _ => return false,
+        self.tell(format!("fix for {:?}: {}", fix.member, fix.text));
+        let cluster = || self.cluster.borrow_mut();
+        match command {
+            Command::CorrectSettings(name) => {
+                cluster().view.servers[find_server(&name)].leaves_others = false
             }
-            true
-        })
+            Command::ReleaseService(name) => cluster().view.servers[find_server(&name)].is_held = false,
+            Command::RestartService(name) => {
+                cluster().stop(find_server(&name));
+                cluster().start(find_server(&name));
+            }
+            Command::Promote(name) => cluster().promote(find_server(&name)),
+            Command::Restart(name) => self.begin(Work::Restart(find_server(&name))),
+            Command::Replace(name) => self.begin(Work::Replace(find_server(&name))),
+            Command::GoOn { way, run: Some(run), .. } => {
+                self.take_over(run.parse().expect("a run is named by its number"), way == RunMode::Rollback);
+            }
+            Command::Recover(_) | Command::GoOn { run: None, .. } => {}
+        }
+        true
     }
 
     /// A command that fails offers the other ways to end the run.
@@ -311,8 +295,46 @@ impl World {
     }
 }
 
-/// The error is the story.
-fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, String> {
+/// What is left of a cluster that loses all members but one during upkeep.
+pub(super) struct InterruptedUpkeep {
+    pub(super) members: Vec<String>,
+    pub(super) voters: Vec<String>,
+    pub(super) survivor: String,
+    /// The writes on its disk.
+    pub(super) log: Vec<u32>,
+    pub(super) is_running: bool,
+    pub(super) is_held: bool,
+    pub(super) runs: Vec<OpenRun>,
+}
+
+/// The first history from this seed on that leaves a run unfinished. A member that the run has stopped survives more often.
+pub(super) fn interrupt(backend: BackendKind, seed: u64) -> InterruptedUpkeep {
+    let known = Rc::new(Known { guards_steps: true, guards_advice: true, ..Known::default() });
+    let describe = |world: World| {
+        let (runs, cluster) = (world.list_open_runs(), world.cluster.borrow());
+        let servers = &cluster.view.servers;
+        let voters: Vec<usize> =
+            (0..servers.len()).filter(|at| servers[*at].listing == Listing::Voter).collect();
+        let mut sound: Vec<usize> =
+            voters.iter().copied().filter(|at| !cluster.logs[*at].is_empty()).collect();
+        sound.extend(sound.clone().into_iter().filter(|at| servers[*at].is_held).flat_map(|at| [at; 3]));
+        let at =
+            *sound.get(world.below(sound.len().max(1))).filter(|_| !runs.is_empty() && voters.len() > 1)?;
+        Some(InterruptedUpkeep {
+            members: (0..servers.len()).map(name).collect(),
+            voters: voters.into_iter().map(name).collect(),
+            survivor: name(at),
+            log: cluster.logs[at].clone(),
+            is_running: servers[at].process != Process::Stopped,
+            is_held: servers[at].is_held,
+            runs,
+        })
+    };
+    (seed..).find_map(|seed| describe(disturb(backend, &known, seed))).expect("such a history")
+}
+
+/// Begins some upkeep, and lets things happen.
+fn disturb(backend: BackendKind, known: &Rc<Known>, seed: u64) -> World {
     let world = World {
         cluster: RefCell::new(Cluster::new(backend, if seed % 8 == 7 { 5 } else { 3 })),
         runs: RefCell::default(),
@@ -329,7 +351,12 @@ fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, Str
     }
     world.begin(work);
     (0..world.below(8)).for_each(|_| world.cause_event());
+    world
+}
 
+/// The error is the story.
+fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, String> {
+    let world = disturb(backend, known, seed);
     world.calm.set(0);
     for server in
         world.cluster.borrow_mut().view.servers.iter_mut().filter(|one| one.process == Process::Frozen)

@@ -4,15 +4,15 @@ use super::cluster::{Listing, Process, find_server};
 use super::seen::{build_facts, build_start};
 use super::{World, remember};
 use crate::consent::Consent;
-use crate::guards::{find_forbidding_finding, judge_restart};
 use crate::membership::{ChangeVerdict, MembershipChange, plan_changes};
 use crate::plan::executor::{CheckResult, Driver, Gate, GateError};
 use crate::plan::journal::{JournalLine, JournalRecord};
 use crate::plan::{AnyCondition, AnyOperation, MemberRef, ServiceSpec, StartService};
-use crate::policy::Policy;
 use crate::start::{ExpectedData, StartScene, Starter, judge_start};
 use crate::transport::Deadline;
 use async_trait::async_trait;
+use quorate_checks::guards::{find_forbidding_finding, find_restart_obstacle};
+use quorate_model::policy::Policy;
 use std::cell::Cell;
 use std::path::Path;
 
@@ -64,7 +64,7 @@ impl Laptop<'_> {
         let cluster = self.world.cluster.borrow();
         remember(&self.world.known.guards, (cluster.view.clone(), name.to_owned()), || {
             let facts = build_facts(cluster.backend, &cluster.view);
-            judge_restart(&facts, name, &Policy::default(), &[], &[]) == CheckResult::Yes
+            find_restart_obstacle(&facts, name, &Policy::default(), &[], &[]).is_none()
         })
     }
 
