@@ -1,6 +1,6 @@
 //! The first voter of a new cluster, between its start and the step that lets it start after a reboot.
 
-use super::{CheckResult, ExecutionError, Executor, check_condition};
+use super::{ExecutionError, Executor};
 use crate::consent::Consent;
 use crate::plan::journal::StepProgress;
 use crate::plan::{AnyOperation, ServiceRunning, Step};
@@ -29,7 +29,7 @@ impl<'a> Executor<'a> {
         let AnyOperation::StartService(start) = &step.action else { return Ok(()) };
         let runs = ServiceRunning { host: start.host.clone(), service: start.service.clone() }.into();
         if self.journal.step_progress(&step.id) != StepProgress::Done
-            || !matches!(check_condition(self.driver, &runs).await, CheckResult::No(_))
+            || self.find_unmet(step, &[runs]).await?.is_none()
         {
             return Ok(());
         }
