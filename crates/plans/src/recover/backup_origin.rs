@@ -206,3 +206,28 @@ fn describe_age(taken_at: Option<Timestamp>, now: Timestamp) -> String {
         Err(_) => format!("of {time}, which is later than the clock of this machine"),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::BackendKind;
+
+    #[test]
+    fn a_copy_with_the_node_ids_of_its_original_is_another_cluster() {
+        let describe = |name: &str, host: &str| {
+            let mut origin = ClusterOrigin {
+                backend: BackendKind::Consul,
+                name: name.into(),
+                id: None,
+                traits: Default::default(),
+            };
+            origin.traits.node_ids = ["shared".to_owned()].into();
+            origin.traits.peers = [format!("{host}:8300")].into();
+            origin
+        };
+        let compare = |name, host| compare_origins(&describe(name, host), &describe("prod", "10.0.0.1"));
+        assert!(matches!(compare("staging", "10.0.1.1"), OriginMatch::Different(_)));
+        assert_eq!(compare("prod", "10.0.1.1"), OriginMatch::Same, "it has moved");
+        assert_eq!(compare("renamed", "10.0.0.1"), OriginMatch::Same);
+    }
+}

@@ -172,6 +172,10 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
             one.serves = true;
             one.show_as_stopped(&mut situation.sites, &mut situation.copies);
         }
+        // Like a container, and unlike a unit, it is not held until a reboot.
+        let commands = serde_json::json!({ "commands": { "start": "up", "stop": "down", "status": "is" } });
+        situation.sites.get_mut("n1").expect("a site").service.manager =
+            serde_json::from_value(commands).expect("a service");
         let (mut facts, mut workload) = (make_serving_facts(), make_workload([0, 900, 900]));
         facts.common.members[0].reachable = !is_outside;
         workload.stateful_set.iter_mut().for_each(|set| set.liveness = Observed::Known(liveness));

@@ -66,6 +66,8 @@ fn full_disks_are_left_out_unless_all_are_full() {
     situation.sites.get_mut("n1").expect("a site").free = Observed::Known(0);
     assert_eq!(find_destination(&situation).leave_out_full(&situation, 1 << 30), ["n1"]);
     assert!(find_destination(&situation).leave_out_full(&situation, 1 << 50).is_empty());
+    situation.replaces_data = true;
+    assert!(find_destination(&situation).leave_out_full(&situation, 1 << 30).is_empty());
 }
 
 #[test]

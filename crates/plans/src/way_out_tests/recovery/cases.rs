@@ -6,6 +6,8 @@ use super::{Ending, History, play};
 use crate::facts::BackendKind;
 use crate::plan::DataLoss;
 use crate::plan::dice::Dice;
+use crate::recover::plan_recovery;
+use crate::way_out_tests::operator::{BACKUP, Options};
 
 /// The first of its kind that fits.
 fn find_world(backend: BackendKind, emergency: Emergency, fits: fn(&World) -> bool) -> impl Fn() -> World {
@@ -116,4 +118,27 @@ fn empty_consul_servers_do_not_hide_that_the_quorum_is_lost() {
     let is_forming = |world: &World| !world.runs("n1") && world.state.list_quorums().is_empty();
     let world = find_world(BackendKind::Consul, Emergency::RestartedEmpty, is_forming)();
     assert_eq!(play(0, World { coming_loss: Some((0, 1)), ..world }, |_| {}).ending, Ending::Serves(3));
+}
+
+#[test]
+fn a_copy_of_consul_joins_only_its_own_servers() {
+    let plan_copy = |join: &str, dead: &[&str]| {
+        let options = Options {
+            dead: dead.iter().map(|name| (*name).to_owned()).collect(),
+            snapshot: Some(BACKUP.into()),
+            others: ["--allow-foreign-snapshot".to_owned()].into(),
+        };
+        let mut world = find_world(BackendKind::Consul, Emergency::Staging, |_| true)();
+        let mut situation = world.observe_situation("r1", &options, &[]);
+        let setup = situation.sites.get_mut("n7").and_then(|site| site.consul.setup.as_mut());
+        setup.expect("its settings").joins = [join.to_owned()].into();
+        plan_recovery(&situation).map(drop).map_err(|refusal| refusal.why)
+    };
+    assert_eq!(plan_copy("10.0.0.6", &[]), Ok(()));
+    for (join, dead) in [("n1", &[][..]), ("n2", &["n1"]), ("consul.internal", &[]), ("provider=aws", &[])] {
+        assert!(
+            plan_copy(join, dead).is_err_and(|why| why.contains(&format!("n7 would join {join}"))),
+            "{join}"
+        );
+    }
 }
