@@ -15,12 +15,15 @@ impl LiveDriver {
     pub async fn find_silent_hosts(&self, plan: &Plan) -> Vec<String> {
         let used = plan.members.iter().filter(|member| plan.uses_member(member));
         let looks = used.map(async |member| {
-            let host = self.find_host(member.host.as_ref()?).ok()?;
-            let answer = host.user_id(Deadline::after(QUERY_TIMEOUT)).await;
-            matches!(answer, Err(HostError::Unreachable { .. } | HostError::TimedOut { .. }))
-                .then(|| member.name.clone())
+            self.is_host_silent(member.host.as_ref()?).await.then(|| member.name.clone())
         });
         join_all(looks).await.into_iter().flatten().collect()
+    }
+
+    pub(super) async fn is_host_silent(&self, name: &str) -> bool {
+        let Ok(host) = self.find_host(name) else { return false };
+        let answer = host.user_id(Deadline::after(QUERY_TIMEOUT)).await;
+        matches!(answer, Err(HostError::Unreachable { .. } | HostError::TimedOut { .. }))
     }
 
     /// Those of these members whose servers answer.

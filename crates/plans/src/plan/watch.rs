@@ -21,6 +21,10 @@ const STOPPED_LIMIT: Duration = Duration::from_secs(4);
 /// Something that an earlier step has brought about, and that the next ones need.
 struct WatchedEffect {
     condition: AnyCondition,
+    /// Of a server that the run has started. No recovery ends without it.
+    host: Option<String>,
+    /// Set while that host does not answer.
+    silent_until: Option<Deadline>,
     /// For how long it may be false.
     grace: Duration,
     /// Set while it is.
@@ -80,6 +84,8 @@ impl LiveDriver {
         let quorum = done.iter().flat_map(|step| &step.effect).rfind(|effect| effect.condition().can_lapse());
         effects.extend(quorum.map(|effect| WatchedEffect {
             condition: effect.clone(),
+            host: None,
+            silent_until: None,
             grace: ELECTION_LIMIT,
             until: None,
         }));
@@ -90,7 +96,11 @@ impl LiveDriver {
         loop {
             diagnostic::pause(WATCH_INTERVAL).await;
             for effect in &mut effects {
-                let CheckResult::No(why) = self.check(&effect.condition).await else {
+                let seen = self.check(&effect.condition).await;
+                if let Some(why) = self.explain_silent_host(effect, &seen).await {
+                    return why;
+                }
+                let CheckResult::No(why) = seen else {
                     effect.until = None;
                     continue;
                 };
@@ -105,6 +115,21 @@ impl LiveDriver {
                 return why;
             }
         }
+    }
+
+    async fn explain_silent_host(&self, effect: &mut WatchedEffect, seen: &CheckResult) -> Option<String> {
+        let host = effect.host.as_deref()?;
+        if !matches!(seen, CheckResult::Unknown(_)) || !self.is_host_silent(host).await {
+            effect.silent_until = None;
+            return None;
+        }
+        let limit = self.limits.host;
+        effect.silent_until.get_or_insert(Deadline::after(limit)).remaining().is_zero().then(|| {
+            format!(
+                "{host} does not answer (--host-timeout raises the limit of {})",
+                humantime::format_duration(limit)
+            )
+        })
     }
 }
 
@@ -128,7 +153,14 @@ fn watch_server(step: &Step) -> Option<WatchedEffect> {
         other => other.kind().start_delay().1.max(ELECTION_LIMIT),
     };
     let running = ServiceRunning { host: host.clone(), service: service.clone() };
-    Some(WatchedEffect { condition: running.into(), grace: STOPPED_LIMIT + delay, until: None })
+    let host = Some(host.clone()).filter(|_| !matches!(service.manager, ServiceManager::Container(_)));
+    Some(WatchedEffect {
+        condition: running.into(),
+        host,
+        silent_until: None,
+        grace: STOPPED_LIMIT + delay,
+        until: None,
+    })
 }
 
 /// A ZooKeeper server refuses a leader whose epoch is below the one that it has accepted.
