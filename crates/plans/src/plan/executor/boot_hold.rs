@@ -3,7 +3,7 @@
 use super::{ExecutionError, Executor};
 use crate::consent::Consent;
 use crate::plan::journal::StepProgress;
-use crate::plan::{AnyOperation, ServiceRunning, Step};
+use crate::plan::{AnyCondition, AnyOperation, ServiceRunning, Step};
 
 impl Step {
     pub(crate) fn starts_until_reboot(&self) -> bool {
@@ -33,7 +33,15 @@ impl<'a> Executor<'a> {
         {
             return Ok(());
         }
-        self.check_preconditions(step).await?;
+        // A member that the run has started since has the new data, and waits for this one.
+        let mut later = self.plan.steps.iter().skip_while(|other| other.id != step.id).skip(1);
+        let has_joiner = later.any(|other| {
+            other.action.operation().starts_server()
+                && self.journal.step_progress(&other.id) != StepProgress::NotStarted
+        });
+        let mut step = step.clone();
+        step.pre.retain(|condition| !has_joiner || matches!(condition, AnyCondition::NoOtherRun(_)));
+        self.check_preconditions(&step).await?;
         let started = self.driver.apply(&step.action, consent).await;
         started.map_err(|why| ExecutionError::Failed { step: step.id.clone(), why })
     }
