@@ -85,13 +85,20 @@ impl Situation {
                 || site.is_in_crash_loop()
                 || has_no_leader
                 || common.cluster_ids.len() > 1
+                || self.is_forgotten(site)
         };
         let idle = self.sites.iter().filter(|(name, site)| {
             !serving.contains(name) && !self.assumed_dead.contains(name) && is_idle(name, site)
         });
-        let newest =
-            idle.max_by_key(|(name, site)| (site.etcd_files().map(read_revision), self.find_position(name)));
+        let newest = idle.max_by_key(|(name, site)| {
+            (self.is_forgotten(site), site.etcd_files().map(read_revision), self.find_position(name))
+        });
         newest.map(|(name, _)| name)
+    }
+
+    fn is_forgotten(&self, site: &Site) -> bool {
+        let mut others = self.sites.values().filter_map(Site::etcd_files);
+        site.etcd_files().is_some_and(|old| others.any(|own| has_forgotten(own, old)))
     }
 
     /// Members whose history has begun again since that of `best` ended, and who would be preferred to it.
@@ -114,7 +121,8 @@ impl Situation {
                         && (!is_other || common.reachable_members().next().is_none());
                 is_preferred
                     && own.damage.is_empty()
-                    && find_highest_revision(own).is_some_and(|own| own < read_revision(old))
+                    && (find_highest_revision(own).is_some_and(|own| own < read_revision(old))
+                        || has_forgotten(own, old))
             }
             BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
                 began_again && serving.contains(&name)
@@ -211,8 +219,85 @@ fn read_revision(files: &EtcdFiles) -> u64 {
     files.database.as_ref().map_or(0, |database| database.revision.cast_unsigned())
 }
 
+/// A member of etcd publishes its client URLs at its first start, and they stay in the list. So a longer log in which that has never
+/// happened is of a cluster that has begun again, with the same ids, however far it has come since.
+fn has_forgotten(own: &EtcdFiles, old: &EtcdFiles) -> bool {
+    let has_published = |files: &EtcdFiles, of: &EtcdFiles| {
+        let id = &of.identity.as_ref()?.member;
+        Some(!files.membership.members.iter().find(|member| member.id == *id)?.client_urls.is_empty())
+    };
+    let end = |files: &EtcdFiles| files.last_entry().map(|last| (last.term, last.index));
+    [has_published(old, old), has_published(own, own), has_published(own, old)]
+        == [Some(true), Some(true), Some(false)]
+        && end(own) >= end(old)
+}
+
 /// With its whole log applied: an entry adds one revision at most.
 fn find_highest_revision(files: &EtcdFiles) -> Option<u64> {
     let applied = files.database.as_ref()?.consistent_index?;
     Some(read_revision(files).saturating_add(files.last_entry()?.index.saturating_sub(applied)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::{EtcdIdentity, EtcdLog, EtcdMembership};
+    use crate::offline::{EtcdStoredMember, LogPosition};
+    use crate::recover::testing::sample_situation;
+
+    /// All are stopped. n1 and n2 have longer logs than n3, and list it with these client URLs.
+    fn build_situation(urls_of_n3: &[&str]) -> Situation {
+        let mut situation = sample_situation();
+        situation.facts.common.members.iter_mut().for_each(|member| show_as_silent(member, ""));
+        for (name, site) in &mut situation.sites {
+            let describe = |id: &str| EtcdStoredMember {
+                id: id.into(),
+                name: id.into(),
+                voter: true,
+                peer_urls: Vec::new(),
+                client_urls: if id == "n3" && name != "n3" { urls_of_n3 } else { &["url"] }
+                    .iter()
+                    .map(|url| (*url).to_owned())
+                    .collect(),
+            };
+            let last = Some(LogPosition { term: 3, index: if name == "n3" { 10 } else { 50 } });
+            let files = EtcdFiles {
+                identity: Some(EtcdIdentity { member: name.clone(), cluster: "aaaa".into() }),
+                membership: EtcdMembership {
+                    members: ["n1", "n2", "n3"].map(describe).into(),
+                    ..Default::default()
+                },
+                log: Some(EtcdLog { last, ..Default::default() }),
+                ..Default::default()
+            };
+            site.running = Observed::Known(false);
+            let disk = site.disk.known().cloned().flatten().expect("a disk");
+            site.disk = Observed::Known(Some(crate::site::MemberDisk {
+                copy: Observed::Known(Box::new(files)),
+                ..disk
+            }));
+            let position = last.map(|last| crate::plan::Position { term: last.term, index: last.index });
+            let copy = crate::plan::SeenCopy {
+                member: name.clone(),
+                at: site.copy_dirs(),
+                position,
+                stamp: String::new(),
+            };
+            situation.copies.insert(name.clone(), copy);
+        }
+        situation
+    }
+
+    #[test]
+    fn longer_logs_in_which_a_member_has_never_run_are_not_preferred_to_its_data() {
+        assert_eq!(
+            build_situation(&["url"]).without_empty_members().map(|found| found.given_up),
+            Ok(Vec::new())
+        );
+        let mut situation = build_situation(&[]);
+        let refusal = situation.without_empty_members().map(drop).expect_err("the operator has to choose");
+        assert_eq!(refusal.why, "n1 and n2 have begun again without the data that n3 has");
+        situation.assumed_dead = vec!["n1".into(), "n2".into()];
+        assert_eq!(situation.without_empty_members().map(|found| found.given_up), Ok(situation.assumed_dead));
+    }
 }
