@@ -71,8 +71,21 @@ impl Situation {
         let is_empty = |(name, site)| {
             self.judge_disk(String::as_str(name), site) == DiskContent::Empty || self.replaces_run()
         };
-        matches!(common.membership.known(), None | Some(MembershipSource::Declared | MembershipSource::Given))
-            && common.cluster_ids.is_empty()
+        let knows_no_other_member = match common.membership.known() {
+            None | Some(MembershipSource::Declared | MembershipSource::Given) => {
+                common.cluster_ids.is_empty()
+            }
+            // As of a cluster that a run has begun on these hosts, and has taken back.
+            Some(MembershipSource::Remembered { .. }) => {
+                !self.earlier_runs.rolled_back.is_empty()
+                    && common
+                        .members
+                        .iter()
+                        .all(|member| self.sites.contains_key(&member.name) || self.is_assumed_dead(member))
+            }
+            Some(_) => false,
+        };
+        knows_no_other_member
             && self.sites.iter().filter(|(_, site)| site.running.known().is_some()).all(is_empty)
     }
 
@@ -100,10 +113,14 @@ impl Situation {
     /// Whether the backup is known to be of another cluster, which the operator has allowed. That cluster may be running.
     pub(super) fn is_copy(&self) -> bool {
         self.backup_origin.as_ref().is_some_and(|origin| origin.may_be_foreign && !self.is_own_backup(origin))
-            && !self.are_backup_members_dead()
+            && !(self.are_backup_members_dead() && self.can_name_backup_members())
     }
 
-    /// Some of them say nothing: a copy often has members of the same names.
+    /// A copy often has members of the same names, and a statement is then about those.
+    pub(super) fn can_name_backup_members(&self) -> bool {
+        self.list_backup_members().iter().all(|member| !self.sites.contains_key(&member.name))
+    }
+
     fn are_backup_members_dead(&self) -> bool {
         let saved = self.list_backup_members();
         !saved.is_empty() && saved.iter().all(|member| self.is_assumed_dead(member))

@@ -7,7 +7,7 @@ use crate::profile::Consensus;
 use crate::site::{Site, UnusableData};
 
 /// With less, a server cannot even record an election.
-const MIN_FREE_BYTES: u64 = 1 << 20;
+pub(super) const MIN_FREE_BYTES: u64 = 1 << 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum DiskContent {

@@ -4,7 +4,7 @@ use super::destination::FORMER;
 use super::given_backup::ReadBackup;
 use super::observe::observe_situation;
 use super::situation::{Replacement, Situation};
-use crate::advice::{Advice, Repeat};
+use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::backend::{ObserveOptions, open_backend};
 use crate::diagnostic;
 use crate::failure::Failure;
@@ -143,12 +143,14 @@ pub async fn plan_recovery(
         }
     })?;
     check_credentials(&plan, target)?;
-    check_former_addresses(&plan, target).await.map_err(PlanningError::Refused)?;
+    check_former_addresses(&plan, situation.backup_origin.is_some(), target)
+        .await
+        .map_err(PlanningError::Refused)?;
     Ok(RecoveryPlan { plan, situation: Box::new(situation) })
 }
 
 /// The first step checks it again. Here the operator learns it before the confirmation, and with a way on.
-async fn check_former_addresses(plan: &Plan, target: &Target) -> Result<(), Refusal> {
+async fn check_former_addresses(plan: &Plan, has_backup: bool, target: &Target) -> Result<(), Refusal> {
     let first = plan.steps.iter().take(1).flat_map(|step| &step.pre);
     let former = first.flat_map(|condition| match condition {
         AnyCondition::PortsClosed(closed) if closed.member.starts_with(FORMER) => closed.addresses.as_slice(),
@@ -156,11 +158,12 @@ async fn check_former_addresses(plan: &Plan, target: &Target) -> Result<(), Refu
     });
     let former: Vec<String> = former.cloned().collect();
     let Some(open) = find_open_port(&target.dialer, &former).await else { return Ok(()) };
-    let copy = Repeat::with("--snapshot", ["FILE"]).and_switch("--allow-foreign-snapshot");
+    let copy = if has_backup { Repeat::default() } else { Repeat::with("--snapshot", ["FILE"]) };
+    let copy = copy.and_switch("--allow-foreign-snapshot").and_without(ASSUME_DEAD);
     Err(Refusal::new(
         RefusalRule::NotProvenDead,
         format!(
-            "the disks list a member at {open}, and a server is still running there: they may be clones of a cluster that serves"
+            "the data has a member at {open}, and a server is still running there: it may be a copy of a cluster that serves"
         ),
         Advice::by_hand("If the cluster has moved, stop the servers at its old addresses.").and(
             Advice::offer(

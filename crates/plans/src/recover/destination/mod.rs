@@ -199,15 +199,25 @@ impl Destination {
         self.list_former().filter(|old| situation.has_empty_disk(&old.name))
     }
 
-    /// A member's disk at a new address may be a clone, and its original may serve at the old one.
+    /// A member's disk at a new address may be a clone, and its original may serve at the old one. So may the members of a backup
+    /// that goes onto other hosts, whatever the operator has stated.
     pub(super) fn require_old_addresses_closed(&self, situation: &Situation, steps: &mut [Step]) {
         let is_declared = |url: &String| {
             let host = Address::parse(url, false, 1).map(|address| address.host).unwrap_or_default();
             let mut running = situation.sites.values().filter(|site| site.running.known() == Some(&true));
             running.any(|site| site.is_container() || site.addresses.has_ip(&host) == Some(true))
         };
-        let moved =
-            self.list_former().filter(|old| !situation.has_empty_disk(&old.name) && !situation.for_scripts);
+        let saved = situation.list_backup_members();
+        let is_elsewhere = |old: &&Member| {
+            let mut used = self.places.iter().flat_map(|place| &place.member.peer_urls);
+            situation.is_assumed_dead(old)
+                && !situation.is_copy()
+                && !old.peer_urls.is_empty()
+                && !situation.sites.values().any(Site::is_container)
+                && !used.any(|url| old.peer_urls.iter().any(|own| is_same_host(own, url)))
+        };
+        let moved = self.list_former().filter(|old| !situation.has_empty_disk(&old.name));
+        let moved = moved.chain(saved.iter().filter(is_elsewhere)).filter(|_| !situation.for_scripts);
         let closed = moved.filter(|old| !old.peer_urls.iter().any(is_declared)).map(|old| {
             PortsClosed { member: format!("{FORMER}{}", old.label()), addresses: old.peer_urls.clone() }
                 .into()
@@ -296,6 +306,6 @@ impl Destination {
 
 fn describe_lack(site: &Site, bytes: u64) -> String {
     let free = crate::value::format_bytes(site.free.known().copied().unwrap_or_default());
-    let needed = crate::value::format_bytes(bytes);
+    let needed = crate::value::format_bytes(bytes.max(super::disks::MIN_FREE_BYTES));
     format!("{free} are free for {} on {}, and the data needs {needed}", site.data_dir.display(), site.host)
 }

@@ -28,6 +28,13 @@ impl ReseedChoice<'_> {
         let is_saved =
             |join: &str| saved.iter().flat_map(|one| &one.peer_urls).any(|url| is_same_host(url, join));
         let names: Vec<String> = saved.iter().map(Member::label).collect();
+        let confirm = self.situation.can_name_backup_members().then(|| {
+            Advice::offer(
+                "If the original is gone, confirm that instead: ",
+                self.situation.repeat_with_dead(&names),
+            )
+            .say(".")
+        });
         Refusal::join(places.iter().filter_map(|(member, site)| {
             let mut others = list_joins(site)?;
             others.retain(|join| !places.iter().any(|(_, site)| is_address_of(join, site)));
@@ -44,7 +51,7 @@ impl ReseedChoice<'_> {
                     "Give its `retry_join` on {} only the IP addresses of the new servers, or their names in the config file, and \
                      remove `retry_join_wan`. A copy that reaches its original overwrites it.",
                     site.host
-                )).and(Advice::offer("If the original is gone, confirm that instead: ", self.situation.repeat_with_dead(&names)).say(".")),
+                )).and(confirm.clone().unwrap_or_default()),
             )))
         }))
     }

@@ -4,8 +4,8 @@ use super::emergency::Emergency;
 use super::world::World;
 use super::{Ending, History, play};
 use crate::facts::BackendKind;
-use crate::plan::DataLoss;
 use crate::plan::dice::Dice;
+use crate::plan::{AnyCondition, DataLoss};
 use crate::recover::plan_recovery;
 use crate::way_out_tests::operator::{BACKUP, Options};
 
@@ -140,5 +140,20 @@ fn a_copy_of_consul_joins_only_its_own_servers() {
             plan_copy(join, dead).is_err_and(|why| why.contains(&format!("n7 would join {join}"))),
             "{join}"
         );
+    }
+}
+
+#[test]
+fn the_members_of_a_backup_are_probed_although_they_are_called_dead() {
+    for backend in [BackendKind::Etcd, BackendKind::Consul, BackendKind::Vault] {
+        let mut world = find_world(backend, Emergency::Staging, |world| world.original.len() == 3)();
+        let options = Options {
+            dead: world.original.clone(),
+            snapshot: Some(BACKUP.into()),
+            others: ["--allow-foreign-snapshot".to_owned()].into(),
+        };
+        let plan = plan_recovery(&world.observe_situation("r1", &options, &[])).expect("a plan");
+        let is_probed = |condition: &AnyCondition| matches!(condition, AnyCondition::PortsClosed(closed) if closed.member == "the former n2");
+        assert!(plan.steps[0].pre.iter().any(is_probed), "{backend:?}");
     }
 }

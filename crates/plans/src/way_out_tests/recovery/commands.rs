@@ -41,6 +41,8 @@ impl Quorate {
         if let Some(name) = members.iter().find(|name| self.world.answers(name)) {
             return Err(Failure::refused(format!("{name} answers, so it is not dead")));
         }
+        // That look remembers the voters of the new cluster.
+        self.world.observe();
         let lost = [known, members.clone()].concat();
         let plan = whole.without_members(&lost);
         let driver = WorldDriver(RefCell::new(&mut self.world));

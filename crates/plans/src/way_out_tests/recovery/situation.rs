@@ -30,7 +30,8 @@ impl World {
             run_id: run.to_owned(),
             run_dir: Path::new("/state").join(run),
             token: run.to_owned(),
-            now: read_clock(),
+            // A run that loses a host takes at least that long, and terms are taken from the clock.
+            now: read_clock() + jiff::SignedDuration::from_secs(10 * ended.len() as i64),
             cluster: self.name_cluster().into(),
             facts: self.observe(),
             sites: Default::default(),
