@@ -3,7 +3,7 @@
 use super::choose::find_observers;
 use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
-use super::zookeeper_lists::{ListedServer, list_servers};
+use super::zookeeper_lists::{ListedServer, list_coming_lines, list_servers};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -418,6 +418,7 @@ impl ReseedSteps<'_> {
     ) {
         let host = site.host.as_str();
         let from = self.copy_path().join("version-2");
+        let own = data.servers.iter().find(|server| server.name == name);
         let seed = SeedServer {
             host: host.into(),
             from: from.clone(),
@@ -425,12 +426,11 @@ impl ReseedSteps<'_> {
             to: to.to_owned(),
             accepted_epoch: data.accepted_epoch,
             owner: self.chosen.owner_at(site),
-            member_list: data
-                .servers
-                .iter()
-                .map(|server| server.line.clone())
-                .collect::<Option<_>>()
-                .unwrap_or_default(),
+            member_list: list_coming_lines(
+                self.chosen,
+                site,
+                (&data.servers, own.map_or("", |server| &server.id)),
+            ),
         };
         let seeded = ServerSeeded {
             host: host.into(),

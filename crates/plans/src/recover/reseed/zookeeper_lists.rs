@@ -30,7 +30,7 @@ pub(super) struct ListedServer {
     /// Its quorum address. `None` if its settings were not read.
     address: Option<String>,
     /// Its `server.N` line, likewise.
-    pub(super) line: Option<String>,
+    line: Option<String>,
 }
 
 impl ServerConfig {
@@ -158,6 +158,28 @@ fn find_stale_config<'a>(
     (servers, own): (&[ListedServer], &str),
 ) -> Option<&'a ServerConfig> {
     site.zookeeper.config.known().filter(|config| chosen.alone.is_some() || !config.describes(servers, own))
+}
+
+/// The lines with which this server will start, if the data can have others. Empty if they are not known.
+pub(super) fn list_coming_lines(
+    chosen: &ReseedChoice<'_>,
+    site: &Site,
+    (servers, own): (&[ListedServer], &str),
+) -> Vec<String> {
+    let situation = chosen.situation;
+    if servers.is_empty()
+        && situation.backup_origin.as_ref().is_none_or(|origin| situation.is_own_backup(origin))
+    {
+        return Vec::new();
+    }
+    let is_exchanged = !servers.is_empty() && find_stale_config(chosen, site, (servers, own)).is_some();
+    match site.zookeeper.config.known().filter(|_| !is_exchanged) {
+        Some(config) => {
+            let ids = config.read_member_list().map(|list| list.servers).unwrap_or_default().into_keys();
+            ids.filter_map(|id| config.find_line(&id)).collect()
+        }
+        None => servers.iter().map(|server| server.line.clone()).collect::<Option<_>>().unwrap_or_default(),
+    }
 }
 
 fn check_config(
