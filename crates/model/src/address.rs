@@ -22,10 +22,13 @@ pub fn redact_credentials(text: &str) -> Cow<'_, str> {
 pub fn redact_urls(text: &str) -> String {
     let mut redacted = String::with_capacity(text.len());
     for word in text.split_inclusive(char::is_whitespace) {
+        // In the value of `--replace`, a login follows the URL.
+        let (word, login) = word.split_at(word.find(",ssh=").unwrap_or(word.len()));
         match word.split_once("://") {
             Some((scheme, rest)) => redacted.extend([scheme, "://", &redact_credentials(rest)]),
             None => redacted.push_str(word),
         }
+        redacted.push_str(login);
     }
     redacted
 }
@@ -189,6 +192,13 @@ fn split_port(authority: &str) -> Result<(&str, Option<&str>), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_login_after_a_peer_url_is_no_credential() {
+        let option = "--replace n3=n4,http://10.0.0.4:2380,ssh=root@10.0.0.4 --yes";
+        assert_eq!(redact_urls(option), option);
+        assert_eq!(redact_urls("http://a:b@n4:2380,ssh=root@n4"), "http://…@n4:2380,ssh=root@n4");
+    }
 
     #[test]
     fn reads_what_users_write() {

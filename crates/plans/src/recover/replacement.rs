@@ -87,6 +87,10 @@ impl GivenReplacement {
         let peer_urls = parse_peer_urls(target.backend, &self.peer_url)
             .map_err(|error| Failure::usage(format!("--replace: {error}")))?;
         let declared = target.members.get(&self.name).cloned().unwrap_or_default();
+        // The config file may still have the lost member of that name.
+        let is_lost =
+            self.ssh.is_some() && self.old == self.name && declared.host != Some(self.host(&peer_urls[0]));
+        let declared = if is_lost { DeclaredMember::default() } else { declared };
         let at = declared.host.clone().unwrap_or_else(|| self.host(&peer_urls[0]));
         let found = match (&declared.data_dir, &declared.service) {
             (Some(_), Some(_)) => DeclaredMember::default(),
