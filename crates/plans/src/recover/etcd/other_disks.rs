@@ -2,10 +2,13 @@
 //! member answers, only the operator can say which data is wanted.
 
 use super::{Refusal, RefusalRule, Situation};
-use crate::advice::{ASSUME_DEAD, Advice, Repeat};
+use crate::advice::{ASSUME_DEAD, Advice, HostCommand, Repeat};
 use crate::facts::EtcdFiles;
+use crate::quote::shell_join;
 use crate::recover::disks::DiskContent;
+use crate::site::Site;
 use std::cmp::Reverse;
+use std::path::PathBuf;
 
 /// Disks of one cluster, and of those that were recovered from it.
 struct RelatedDisks<'a> {
@@ -21,6 +24,20 @@ fn are_related(one: &EtcdFiles, other: &EtcdFiles) -> bool {
     let has_member = |name: &String| other.membership.members.iter().any(|member| member.name == *name);
     read_cluster_id(one) == read_cluster_id(other)
         || one.membership.members.iter().any(|member| has_member(&member.name))
+}
+
+/// The directory `member` can be renamed also where the data directory is a mount point.
+fn offer_to_rename(site: &Site) -> HostCommand {
+    let dirs = std::iter::once(site.data_dir.join("member")).chain(site.wal_dir.clone());
+    let rename = |dir: PathBuf| {
+        shell_join(&[
+            "mv".into(),
+            "-nT".into(),
+            dir.display().to_string(),
+            format!("{}.other-cluster", dir.display()),
+        ])
+    };
+    site.command_on_host(dirs.map(rename).collect::<Vec<_>>().join(" && "))
 }
 
 impl RelatedDisks<'_> {
@@ -79,6 +96,17 @@ impl Situation {
             return Ok(named.iter().flat_map(|group| group.names.iter().copied().cloned()).collect());
         }
         let offer = |wanted: &RelatedDisks<'_>| {
+            // The wanted members cannot start either, so the names no longer say which data is meant.
+            if left.is_empty() {
+                let others = self.sites.iter().filter(|(name, _)| {
+                    groups.iter().any(|group| group.names.contains(name)) && !wanted.names.contains(name)
+                });
+                let advice =
+                    Advice::from(format!("To continue with the data of {}, run ", wanted.join_names()));
+                let advice =
+                    others.fold(advice, |advice, (_, site)| advice.then(offer_to_rename(site)).say(", "));
+                return advice.say("and then ").then(Repeat::default()).say(".");
+            }
             let others =
                 groups.iter().flat_map(|group| &group.names).filter(|name| !wanted.names.contains(name));
             let stated = self.assumed_dead.iter().filter(|name| !wanted.names.contains(name));
@@ -138,6 +166,12 @@ mod tests {
         assert!(refusal.instead.to_string().starts_with(first), "{}", refusal.instead);
         situation.assumed_dead.push("n2".into());
         assert_eq!(situation.list_other_disks(), Ok(vec!["n2".to_owned()]));
+        situation.assumed_dead.push("n1".into());
+        let instead = situation.list_other_disks().expect_err("n1 cannot start either").instead.to_string();
+        assert!(
+            instead.contains("of n1, run `mv -nT /data/n2/member /data/n2/member.other-cluster` on"),
+            "{instead}"
+        );
     }
 
     #[test]
