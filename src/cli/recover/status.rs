@@ -292,26 +292,28 @@ fn describe_old_members(run: &RunReport, mark: &str) -> String {
     let Some(members) = &run.old_members else { return String::new() };
     let mut text = String::new();
     for member in members.iter().filter(|member| member.found > OldMemberState::Gone) {
-        let name = &member.name;
-        let id = &member.id;
+        let name = match member.id.as_str() {
+            "" => member.name.clone(),
+            id => format!("{} ({id})", member.name),
+        };
         let old = &run.cluster_id;
         let url = member.url.as_deref().unwrap_or("");
         let says = member.says.as_ref().map_or_else(String::new, |says| format!(": {says}"));
         let line = match member.found {
             OldMemberState::Serves => format!(
-                "SECOND CLUSTER: {name} ({id}) answers at {url} as a member of the old cluster {old} and accepts \
+                "SECOND CLUSTER: {name} answers at {url} as a member of the old cluster {old} and accepts \
                  writes{says}. Stop it and disable its start: writes to it are lost."
             ),
             OldMemberState::Lives => format!(
-                "OLD MEMBER: {name} ({id}) answers at {url} as a member of the old cluster {old}; no successful \
+                "OLD MEMBER: {name} answers at {url} as a member of the old cluster {old}; no successful \
                  write was seen there{says}. Stop it and disable its start."
             ),
             OldMemberState::Unlisted => format!(
-                "OLD MEMBER: {name} ({id}) runs at {url}, and is not a member of the recovered cluster. Together with other old \
+                "OLD MEMBER: {name} runs at {url}, and is not a member of the recovered cluster. Together with other old \
                  members, it accepts writes that are lost. Unless you are adding it now, stop it and disable its start."
             ),
             OldMemberState::Gone | OldMemberState::Unseen => {
-                format!("UNKNOWN: cannot check whether {name} ({id}) runs with its old data{says} {url}")
+                format!("UNKNOWN: cannot check whether {name} runs with its old data{says} {url}")
             }
         };
         text.push_str(&format!("{mark}{}\n", line.trim_end()));

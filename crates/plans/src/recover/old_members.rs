@@ -93,8 +93,12 @@ async fn find_by_member_list(
     let now = survivor.observe(&ObserveOptions { state_dir: None, ..options.clone() }).await.common;
     let looks = with_outcome(MemberOutcome::LeftOut).map(async |member| {
         let url = find_open_port(&dialer, &member.urls).await.cloned();
-        let is_listed =
-            now.members.iter().flat_map(|listed| &listed.peer_urls).any(|url| member.urls.contains(url));
+        // Of a new host that was lost during a run, the plan has only the client address.
+        let mut listed = now
+            .members
+            .iter()
+            .flat_map(|one| one.peer_urls.iter().chain(&one.client_urls).chain(&one.endpoint));
+        let is_listed = listed.any(|url| member.urls.contains(url));
         let (found, says) = match now.unconfirmed_membership_reason() {
             _ if url.is_none() => (OldMemberState::Gone, None),
             Some(_) => (
