@@ -224,14 +224,24 @@ pub(super) fn refuse_silent_server(situation: &Situation, name: &String, site: O
         );
         return Refusal::new(RefusalRule::RunsSilent, why, instead.say("."));
     }
+    let mut unlisted = situation.facts.common.unlisted.iter();
+    if let Some(site) = site.filter(|_| unlisted.any(|server| server.name == *name)) {
+        let why = format!(
+            "the server of {name} answers with another id than the member list has for it, as after a loss of its data"
+        );
+        let stop = Advice::offer("Stop it with ", site.command_on_host(site.service.stop_command()));
+        let instead = stop.say(". Then confirm that its old data is lost: ").then(confirm).say(".");
+        return Refusal::new(RefusalRule::RunsSilent, why, instead);
+    }
     let why = format!("the server of {name} is running on its host, but it does not answer this machine");
     let mut instead = Advice::by_hand(
         "Check its network, its certificates and its disk. If it answers again, no data is lost.",
     );
     if let Some(site) = site {
         if site.backend.profile().client.is_on_loopback_by_default {
-            instead = instead
-                .and("If it serves HTTP on loopback only, which is the default, run quorate on its machine.");
+            instead = instead.and(
+                "If it serves HTTP on loopback only, which is the default, add `tunnel = true` to its `host` in the config file.",
+            );
         }
         let stop =
             Advice::offer("If it hangs, stop it with ", site.command_on_host(site.service.stop_command()));
