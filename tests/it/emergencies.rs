@@ -69,6 +69,12 @@ fn changed_addresses_are_named() {
     }
 }
 
+#[test]
+fn an_address_is_also_read_as_java_writes_it() {
+    let facts = read_facts("zookeeper-all-moved").replace(r#""address":"10.7"#, r#""address":"/10.7"#);
+    assert!(find_failure(&judge(&facts).0, "peer-urls").contains("10.7.0.3"));
+}
+
 /// As behind NAT, or if the peers have a network of their own.
 #[test]
 fn an_address_that_a_machine_still_has_has_not_changed() {

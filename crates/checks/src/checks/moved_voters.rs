@@ -47,12 +47,14 @@ fn list_machines(facts: &CommonFacts) -> impl Iterator<Item = &MemberMachine> {
     facts.machines.values().filter_map(Observed::known)
 }
 
-fn find_logged_address<'a>(machine: &'a MemberMachine, cause: &str) -> Option<&'a String> {
-    machine.log.known()?.causes.first().filter(|logged| logged.id == cause)?.values.get("address")
+/// Java writes an address without a name as `/IP:PORT`.
+fn find_logged_address<'a>(machine: &'a MemberMachine, cause: &str) -> Option<&'a str> {
+    let logged = machine.log.known()?.causes.first().filter(|logged| logged.id == cause)?;
+    Some(logged.values.get("address")?.trim_start_matches('/'))
 }
 
 /// ZooKeeper listens at the address in its member list, and exits if its machine does not have that.
-fn find_lost_own_address<'a>(facts: &'a CommonFacts, voter: &Member) -> Option<&'a String> {
+fn find_lost_own_address<'a>(facts: &'a CommonFacts, voter: &Member) -> Option<&'a str> {
     let machine = find_machine(facts, voter).filter(|_| facts.backend.profile().members.has_own_lists)?;
     find_logged_address(machine, ADDRESS_NOT_LOCAL)
 }
@@ -86,16 +88,16 @@ fn find_addresses(facts: &CommonFacts, voter: &Member) -> Option<(Vec<String>, S
         return Some((vec![listed?.clone()], own.clone()));
     }
     let machine = find_machine(facts, voter)?;
-    let is_left = |url: &&String| {
+    let is_left = |url: &&str| {
         let is_endpoint = |member: &Member| member.endpoint.as_deref().and_then(parse_ip) == parse_ip(url);
         is_gone(facts, url) && !facts.members.iter().any(is_endpoint)
     };
     let dialled = list_machines(facts).filter_map(|machine| find_logged_address(machine, PEER_UNREACHABLE));
-    let dialled: Vec<String> = dialled.filter(is_left).cloned().collect();
+    let dialled: Vec<String> = dialled.filter(is_left).map(str::to_owned).collect();
     let old = match find_lost_own_address(facts, voter) {
-        Some(own) => vec![Some(own).filter(is_left)?.clone()],
+        Some(own) => vec![Some(own).filter(is_left)?.to_owned()],
         None if dialled.is_empty() => return None,
-        None if !voter.peer_urls.is_empty() => vec![listed.filter(is_left)?.clone()],
+        None if !voter.peer_urls.is_empty() => vec![listed.map(String::as_str).filter(is_left)?.to_owned()],
         // The address in a log can be that of a voter whose machine is only off.
         None if facts.voters().all(|other| find_machine(facts, other).is_some()) => dialled,
         None => return None,

@@ -23,10 +23,13 @@ pub(super) const CHECK: Check = Check {
 };
 
 /// The remedy of what only follows from sealed voters.
-pub(in crate::checks) const FOLLOWS: &str = "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them \
-                    yet. If they still do not serve then, `quorate check` says why.";
+pub(in crate::checks) const FOLLOWS: &str =
+    "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them.";
 
 const UNSEAL: &str = "Each key holder runs `{unseal}`, and enters a key.";
+/// A server that has lost its data and waits to join is sealed too. Only its unseal shows the difference.
+const UNSEAL_AND_CHECK: &str =
+    "Each key holder runs `{unseal}`, and enters a key. Then run `quorate check` again.";
 const UNSEAL_JOINER: &str = "Each key holder runs `{unseal}`, and enters a key. If they have done that, the active server does not \
                     reach its `cluster_addr`. Open that port; or stop the server, run `quorate member remove`, correct the \
                     setting, and run `quorate member add`.";
@@ -93,7 +96,11 @@ fn describe_server(
         }
         VaultState::Sealed => (
             "sealed: it has been given {given} of {threshold} keys",
-            if member.voter || member.peer_urls.is_empty() { UNSEAL } else { UNSEAL_JOINER },
+            match severity {
+                _ if !member.voter && !member.peer_urls.is_empty() => UNSEAL_JOINER,
+                Severity::Critical => UNSEAL_AND_CHECK,
+                _ => UNSEAL,
+            },
         ),
         VaultState::Uninitialized => (
             "not initialized: it has no data, and has joined no cluster",
