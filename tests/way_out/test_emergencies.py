@@ -7,11 +7,12 @@ QUORATE_SEED chooses among the variants of an emergency. With any seed, the four
 
 import os
 import re
+import subprocess
 import threading
 import time
 import unittest
 
-from hosts import Host, QUORATE, bench, forget_neighbours, on_each, until, write_config
+from hosts import Host, QUORATE, bench, forget_neighbours, list_variables, on_each, until, write_config
 from systems import Consul, Etcd, Vault, Zookeeper
 from typist import Knowledge, Operator
 
@@ -244,6 +245,36 @@ class Emergencies:
 
 class OnEtcd(Emergencies, unittest.TestCase):
     kind = Etcd
+
+    def test_reboot_before_second_vote(self):
+        """The first voter is held from that boot on, and a learner is waiting for it."""
+        first, *others = self.start_cluster([1, 2, 3])
+        self.lose(others)
+        hosts = [first, *self.install([2, 3], beside=[first])]
+        command = [QUORATE, "recover", "run", "prod", "--yes", "--assume-dead=m2,m3"]
+        pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        with subprocess.Popen(command, env=list_variables(self.machines), text=True, **pipes) as process:
+            has_started = any(re.match(r"\d+-start-m2: done", line) for line in process.stdout)
+            process.kill()
+        self.assertTrue(has_started)
+        first.cut()
+        first.boot()
+        forget_neighbours(self.machines)
+        self.assertEqual(first.read_pid().strip(), "MainPID=0")
+        self.knowledge.dead.clear()
+        self.recover(hosts)
+
+    def test_empty_quorum_that_has_gone_further(self):
+        *empty, survivor = hosts = self.start_cluster([1, 2, 3])
+        on_each(hosts, Host.kill)
+        on_each(empty, lambda host: host.run("rm -r /var/lib/etcd"))
+        on_each(empty, Host.start)
+        for _ in range(30):
+            until("the empty quorum takes a write", lambda: self.system.write(empty[0], "later"))
+        self.knowledge.dead += empty
+        self.operator.find_way_out()
+        self.assertNotIn("Start it", "".join(self.operator.transcript))
+        self.assert_one_cluster([*empty, survivor], [])
 
 
 class OnZookeeper(Emergencies, unittest.TestCase):
