@@ -32,9 +32,13 @@ macro_rules! emergencies {
     };
 }
 
-cases!(ends_as_root {
-    etcd_reboots_before_a_second_vote("OnEtcd", "reboot_before_second_vote"),
-    an_empty_quorum_of_etcd_has_gone_further("OnEtcd", "empty_quorum_that_has_gone_further"),
-});
+mod only_etcd {
+    use super::ends_as_root;
+
+    cases!(ends_as_root {
+        reboot_before_second_vote("OnEtcd", "reboot_before_second_vote"),
+        empty_quorum_that_has_gone_further("OnEtcd", "empty_quorum_that_has_gone_further"),
+    });
+}
 
 emergencies!(etcd: "OnEtcd", zookeeper: "OnZookeeper", consul: "OnConsul", vault: "OnVault");
