@@ -3,7 +3,7 @@
 
 use super::position::{CopyReader, find_first_transaction, find_transaction};
 use super::{MemberDirs, Position};
-use crate::facts::{BackendKind, Facts, Member, NativeFacts, Role};
+use crate::facts::{Facts, Member, NativeFacts, Role};
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
 use crate::profile::{Consensus, LogFormat};
@@ -72,10 +72,10 @@ pub(crate) async fn list_later_histories(
     // A member that answered may have got entries after the leader's report.
     let was_silent = facts.reachable_members().all(|member| member.label() != name);
     // This needs no login to another host, for which a check may have no time.
-    // Until it has met a leader, the log of an etcd member has only term 1. After that, no list forgets that it has run.
-    let is_forgotten = backend == BackendKind::Etcd
-        && end.term > 1
-        && facts.members.iter().any(|member| member.label() == name && !member.started);
+    // Only etcd lists a member as never started. Its log has only term 1 until it has met a leader, and after that no list
+    // forgets that it has run.
+    let is_forgotten =
+        end.term > 1 && facts.members.iter().any(|member| member.label() == name && !member.started);
     if find_leader_end(all_facts).is_some_and(|leader| (end > leader || is_forgotten) && was_silent) {
         return others().map(Member::label).collect();
     }

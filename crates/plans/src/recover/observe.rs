@@ -193,8 +193,8 @@ fn has_remote_hosts(target: &Target) -> bool {
 fn reads_data(facts: &Facts, operator: OperatorInput<'_>) -> bool {
     let is_in_doubt = !quorum::assess_quorum(&facts.common).state.is_serving()
         || facts.common.cluster_ids.len() > 1
-        // So the others list a member if they have begun again without it.
-        || facts.common.backend == BackendKind::Etcd && facts.common.voters().any(|voter| !voter.started)
+        // So etcd's members list one if they have begun again without it.
+        || facts.common.voters().any(|voter| !voter.started)
         || facts
             .common
             .reachable_members()
