@@ -315,7 +315,8 @@ fn servers_that_lost_sight_of_each_other() {
     let report = until_cause(&cluster, &["3 of 3 voters answer", "retry_join has other addresses"]);
     says(loss(&report), &["consul join ADDRESS", "No data is lost"]);
     assert!(!report.to_string().contains("remove-peer"), "{report:#}");
-    cluster.run(&["recover", "plan"]).exits(4).says(&["3 of 3 voters answer", "consul join"]);
+    // All addresses have changed, so a recovery is a way out too.
+    cluster.run(&["recover", "plan"]).exits(0).prints(&["LOSS: none", "n1 moves from", "n3 moves from"]);
     let others = ["n2", "n3"].map(|name| gossip_address(&cluster, name));
     type_consul(&cluster, "n1", &["join", &others[0], &others[1]]);
     cluster.wait_for_quorum_state("healthy");
