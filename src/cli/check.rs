@@ -135,7 +135,9 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
         let backup = BackupReader::new(&args.keys, context)?.open(path)?;
         let judged = check_file((&backup, args.wal_dir.as_deref()), &config, &gate.selection, run.began)?;
         super::inspect::warn_about_owner(path, context);
-        run.reports.insert(0, ClusterReport::new(&judged, gate.fail_on));
+        let mut report = ClusterReport::new(&judged, gate.fail_on);
+        list_next_steps(&mut report, None, run.context);
+        run.reports.insert(0, report);
     } else if let Some(path) = &args.facts {
         run.replay(read_facts(path)?)?;
     } else {
@@ -278,11 +280,15 @@ pub(super) fn complete_remedies(
     prefer_open_runs(report, facts);
     for finding in &mut report.findings {
         finding.remedy.iter_mut().for_each(|remedy| context.complete_advice(remedy, target));
-        finding.next = finding
-            .advice
-            .take()
-            .map(|advice| context.render_advice(&advice, Some(target)).1)
-            .unwrap_or_default();
+    }
+    list_next_steps(report, Some(target), context);
+}
+
+/// Saved facts and files have no target to put into a command.
+fn list_next_steps(report: &mut ClusterReport, target: Option<&Target>, context: &Context) {
+    for finding in &mut report.findings {
+        finding.next =
+            finding.advice.take().map(|advice| context.render_advice(&advice, target).1).unwrap_or_default();
     }
 }
 
@@ -371,8 +377,9 @@ impl<'a> CheckRun<'a> {
         let declared_at = ConfigLocation::find(config, &facts.cluster);
         let judged = JudgedCluster { facts, findings, declared_at };
         let mut report = ClusterReport::new(&judged, gate.fail_on);
-        if let Some(target) = target {
-            complete_remedies(&mut report, &judged.facts, target, self.context);
+        match target {
+            Some(target) => complete_remedies(&mut report, &judged.facts, target, self.context),
+            None => list_next_steps(&mut report, None, self.context),
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,
