@@ -216,7 +216,7 @@ fn a_newer_config_or_facts_file_is_named_as_that() {
     let home = Home::new();
     home.file("one.toml", "format = 1\n");
     home.run(&["config", "show", "--config", "one.toml"]).exits(0);
-    home.file("two.toml", "later = true\nformat = 10\n");
+    home.file("two.toml", "later = true\nformat = 999\n");
     assert_newer(home.run(&["config", "show", "--config", "two.toml"]), 64);
 
     let mut facts = read_json(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/facts/lost.json"));

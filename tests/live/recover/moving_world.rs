@@ -183,7 +183,8 @@ fn an_etcd_survivor_that_was_restarted_without_a_quorum_is_recovered() {
     world.options.push("--assume-dead=n2");
     wait("there is a plan", || world.recover("plan").code == 0);
     let ran = world.recover("run").exits(0);
-    assert!(ran.stderr.contains("-stop-n1: done"), "{}", ran.stderr);
+    let (_, after_restore) = ran.stderr.split_once("-verify-offline: done").expect("a verified restore");
+    assert!(after_restore.contains("-fence-n1: done"), "{}", ran.stderr);
     world.assert_no_write_is_lost();
 }
 
