@@ -143,11 +143,8 @@ class Advice(VaultTest):
         self.declare(self.servers)
         until("all are unsealed", lambda: all(server.ask("sys/leader") for server in self.servers))
         self.quorate("check", codes=[2], says=["if those have changed"])
-        self.quorate("recover", "run", "--yes", codes=[4], says=["vault-stuck-quorum"])
         self.quorate("inspect", str(self.servers[0].data), says=["term"])
-        for server in self.servers[1:]:
-            server.kill()
-        self.quorate("recover", "run", "--yes", "--assume-dead=n2,n3")
+        self.quorate("recover", "run", "--yes", says=["LOSS: none", "n3 moves from"])
         self.assert_whole()
 
     def test_a_broken_audit_device(self):
