@@ -92,7 +92,11 @@ impl TemporaryDirectory {
                 .rand_bytes(RANDOM_CHARS)
                 .permissions(Permissions::from_mode(0o700))
                 .tempdir_in(dir)?;
-            let lock = trust::open_directory(made.path())?;
+            // Until it is locked, another process takes it for abandoned.
+            let lock = match trust::open_directory(made.path()) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                opened => opened?,
+            };
             flock(&lock, FlockOperation::LockExclusive)?;
             if made.path().exists() {
                 return Ok(TemporaryDirectory { dir: made, _lock: lock });
@@ -197,6 +201,22 @@ mod tests {
         let third = TemporaryFile::create(dir.path()).expect("made");
         assert!(matches!(third.rename_to(&link), Ok(Placement::Occupied)));
         assert_eq!(std::fs::read_dir(dir.path()).expect("listed").count(), 2, "nothing else is left");
+    }
+
+    #[test]
+    fn a_directory_is_made_while_another_process_cleans_up() {
+        let dir = tempfile::tempdir().expect("a directory");
+        std::thread::scope(|scope| {
+            let maker = scope.spawn(|| {
+                let results = (0..2000).map(|_| TemporaryDirectory::create(dir.path()).map(drop));
+                results.filter_map(Result::err).find(|error| error.kind() == io::ErrorKind::NotFound)
+            });
+            while !maker.is_finished() {
+                remove_abandoned_files(dir.path());
+            }
+            let error = maker.join().expect("no panic");
+            assert!(error.is_none(), "{error:?}");
+        });
     }
 
     #[test]
