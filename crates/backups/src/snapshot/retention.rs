@@ -1,12 +1,12 @@
 //! Which snapshots of a directory may be deleted. One goes only if a newer one stays that is of the same cluster, is intact,
-//! and does not have much less.
+//! and does not have much less. A snapshot that is found damaged takes no place in any rule.
 
 use super::fall::{describe_fall, has_gone_back, has_lower_position};
 use super::store::{SnapshotStore, StoredSnapshot, taken_at};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
 use crate::value::format_count;
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What to keep. What one rule keeps is kept.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -22,6 +22,10 @@ pub struct RetentionRule {
 /// Their names, and what tells them apart in UTC.
 const PERIODS: [(&str, &str); 4] =
     [("hour", "%F %H:00"), ("day", "%F"), ("week", "%G-W%V"), ("month", "%Y-%m")];
+
+/// Of the snapshots that `--keep-last` counts, so many are read before one is deleted. Reading all would download a whole repository
+/// in each run.
+const MAX_COUNTED_READ: usize = 5;
 
 /// What becomes of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,28 +66,60 @@ pub fn plan_prune(
     let mut verified = BTreeMap::new();
     let mut is_intact = |at: usize| *verified.entry(at).or_insert_with(|| intact(&store.kept[at]));
     for cluster in group_by_cluster(store) {
-        let mut staying = Vec::new();
-        let mut periods: [Vec<String>; 4] = Default::default();
-        for (place, candidate) in cluster.newest_first.iter().enumerate() {
-            let of_periods = reason_by_periods(rule, candidate.manifest, &mut periods);
-            let why = reason_by_rule(rule, place, candidate.manifest, now)
-                .or_else(|| reason_by_changes(rule, &cluster.newest_first, place, now))
-                .or_else(|| reason_by_history(&cluster.newest_first, place))
-                .or_else(|| reason_not_replaced(candidate, &staying, &mut is_intact));
-            let Some(mut why) = why else {
-                staying.extend(of_periods.as_ref().map(|_| *candidate));
-                fates[candidate.at] = of_periods
-                    .map_or_else(|| Retention::Delete(reason_to_delete(rule)), Retention::KeepAlone);
-                continue;
-            };
-            if let Some(doubt) = cluster.doubt.as_ref().filter(|_| place == 0) {
-                why = format!("{why}; {doubt}");
-            }
-            fates[candidate.at] = Retention::Keep(why);
-            staying.push(*candidate);
+        let mut damaged = BTreeSet::new();
+        loop {
+            let (decided, successors) = apply_rule(&cluster, rule, now, &damaged, &mut is_intact);
+            decided.into_iter().for_each(|(at, fate)| fates[at] = fate);
+            let Some(at) = successors.into_iter().find(|at| !is_intact(*at)) else { break };
+            damaged.insert(at);
         }
     }
     fates
+}
+
+/// Returns the fate of each position in the store, and the positions of the snapshots for whose sake others are deleted. None of
+/// these is among `damaged`.
+fn apply_rule(
+    cluster: &ClusterSnapshots<'_>,
+    rule: RetentionRule,
+    now: Timestamp,
+    damaged: &BTreeSet<usize>,
+    is_intact: &mut dyn FnMut(usize) -> bool,
+) -> (Vec<(usize, Retention)>, BTreeSet<usize>) {
+    let (mut fates, mut successors) = (Vec::new(), BTreeSet::new());
+    let mut staying: Vec<Candidate<'_>> = Vec::new();
+    let mut periods: [Vec<String>; 4] = Default::default();
+    let mut newer = 0;
+    for (place, candidate) in cluster.newest_first.iter().enumerate() {
+        if damaged.contains(&candidate.at) {
+            fates.push((
+                candidate.at,
+                Retention::Keep("it is damaged, so no rule counts it: inspect it".into()),
+            ));
+            continue;
+        }
+        let of_periods = reason_by_periods(rule, candidate.manifest, &mut periods);
+        let why = reason_by_rule(rule, newer, candidate.manifest, now)
+            .or_else(|| reason_by_changes(rule, &cluster.newest_first, place, now))
+            .or_else(|| reason_by_history(&cluster.newest_first, place))
+            .or_else(|| reason_not_replaced(candidate, &staying, is_intact));
+        newer += 1;
+        let fate = match (why, of_periods, cluster.doubt.as_ref().filter(|_| place == 0)) {
+            (Some(why), _, Some(doubt)) => Retention::Keep(format!("{why}; {doubt}")),
+            (Some(why), _, None) => Retention::Keep(why),
+            (None, Some(why), _) => Retention::KeepAlone(why),
+            (None, None, _) => Retention::Delete(reason_to_delete(rule)),
+        };
+        if let Retention::Delete(_) = fate {
+            // The nearest newer one holds its period, or has pushed it out of a rule.
+            let counted = staying.iter().take(rule.keep.unwrap_or(0).min(MAX_COUNTED_READ));
+            successors.extend(counted.chain(staying.last()).map(|newer| newer.at));
+        } else {
+            staying.push(*candidate);
+        }
+        fates.push((candidate.at, fate));
+    }
+    (fates, successors)
 }
 
 fn keep_unusable(kept: &StoredSnapshot) -> Retention {
@@ -135,14 +171,15 @@ fn group_by_cluster(store: &SnapshotStore) -> Vec<ClusterSnapshots<'_>> {
     clusters
 }
 
+/// `newer` snapshots count before it.
 fn reason_by_rule(
     rule: RetentionRule,
-    place: usize,
+    newer: usize,
     manifest: &SnapshotManifest,
     now: Timestamp,
 ) -> Option<String> {
     if let Some(keep) = rule.keep
-        && place < keep
+        && newer < keep
     {
         return Some(format!("among the newest {keep} of its cluster"));
     }

@@ -53,6 +53,43 @@ fn periods_keep_their_last_snapshot_however_many_there_are() {
 }
 
 #[test]
+fn a_damaged_snapshot_takes_no_place_in_a_rule() {
+    let times = ["24T11", "23T20", "23T12", "23T04", "22T12"];
+    let deleted = |rule, damaged: &[&str]| {
+        let at = |time: &str| {
+            let taken_at = format!("2026-11-{time}:00:00Z");
+            with_manifest(time, SnapshotManifest { taken_at, ..sample_manifest(5, 1) })
+        };
+        deleted_files(times.map(at).into(), rule, |file| !damaged.contains(&file))
+    };
+    let daily = RetentionRule { periods: [0, 7, 0, 0], ..Default::default() };
+    assert_eq!(deleted(daily, &[]), ["23T12", "23T04"]);
+    assert_eq!(deleted(daily, &["23T20"]), ["23T04"]);
+    assert!(deleted(daily, &["23T20", "23T12"]).is_empty());
+    let three = RetentionRule { keep: Some(3), ..ONE };
+    assert_eq!(deleted(three, &[]), ["23T04", "22T12"]);
+    for damaged in &times[..3] {
+        assert_eq!(deleted(three, &[damaged]), ["22T12"], "{damaged}");
+    }
+}
+
+#[test]
+fn only_a_few_of_the_kept_snapshots_are_read() {
+    let kept = (0..100).map(|days| stored_snapshot(&days.to_string(), "a", days, now())).collect();
+    let store = SnapshotStore { kept, ..SnapshotStore::default() };
+    let read = |keep| {
+        let mut files = Vec::new();
+        plan_prune(&store, RetentionRule { keep: Some(keep), ..ONE }, now(), &mut |kept| {
+            files.push(kept.file.clone());
+            true
+        });
+        files
+    };
+    assert_eq!(read(90), ["0", "1", "2", "3", "4", "89"]);
+    assert!(read(100).is_empty());
+}
+
+#[test]
 fn kept_days_keep_the_snapshot_from_which_their_first_moments_are_rebuilt() {
     let aged = |days| {
         let mut one = stored_snapshot(&format!("{days}"), "a", days, now());
