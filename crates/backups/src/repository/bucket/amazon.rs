@@ -164,12 +164,14 @@ fn check_source(settings: &mut Settings, place: &str) -> Result<(), Failure> {
     }
     let service =
         settings.get("AWS_EC2_METADATA_SERVICE_ENDPOINT").map(|url| url.trim_end_matches('/').to_owned());
+    // In the order in which the library chooses among them.
+    let endpoint = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINT"]
+        .into_iter()
+        .find_map(|name| settings.get(name));
     match settings.get("AWS_EC2_METADATA_DISABLED").map(is_true) {
         Some(true) => return Err(no_keys()),
         // Another store than Amazon's does not take the keys of an instance, and should not see its token.
-        None if service.is_none()
-            && settings.get("AWS_ENDPOINT_URL").is_some_and(|url| !is_of_amazon(url)) =>
-        {
+        None if service.is_none() && endpoint.is_some_and(|url| !is_of_amazon(url)) => {
             return Err(no_keys().hint(
                 "if that endpoint takes the role of this instance, set AWS_EC2_METADATA_DISABLED=false",
             ));
@@ -273,12 +275,14 @@ mod tests {
             "",
             "AWS_ENDPOINT_URL=https://s3-fips.us-east-1.amazonaws.com",
             "AWS_ENDPOINT_URL=https://bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com:443/",
-            "AWS_ENDPOINT_URL_S3=https://s3.corp.example",
+            "AWS_ENDPOINT_URL=https://corp.example\nAWS_ENDPOINT_URL_S3=https://s3.amazonaws.com",
             "AWS_ENDPOINT_URL=https://s3.corp.example\nAWS_EC2_METADATA_DISABLED=false",
         ] {
             assert_eq!(show(env, &[], &["AWS_ACCESS_KEY_ID"]), "-");
         }
-        assert_refused("AWS_ENDPOINT_URL=https://a.amazonaws.com.example", &[], "DISABLED=false");
+        for name in ["AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT"] {
+            assert_refused(&format!("{name}=https://a.amazonaws.com.example"), &[], "DISABLED=false");
+        }
         assert_refused("AWS_EC2_METADATA_DISABLED=true", &[], "there are no keys");
         assert_eq!(
             show("AWS_EC2_METADATA_SERVICE_ENDPOINT=http://m/", &[], &["AWS_METADATA_ENDPOINT"]),

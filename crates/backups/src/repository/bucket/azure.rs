@@ -1,6 +1,6 @@
 //! The variables of Azure's own tools, under the names that the library knows. The names of the library win.
 
-use super::settings::Settings;
+use super::settings::{Settings, Variables};
 use crate::failure::Failure;
 use std::collections::BTreeMap;
 
@@ -8,6 +8,7 @@ const ACCOUNT: &[&str] = &["AZURE_STORAGE_ACCOUNT_NAME"];
 const KEY: &[&str] = &["AZURE_STORAGE_ACCOUNT_KEY", "AZURE_STORAGE_ACCESS_KEY", "AZURE_STORAGE_MASTER_KEY"];
 const SIGNATURE: &[&str] = &["AZURE_STORAGE_SAS_TOKEN", "AZURE_STORAGE_SAS_KEY"];
 const ENDPOINT: &[&str] = &["AZURE_STORAGE_ENDPOINT", "AZURE_ENDPOINT"];
+const IDENTITY_SERVICE: &[&str] = &["AZURE_IDENTITY_ENDPOINT", "AZURE_MSI_ENDPOINT"];
 
 const KEYS_HINT: &str = "set AZURE_STORAGE_CONNECTION_STRING, or AZURE_STORAGE_ACCOUNT with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN";
 
@@ -50,8 +51,10 @@ fn apply_connection_string(settings: &mut Settings, text: &str) -> Result<(), Fa
     Ok(())
 }
 
-pub(super) fn complete(settings: &mut Settings, place: &str) -> Result<(), Failure> {
+pub(super) fn complete(settings: &mut Settings, place: &str, env: &Variables) -> Result<(), Failure> {
     settings.keys_hint = KEYS_HINT.to_owned();
+    // App Service and Container Apps give the address of their identity service under a name without the prefix.
+    settings.set_default(IDENTITY_SERVICE, env.get("IDENTITY_ENDPOINT").filter(|url| !url.is_empty()));
     let [text, account, key, endpoint] = ["CONNECTION_STRING", "ACCOUNT", "KEY", "SERVICE_ENDPOINT"]
         .map(|name| settings.get(&format!("AZURE_STORAGE_{name}")).map(str::to_owned));
     if let Some(text) = text {
@@ -102,6 +105,13 @@ mod tests {
         ] {
             assert_eq!(show(env).as_deref(), Ok(expected), "{env}");
         }
+    }
+
+    #[test]
+    fn the_identity_service_of_the_platform_is_used() {
+        let env = "AZURE_STORAGE_ACCOUNT=a\nIDENTITY_ENDPOINT=http://localhost:42356/msi/token";
+        let settings = resolve(Provider::Azure, env, &[]).expect("settings");
+        assert_eq!(settings.get(IDENTITY_SERVICE[0]), Some("http://localhost:42356/msi/token"));
     }
 
     #[test]

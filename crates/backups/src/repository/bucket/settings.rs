@@ -111,7 +111,7 @@ impl Settings {
         match provider {
             Provider::Amazon => amazon::complete(&mut settings, place, home, read)?,
             Provider::Google => google::complete(&mut settings, home, read)?,
-            Provider::Azure => azure::complete(&mut settings, place)?,
+            Provider::Azure => azure::complete(&mut settings, place, env)?,
         }
         let name = format!("{}READ_TIMEOUT", provider.prefix());
         if let Some(text) = settings.get(&name) {
