@@ -117,6 +117,7 @@ fn healthy_latency() -> SyncLatency {
     SyncLatency {
         p99_low_ms: 1.0,
         p99_high_ms: Some(2.0),
+        p99_ms: None,
         slowest_only: false,
         samples: 10_000,
         mean_ms: 0.8,

@@ -116,6 +116,16 @@ impl Histogram {
         }
         Some((low, None))
     }
+
+    /// As Prometheus' `histogram_quantile`: the samples of a bucket count as evenly spread. `None` in the bucket without an upper
+    /// bound.
+    fn interpolate_quantile(&self, q: f64) -> Option<f64> {
+        let rank = q * self.count;
+        let at = self.buckets.iter().position(|bucket| bucket.1 >= rank)?;
+        let (low, below) = self.buckets[..at].last().copied().unwrap_or_default();
+        let (high, up_to) = self.buckets[at];
+        Some(low + (high - low) * (rank - below) / (up_to - below)).filter(|seconds| seconds.is_finite())
+    }
 }
 
 /// What can be said of a sync latency.
@@ -125,6 +135,9 @@ pub struct SyncLatency {
     pub p99_low_ms: f64,
     /// At most this many milliseconds; `None` when the slowest bucket has no upper bound.
     pub p99_high_ms: Option<f64>,
+    /// The estimate between the bounds, in milliseconds. Only a histogram with at least 100 samples gives one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub p99_ms: Option<f64>,
     /// Whether the bounds are of the slowest sample, because fewer than 100 samples make no percentile.
     pub slowest_only: bool,
     pub samples: u64,
@@ -145,6 +158,7 @@ impl SyncLatency {
         Some(SyncLatency {
             p99_low_ms: low * 1000.0,
             p99_high_ms: high.map(|h| h * 1000.0),
+            p99_ms: histogram.interpolate_quantile(0.99).filter(|_| !slowest_only).map(|s| s * 1000.0),
             slowest_only,
             samples: histogram.count as u64,
             mean_ms: histogram.sum / histogram.count * 1000.0,
@@ -160,6 +174,18 @@ mod tests {
 
     fn histogram(buckets: &[(f64, f64)], count: f64) -> Histogram {
         Histogram { buckets: buckets.to_vec(), count, sum: 1.0 }
+    }
+
+    #[test]
+    fn the_estimate_depends_on_the_place_in_the_bucket() {
+        let estimate = |within_8ms, within_16ms, count| {
+            let seen = histogram(&[(0.008, within_8ms), (0.016, within_16ms)], count);
+            SyncLatency::from_histogram(&seen, Window::Measured { seconds: 1.0 })?.p99_ms.map(f64::round)
+        };
+        assert_eq!(estimate(988.0, 1000.0, 1000.0), Some(9.0));
+        assert_eq!(estimate(500.0, 1000.0, 1000.0), Some(16.0));
+        assert_eq!(estimate(500.0, 900.0, 1000.0), None);
+        assert_eq!(estimate(50.0, 99.0, 99.0), None);
     }
 
     #[test]

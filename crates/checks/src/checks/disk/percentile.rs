@@ -1,5 +1,6 @@
 //! Judges a 99th percentile from a lower and an upper bound. The documented limits are not bucket bounds (10 ms is
-//! between 8 and 16 ms): if the limit is between the bounds, the result is unknown, never rounded.
+//! between 8 and 16 ms), and more samples would never decide. So a limit between the bounds is compared with the
+//! estimate, as etcd's own alerts do. Without an estimate, the result is unknown.
 
 use crate::facts::{CommonFacts, EtcdFacts, Member, Observed, SyncLatency, Window};
 use crate::finding::{Outcome, Problem, Severity, Tally, Value, each_member, fill_template};
@@ -48,21 +49,21 @@ fn judge_member(
 ) {
     let warn = policy.value(limits.warn);
     let critical = policy.value(limits.critical);
-    if let Some(high) = latency.p99_high_ms.filter(|high| *high <= warn) {
+    if let Some(high) = latency.p99_ms.or(latency.p99_high_ms).filter(|high| *high <= warn) {
         let mut values = latency_values(limits, latency, warn);
         values.insert(0, ("slowest_member", member.into()));
         return tally.keep_nearest(high, values);
     }
     // The slowest of a few samples proves nothing about the rest, in either direction.
     let few = latency.slowest_only;
-    let severity = match latency.p99_low_ms {
+    let severity = match latency.p99_ms.unwrap_or(latency.p99_low_ms) {
         low if few || low < warn => None,
         low if low >= critical => Some(Severity::Critical),
         _ => Some(Severity::Warning),
     };
     let limit = if severity == Some(Severity::Critical) { critical } else { warn };
     let values = latency_values(limits, latency, limit);
-    let message = message_for(latency);
+    let message = message_for(latency, limit);
     if let Some(severity) = severity {
         return tally.add_problem(Problem::new(severity, message).with_values(values));
     }
@@ -71,8 +72,11 @@ fn judge_member(
     tally.add_gap(fill_template(message, &values), at_worst);
 }
 
-fn message_for(latency: &SyncLatency) -> &'static str {
+fn message_for(latency: &SyncLatency, limit: f64) -> &'static str {
     match (latency.slowest_only, latency.p99_high_ms) {
+        _ if latency.p99_ms.is_some() && latency.p99_low_ms < limit => {
+            "p99 is about {estimate} (limit {limit}), from {samples} {what} {window}"
+        }
         (false, Some(_)) => "p99 is {low} to {high} (limit {limit}), from {samples} {what} {window}",
         (false, None) => "p99 is above {low} (limit {limit}), from {samples} {what} {window}",
         (true, Some(_)) => {
@@ -99,6 +103,7 @@ fn latency_values(limits: &LatencyLimits, latency: &SyncLatency, limit: f64) -> 
     if let Some(high) = latency.p99_high_ms {
         values.insert(1, ("high", Value::Millis(high)));
     }
+    values.extend(latency.p99_ms.map(|ms| ("estimate", Value::Millis((ms * 10.0).round() / 10.0))));
     values
 }
 

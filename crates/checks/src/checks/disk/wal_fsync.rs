@@ -106,6 +106,7 @@ mod tests {
         sample.member_mut("n2").log_sync = Observed::Known(SyncLatency {
             p99_low_ms: low,
             p99_high_ms: high,
+            p99_ms: None,
             slowest_only: samples < 100,
             samples,
             mean_ms: low,
@@ -141,7 +142,26 @@ mod tests {
     }
 
     #[test]
-    fn bounds_around_the_limit_do_not() {
+    fn the_estimate_decides_a_limit_inside_a_bucket() {
+        let estimated = |low: f64, p99_ms| {
+            let mut sample = fsync_p99_between(low, Some(2.0 * low), 1000);
+            if let Observed::Known(latency) = &mut sample.member_mut("n2").log_sync {
+                latency.p99_ms = Some(p99_ms);
+            }
+            sample
+        };
+        assert_problems(&CHECK, &estimated(8.0, 9.3), &[]);
+        assert_problems(&CHECK, &estimated(8.0, 12.0), &[Severity::Warning]);
+        assert_problems(&CHECK, &estimated(64.0, 70.0), &[Severity::Warning]);
+        assert_problems(&CHECK, &estimated(64.0, 120.0), &[Severity::Critical]);
+        let Outcome::Judged { problems, .. } = estimated(8.0, 12.0).run_check(&CHECK) else {
+            unreachable!("a slow disk")
+        };
+        assert_eq!(problems[0].sentence(), "p99 is about 12 ms (limit 10 ms), from 1000 fsyncs in 30 s");
+    }
+
+    #[test]
+    fn bounds_around_the_limit_do_not_decide_without_an_estimate() {
         assert_unknown(&CHECK, &fsync_p99_between(8.0, Some(16.0), 100), Severity::Warning);
         assert_unknown(&CHECK, &fsync_p99_between(8.0, None, 100), Severity::Critical);
     }

@@ -171,6 +171,7 @@ pub(crate) fn sync_latency(metrics: &ConsulMetrics) -> Option<SyncLatency> {
     Some(SyncLatency {
         p99_low_ms: sample.max,
         p99_high_ms: Some(sample.max),
+        p99_ms: None,
         slowest_only: true,
         samples: sample.count,
         mean_ms: sample.mean,

@@ -84,6 +84,7 @@ pub(super) fn sync_latency(
     Observed::Known(SyncLatency {
         p99_low_ms: if count < MIN_SAMPLES { slowest.map_or(0.0, |s| s - 1.0) } else { 0.0 },
         p99_high_ms: Some(slowest.map_or(by_mean, |slowest| slowest.min(by_mean))),
+        p99_ms: None,
         slowest_only: count < MIN_SAMPLES,
         samples: count as u64,
         mean_ms,
