@@ -87,3 +87,13 @@ class Guards(VaultTest):
         n2.start()
         self.quorate("recover", "run", "--yes")
         self.assert_whole()
+
+    def test_a_seal_service_that_fails(self):
+        self.start_cluster(transit=True, retry_join=True)
+        self.quorate("check", "--before-restart", "n3")
+        self.transit.kill()
+        self.quorate("backup", codes=[2], says=["seal"])
+        self.quorate("check", "--only", "seal", codes=[2], says=["a server that restarts stays sealed"])
+        self.quorate("check", "--before-restart", "n3", codes=[4], says=["seal"])
+        self.quorate("restart", "--yes", codes=[4], says=["seal"])
+        self.assert_whole()

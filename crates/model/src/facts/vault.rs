@@ -36,6 +36,10 @@ pub struct VaultServer {
     /// A sealed server does not tell it.
     pub cluster_id: Option<String>,
     pub seal: VaultSeal,
+    /// By name, whether its last use of each seal service has worked. `None` unless it is the active server, has auto-unseal, and is
+    /// of a version that tells.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seal_services: Option<Observed<BTreeMap<String, bool>>>,
     /// Whether the heartbeats of a standby to the active server fail. Older versions do not report it.
     pub is_cut_off: bool,
     /// Its last active server, which it still names when that is gone.

@@ -73,9 +73,10 @@ impl SaveRun<'_> {
         match (may_be_member, self.target.backend.profile().backups.needs_leader) {
             (false, _) => failure,
             (true, false) => failure.hint("or save from another member with --member"),
-            (true, true) => {
-                failure.hint(format!("only the active server saves a snapshot; {}", check_hint(self.target)))
-            }
+            (true, true) => failure.hint(format!(
+                "only the active server saves a snapshot, and only while its seal works; {}",
+                check_hint(self.target)
+            )),
         }
     }
 

@@ -1,19 +1,22 @@
 use super::start_failure::{DataLoss, find_data_loss};
 use crate::facts::{CommonFacts, Member, Role, VaultFacts, VaultServer, VaultState, format_unseal_command};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
+use std::collections::BTreeMap;
 
 pub(super) const CHECK: Check = Check {
     slug: "seal",
     family: Family::Quorum,
     question: "Is every server unsealed?",
     why: "A sealed Vault server answers, but it neither votes nor receives the log. Each start seals it. Its \
-                    data is whole: it needs its keys, and no recovery.",
+                    data is whole: it needs its keys, and no recovery. With auto-unseal, the servers keep running while \
+                    their seal service fails, but none of them can start again.",
     runbook: Some("sealed"),
     thresholds: &[],
     sources: &[
         "Vault /v1/sys/seal-status and /v1/sys/health of every server",
+        "Vault /v1/sys/seal-backend-status of the active server",
         "https://developer.hashicorp.com/vault/docs/concepts/seal",
     ],
     rules: &[Rule::Vault {
@@ -39,6 +42,8 @@ const MIGRATE: &str = "If the seal is meant to change, each key holder runs `{un
                     Otherwise put the earlier `seal` back into its settings, and start it again.";
 const REPAIR_SEAL: &str = "Its log says why its {seal} seal fails: `quorate inspect LOGFILE`. Recovery keys are no substitute \
                     for that service. If it was sealed by hand, restart it.";
+const REPAIR_SERVICE: &str = "Stop no server. The log of the active one says why: the network, an expired token or role, or a key \
+                    that was disabled. If the repair needs other settings, start with one standby, and go on only after it is unsealed.";
 const REPLACE: &str = "Never run `vault operator init` on it: that makes a second cluster. If its disk is only not mounted, \
                     mount it. Otherwise give it the data of the others: `quorate runbook show vault-replace-member`.";
 const INITIALIZE: &str = "If this cluster has had data, do not initialize it again: find its disks or its other servers, or \
@@ -62,7 +67,27 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if let Some(server) = vault.servers.first() {
         tally.add_evidence("seal", server.seal.kind.as_str());
     }
+    if let Some(services) = vault.find_active(facts).and_then(|(_, active)| active.seal_services.as_ref()) {
+        let services = tally.need_for_restart("whether the seal service works", services);
+        tally.add_problems(services.and_then(describe_failed_services));
+    }
     tally.into_outcome()
+}
+
+/// With several seals, one that works unseals a server.
+fn describe_failed_services(services: &BTreeMap<String, bool>) -> Option<Problem> {
+    let failed: Vec<String> =
+        services.iter().filter(|(_, works)| !**works).map(|(name, _)| name.clone()).collect();
+    let problem = match failed.len() {
+        0 => return None,
+        count if count < services.len() => Problem::new(Severity::Warning, "the seal {services} fails, and another works"),
+        _ => Problem::new(
+            Severity::Critical,
+            "the seal {services} fails: a server that restarts stays sealed, and no backup can be made",
+        )
+        .with_hazards([Hazard::AnyStop]),
+    };
+    Some(problem.with_value("services", failed).with_remedy(REPAIR_SERVICE))
 }
 
 /// For a server that is not initialized. `None` if the others can give it their data.
@@ -119,8 +144,34 @@ fn describe_server(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::testing::vault_cluster;
-    use crate::facts::{NativeFacts, ServerContainer, StatefulSet, Workload};
+    use crate::checks::check_restart;
+    use crate::checks::testing::{TestFacts, assert_problems, vault_cluster};
+    use crate::facts::{NativeFacts, Observed, ServerContainer, StatefulSet, Workload};
+    use crate::finding::Status;
+
+    fn with_services(services: Observed<BTreeMap<String, bool>>) -> TestFacts {
+        let mut sample = vault_cluster(3);
+        let NativeFacts::Vault(vault) = &mut sample.0.native else { unreachable!("facts of Vault") };
+        vault.servers[0].seal_services = Some(services);
+        sample
+    }
+
+    #[test]
+    fn no_server_may_restart_unless_a_seal_service_works() {
+        let known = |works: &[bool]| {
+            let named = works.iter().enumerate().map(|(at, works)| (format!("seal{at}"), *works));
+            with_services(Observed::Known(named.collect()))
+        };
+        let may_restart = |sample: &TestFacts| {
+            let findings = check_restart(&sample.0, "n3", &Policy::default(), &[]).expect("a member");
+            findings.iter().all(|finding| finding.status == Status::Pass)
+        };
+        assert_problems(&CHECK, &known(&[true]), &[]);
+        assert_problems(&CHECK, &known(&[true, false]), &[Severity::Warning]);
+        assert_problems(&CHECK, &known(&[false]), &[Severity::Critical]);
+        assert!(may_restart(&known(&[true])) && may_restart(&known(&[true, false])));
+        assert!(!may_restart(&known(&[false])) && !may_restart(&with_services(Observed::unknown("no answer"))));
+    }
 
     #[test]
     fn the_fix_of_a_sealed_server_depends_on_its_place_and_its_files() {

@@ -16,6 +16,7 @@ pub fn vault_cluster(n: usize) -> TestFacts {
         version: "2.0.1".into(),
         cluster_id: Some("c1".into()),
         seal: VaultSeal { kind: "shamir".into(), threshold: 3, shares: 5, ..VaultSeal::default() },
+        seal_services: None,
         leader: Some(leader.clone()),
         committed_index: Some(1000),
         applied_index: Some(1000),

@@ -24,6 +24,7 @@ const VAULT: ExpectedService =
     ExpectedService { name: "Vault", path: "/v1/sys/seal-status", word: "\"sealed\"" };
 pub(super) const CONFIGURATION: &str = "sys/storage/raft/configuration";
 pub(super) const METRICS: &str = "sys/metrics";
+const SEAL_SERVICES: &str = "sys/seal-backend-status";
 const HA_STATUS: &str = "sys/ha-status";
 const AUTOPILOT_STATE: &str = "sys/storage/raft/autopilot/state";
 const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
@@ -138,6 +139,7 @@ pub(super) async fn query_server(
             probe,
         );
         let queries = async {
+            server.seal_services = read_seal_services(&api, server, deadline).await;
             match explain_no_queries(vault, &api, server) {
                 Some(why) => {
                     (server.metrics, details.configuration, details.read) =
@@ -156,6 +158,35 @@ pub(super) async fn query_server(
         }
     }
     Answer { address: api.address, origin, ms, server, details }
+}
+
+/// Only the active server tests its seal: every ten minutes, and every minute after a failure (vault/seal_autoseal.go).
+async fn read_seal_services(
+    api: &ServerApi,
+    server: &VaultServer,
+    deadline: Deadline,
+) -> Option<Observed<BTreeMap<String, bool>>> {
+    #[derive(Deserialize)]
+    struct Page {
+        backends: Vec<Service>,
+    }
+    #[derive(Deserialize)]
+    struct Service {
+        name: String,
+        healthy: bool,
+    }
+    if server.state != VaultState::Active || !server.seal.is_automatic {
+        return None;
+    }
+    let page = match api.get_open(SEAL_SERVICES, deadline).await {
+        // A version without this page takes it for a path that needs a token.
+        Ok(answer) if matches!(answer.status, 400 | 403 | 404) => return None,
+        answer => answer
+            .and_then(require_success)
+            .and_then(|answer| parse_answer::<Page>(&answer.body, SEAL_SERVICES, "Vault")),
+    };
+    let list = |page: Page| page.backends.into_iter().map(|service| (service.name, service.healthy)).collect();
+    Some(Observed::from_result(page.map(list)))
 }
 
 fn explain_no_queries(vault: &Vault, api: &ServerApi, server: &VaultServer) -> Option<String> {
