@@ -147,6 +147,15 @@ class Advice(VaultTest):
         self.quorate("recover", "run", "--yes", says=["LOSS: none", "n3 moves from"])
         self.assert_whole()
 
+    def test_refused_requests_are_no_lost_quorum(self):
+        self.start_cluster()
+        self.check()
+        self.administer("sys/quotas/rate-limit/all", {"rate": 1, "interval": "10m"})
+        until("it refuses", lambda: self.find_active().send("GET", "sys/mounts", token=self.root)[0] == 429)
+        self.assertEqual(self.check()["quorum"]["state"], "healthy")
+        self.quorate("check", codes=[2], says=["it refuses requests", "rate limit quota exceeded"])
+        self.quorate("recover", "run", "--yes", codes=[4])
+
     def test_a_broken_audit_device(self):
         self.start_cluster(1)
         self.administer("sys/audit/file", {"type": "file", "options": {"file_path": str(self.dir / "audit/log")}})

@@ -27,6 +27,8 @@ pub enum Reason {
     UntrackedLeader,
     /// In the errors of etcd's own status.
     NoLeader,
+    /// A server turns a request down for another reason than its quorum. Its own words follow.
+    RefusesRequests,
     /// ZooKeeper refuses a four-letter command.
     NotWhitelisted,
     /// A file has changed during every attempt to read it.
@@ -51,6 +53,7 @@ impl Reason {
             Reason::MeshDisabled => "Connect must be enabled",
             Reason::UntrackedLeader => "Raft leader not found in server lookup mapping",
             Reason::NoLeader => "no leader",
+            Reason::RefusesRequests => "it refuses requests",
             Reason::NotWhitelisted => "is not in 4lw.commands.whitelist",
             Reason::KeptChanging => "a server went on writing to it during each of 5 attempts",
             Reason::FileAccessDenied => "Permission denied",

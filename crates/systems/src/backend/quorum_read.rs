@@ -1,7 +1,7 @@
 //! How long a read that needs a quorum is awaited.
 
 use crate::diagnostic;
-use crate::facts::{Observed, QuorumRead};
+use crate::facts::{Observed, QuorumRead, Reason};
 use crate::transport::Deadline;
 use std::time::Duration;
 
@@ -10,6 +10,11 @@ pub(crate) const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// How much longer a quorum read may take once it is clear that too few voters answer.
 const NO_QUORUM_GRACE: Duration = Duration::from_millis(250);
+
+/// For an error that does not speak of the quorum, such as that of a rate limit. It proves neither a quorum nor its loss.
+pub(crate) fn record_other_refusal(words: &str) -> Observed<QuorumRead> {
+    Observed::unknown(format!("{}: {words}", Reason::RefusesRequests))
+}
 
 /// Awaits `read`, which started at `began`. `lacks_quorum` resolves to true when too few voters answer.
 pub(crate) async fn await_quorum_read(

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, QuorumRead};
+use crate::facts::{BackendKind, CommonFacts, QuorumRead, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, QuorumState};
@@ -52,6 +52,10 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     let mut tally = Tally::new();
     let voters =
         tally.judge_each(facts.voters().filter(|m| m.reachable && !m.role.is_inactive()), |member, tally| {
+            if let Some(why) = member.quorum_read.reason().filter(|why| Reason::RefusesRequests.is_in(why)) {
+                let problem = Problem::new(Severity::Critical, "{why}").with_value("why", why);
+                return tally.add_problem(problem.with_remedy(advise_on_refusal(facts.backend)));
+            }
             let read = tally.need("its linearizable read", &member.quorum_read, Severity::Critical);
             read.into_iter().for_each(|read| judge_read(read, state, policy, tally));
         });
@@ -59,6 +63,18 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
         tally.add_gap("no voter answered", Severity::Critical);
     }
     tally.into_outcome()
+}
+
+fn advise_on_refusal(backend: BackendKind) -> &'static str {
+    match backend {
+        BackendKind::Vault => {
+            "A recovery does not help. After `internal error`, check the audit devices of the active server: Vault answers no \
+             request that it cannot log, as on a full disk. After a rate limit, find the client that uses it up."
+        }
+        BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => {
+            "A recovery does not help. The log of the server says more."
+        }
+    }
 }
 
 fn judge_read(read: &QuorumRead, state: QuorumState, policy: &Policy, tally: &mut Tally) {
@@ -96,7 +112,7 @@ fn judge_read(read: &QuorumRead, state: QuorumState, policy: &Policy, tally: &mu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
+    use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster, vault_cluster};
     use crate::facts::Observed;
 
     fn cluster_with_read(read: QuorumRead) -> TestFacts {
@@ -122,6 +138,17 @@ mod tests {
             cluster_with_read(QuorumRead::Failed { why: "a learner".into(), after_ms: 0.0, refused: true });
         learner.member_mut("n2").voter = false;
         assert_problems(&CHECK, &learner, &[]);
+    }
+
+    #[test]
+    fn servers_that_refuse_requests_keep_their_quorum() {
+        let mut facts = vault_cluster(3);
+        for name in ["n1", "n2", "n3"] {
+            facts.member_mut(name).quorum_read =
+                Observed::unknown(format!("{}: internal error", Reason::RefusesRequests));
+        }
+        assert_eq!(quorum::assess_quorum(&facts.0.common).state, QuorumState::Healthy);
+        assert_problems(&CHECK, &facts, &[Severity::Critical; 3]);
     }
 
     #[test]

@@ -80,7 +80,9 @@ fn describe_failed_services(services: &BTreeMap<String, bool>) -> Option<Problem
         services.iter().filter(|(_, works)| !**works).map(|(name, _)| name.clone()).collect();
     let problem = match failed.len() {
         0 => return None,
-        count if count < services.len() => Problem::new(Severity::Warning, "the seal {services} fails, and another works"),
+        count if count < services.len() => {
+            Problem::new(Severity::Warning, "the seal {services} fails, and another works")
+        }
         _ => Problem::new(
             Severity::Critical,
             "the seal {services} fails: a server that restarts stays sealed, and no backup can be made",
@@ -170,7 +172,9 @@ mod tests {
         assert_problems(&CHECK, &known(&[true, false]), &[Severity::Warning]);
         assert_problems(&CHECK, &known(&[false]), &[Severity::Critical]);
         assert!(may_restart(&known(&[true])) && may_restart(&known(&[true, false])));
-        assert!(!may_restart(&known(&[false])) && !may_restart(&with_services(Observed::unknown("no answer"))));
+        assert!(
+            !may_restart(&known(&[false])) && !may_restart(&with_services(Observed::unknown("no answer")))
+        );
     }
 
     #[test]

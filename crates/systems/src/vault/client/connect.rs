@@ -191,3 +191,10 @@ pub(super) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
 pub(super) fn is_token_refusal(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)
 }
+
+/// Whether the server has answered with an error that says nothing about its role or its active server.
+pub(super) fn is_other_refusal(trouble: &Trouble) -> bool {
+    const ABOUT_QUORUM: [&str; 6] =
+        ["active", "standby", "sealed", "not the leader", "leadership", "HTTP status 503"];
+    trouble.kind == TroubleKind::ServerError && !ABOUT_QUORUM.iter().any(|word| trouble.detail.contains(word))
+}

@@ -1,12 +1,13 @@
 //! The queries to one server. A query that fails costs only its own fact. Without a token, nothing is asked that an audit log would
 //! record as denied.
 
-use super::connect::{REDIRECT, ServerApi, is_token_refusal, require_success};
+use super::connect::{REDIRECT, ServerApi, is_other_refusal, is_token_refusal, require_success};
 use super::{Vault, parse_cluster_address};
 use crate::backend::connection::is_settled;
 use crate::backend::hashicorp::metrics::parse_metrics;
 use crate::backend::hashicorp::{parse_answer, parse_duration_ms, recognise_other_product};
 use crate::backend::membership::ListedMembers;
+use crate::backend::quorum_read::record_other_refusal;
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::*;
 use crate::port_probe::anonymous::{Socket, probe_socket};
@@ -48,6 +49,8 @@ pub(super) struct Details {
     /// The node id of the server that has made that list.
     pub(super) active_id: Option<String>,
     pub(super) read: Observed<QuorumRead>,
+    /// Its words, if it has turned a request down for another reason than the quorum.
+    refusal: Option<String>,
     /// Whether its log is behind that of the active server, and does not grow.
     pub(super) is_stalled: bool,
     /// Only one server is asked for it.
@@ -125,7 +128,7 @@ pub(super) async fn query_server(
         Err(trouble) => Err(connection.refine_trouble(trouble, &api.address, VAULT, deadline).await),
         Ok(health) => {
             details.clock = clock::measure_clock_offset(&health, options.now, sent, sent + ms);
-            read_status(&api, health, deadline).await
+            read_status(&api, health, &mut details.refusal, deadline).await
         }
     };
     if let Ok(server) = &mut server {
@@ -152,9 +155,13 @@ pub(super) async fn query_server(
             }
         };
         details.listener = tokio::join!(listener, queries).0;
-        // A server stays active only while it hears from a majority.
-        if server.state == VaultState::Active && details.read.known().is_none() {
-            details.read = Observed::Known(QuorumRead::Served { ms });
+        match (details.read.known(), &details.refusal) {
+            (None, Some(words)) => details.read = record_other_refusal(words),
+            // A server stays active only while it hears from a majority.
+            (None, None) if server.state == VaultState::Active => {
+                details.read = Observed::Known(QuorumRead::Served { ms });
+            }
+            _ => {}
         }
     }
     Answer { address: api.address, origin, ms, server, details }
@@ -185,7 +192,8 @@ async fn read_seal_services(
             .and_then(require_success)
             .and_then(|answer| parse_answer::<Page>(&answer.body, SEAL_SERVICES, "Vault")),
     };
-    let list = |page: Page| page.backends.into_iter().map(|service| (service.name, service.healthy)).collect();
+    let list =
+        |page: Page| page.backends.into_iter().map(|service| (service.name, service.healthy)).collect();
     Some(Observed::from_result(page.map(list)))
 }
 
@@ -199,10 +207,12 @@ fn explain_no_queries(vault: &Vault, api: &ServerApi, server: &VaultServer) -> O
     }
 }
 
-/// The status of `health` is one of seven, and its page says the same.
+/// The status of `health` is one of seven, and its page says the same. A rate limit spares that page but not the one of the leader:
+/// `refusal` then gets the server's words.
 pub(super) async fn read_status(
     api: &ServerApi,
     health: HttpResponse,
+    refusal: &mut Option<String>,
     deadline: Deadline,
 ) -> Result<VaultServer, Trouble> {
     let health: HealthPage = match parse_answer(&health.body, "/v1/sys/health", "Vault") {
@@ -228,7 +238,13 @@ pub(super) async fn read_status(
         HealthPage { .. } => VaultState::Active,
     };
     let page: LeaderPage = if state.is_unsealed() {
-        api.read_open("sys/leader", deadline).await?
+        match api.read_open("sys/leader", deadline).await {
+            Err(trouble) if is_other_refusal(&trouble) => {
+                *refusal = Some(trouble.detail);
+                LeaderPage::default()
+            }
+            page => page?,
+        }
     } else {
         LeaderPage::default()
     };
@@ -269,6 +285,10 @@ async fn query_with_token(
     details.read = match &configuration {
         Ok(_) => Observed::Known(QuorumRead::Served { ms }),
         Err(trouble) if is_token_refusal(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) if is_other_refusal(trouble) => {
+            details.refusal = Some(trouble.detail.clone());
+            Observed::unknown(trouble.to_string())
+        }
         Err(trouble) => Observed::Known(QuorumRead::Failed {
             why: trouble.detail.clone(),
             after_ms: ms,

@@ -29,7 +29,11 @@ impl Vault {
     /// What a server tells without a token.
     pub async fn fetch_status(&self, endpoint: &str, deadline: Deadline) -> Result<VaultServer, Trouble> {
         let api = self.open_api(endpoint)?;
-        read_status(&api, api.get_open("sys/health", deadline).await?, deadline).await
+        let mut refusal = None;
+        let health = api.get_open("sys/health", deadline).await?;
+        let server = read_status(&api, health, &mut refusal, deadline).await?;
+        // A run decides by the leader and the position of the log.
+        refusal.map_or(Ok(server), |words| Err(Trouble::new(TroubleKind::ServerError, words)))
     }
 
     /// The server then waits to be unsealed. It gets the CA of the target, but not our client certificate and its key: a cluster that
