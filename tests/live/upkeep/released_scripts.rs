@@ -1,6 +1,7 @@
 //! A script for 0.1.0 prepares and starts the server after `member replace`, as that release printed it.
 
 use super::*;
+use crate::etcd_trouble::Process;
 use crate::recover::oracle::data_dir;
 
 fn the_script_of_0_1_0_ends_with_a_healthy_cluster(system: &str, version: &str, options: &[&str]) {
@@ -15,19 +16,27 @@ fn the_script_of_0_1_0_ends_with_a_healthy_cluster(system: &str, version: &str, 
     let data = data_dir(&cluster, 2);
     std::fs::rename(&data, data.with_extension("by-script")).expect("moved aside");
     std::fs::create_dir(&data).expect("an empty directory");
-    if system == "etcd" {
+    let _by_script = if system == "etcd" {
         let arguments = report["start"]["arguments"].as_array().expect("arguments");
         let mut server = std::process::Command::new(cluster.program());
         let own = cluster.lab["members"][2]["spec"]["arguments"].as_array().expect("arguments");
         server.args(own.iter().chain(arguments).filter_map(Value::as_str));
-        let ended = server.output().expect("etcd starts");
-        assert!(String::from_utf8_lossy(&ended.stderr).contains("Was the raft log corrupted"), "{ended:?}");
+        let log = cluster.home.path("by-script.log");
+        let mut server = Process::start_with_log(&mut server, &log);
+        let has_logged = |words| std::fs::read_to_string(&log).expect("a log").contains(words);
+        // A leader that remembers the log of the member makes it crash. After an election, the member gets the data and serves.
+        crate::common::wait("etcd crashes or serves", || match server.has_ended() {
+            true => has_logged("Was the raft log corrupted"),
+            false => has_logged("ready to serve client requests"),
+        });
+        Some(server)
     } else {
         if system == "zookeeper" {
             std::fs::write(data.join("myid"), "3\n").expect("written");
         }
         cluster.lab("start", &["n3"]);
-    }
+        None
+    };
     if system != "consul" {
         let id = report["steps"][1]["id"].as_str().unwrap_or("n3");
         cluster.run(&["member", "promote", "--wait", id, "--yes"]).exits(0);
