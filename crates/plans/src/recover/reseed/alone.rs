@@ -45,9 +45,10 @@ impl ReseedChoice<'_> {
             .filter(|(_, site)| site.is_container() && site.backend.profile().recovery.lists_members_by_ip)
     }
 
-    /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
+    /// Whether a Consul server starts with the new epoch of fencing tokens in its log, and in a higher term. A lone
+    /// voter needs that also without a loss: another voter can return with the term of a recovery that was undone.
     pub(super) fn appends_lock_epoch(&self) -> bool {
-        (!self.is_lossless() || self.alone.is_some() && self.survivors.len() + self.disks.len() > 1)
+        (!self.is_lossless() || self.alone.is_some() && self.voters > 1)
             && self.stopped_survivor().is_some_and(|survivor| survivor.site.raft.log_store().is_some())
     }
 
