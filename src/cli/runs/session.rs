@@ -1,6 +1,6 @@
 //! One process at work on a plan: the journal and the progress.
 
-use crate::backend::last_run::forget_last_run;
+use crate::backend::last_run::{keep_last_run, restore_last_run};
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::cli::{Context, block_on};
 use crate::consent::Consent;
@@ -74,6 +74,10 @@ impl RunSession<'_> {
         let clock = || context.now();
         let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok();
         let run_dir = run_dirs.as_ref().map(|dirs| dirs.run_dir(&self.plan.run_id));
+        let memory = context.state_dir().zip(run_dir.clone());
+        if let Some((dir, run_dir)) = memory.as_ref().filter(|_| self.way == RunMode::Run && !is_upkeep) {
+            keep_last_run(dir, self.target, run_dir);
+        }
         let holder =
             MarkHolder { operator: context.name_operator(), token: shared::keep_token(run_dir.as_deref())? };
         let lock = UpkeepLock::new(self.driver, self.plan, holder.clone(), &clock);
@@ -129,9 +133,8 @@ impl RunSession<'_> {
                 };
                 return Err((stop, silent));
             }
-            let undoes_cluster = self.way.goes_back() && !is_upkeep && self.plan.leaves_old_cluster();
-            if let Some(dir) = context.state_dir().filter(|_| undoes_cluster) {
-                forget_last_run(&dir, self.target);
+            if let Some((dir, run_dir)) = memory.as_ref().filter(|_| self.way.undoes_cluster(self.plan)) {
+                restore_last_run(dir, self.target, run_dir);
             }
             let is_undone = is_upkeep && self.way == RunMode::Rollback;
             let lost = if is_undone { self.driver.find_lost_quorum().await } else { None };

@@ -33,6 +33,11 @@ impl RunMode {
     pub fn goes_back(self) -> bool {
         matches!(self, RunMode::Rollback | RunMode::Abandon)
     }
+
+    /// Whether the members that quorate remembers afterwards may be those of a cluster that was taken back.
+    pub fn undoes_cluster(self, plan: &Plan) -> bool {
+        self.goes_back() && plan.purpose.is_recovery() && plan.leaves_old_cluster()
+    }
 }
 
 pub struct StoppedRun<'a> {

@@ -107,9 +107,20 @@ pub fn save_last_run(dir: &Path, key: &str, run: &LastRun) -> io::Result<()> {
     Ok(())
 }
 
-/// After a rollback: the members and counters were those of the cluster that it has undone.
-pub fn forget_last_run(dir: &Path, target: &Target) {
-    delete_last_run(dir, &state_key(target));
+/// Before a recovery: a look at the cluster that it builds replaces what is remembered of the old one. Best effort.
+pub fn keep_last_run(dir: &Path, target: &Target, run_dir: &Path) {
+    copy_last_run(dir, run_dir, &state_key(target));
+}
+
+/// After a recovery was undone. If nothing was kept, as after a takeover, nothing is remembered.
+pub fn restore_last_run(dir: &Path, target: &Target, run_dir: &Path) {
+    copy_last_run(run_dir, dir, &state_key(target));
+}
+
+fn copy_last_run(from: &Path, to: &Path, key: &str) {
+    if load_last_run(from, key).is_none_or(|run| save_last_run(to, key, &run).is_err()) {
+        delete_last_run(to, key);
+    }
 }
 
 /// For a cluster that no longer exists.
@@ -179,6 +190,20 @@ mod tests {
             std::fs::write(state_file(&dir, "a"), damage).expect("writes");
             assert!(load_last_run(&dir, "a").is_none(), "{damage:?}");
         }
+    }
+
+    #[test]
+    fn a_copy_replaces_what_is_there_also_with_nothing() {
+        let (state, kept) = (tempfile::tempdir().expect("made"), tempfile::tempdir().expect("made"));
+        let (state, kept) = (state.path(), kept.path());
+        save_last_run(state, "a", &run("old")).expect("saves");
+        copy_last_run(state, kept, "a");
+        for key in ["a", "b"] {
+            save_last_run(state, key, &run("new")).expect("saves");
+            copy_last_run(kept, state, key);
+        }
+        assert_eq!(load_last_run(state, "a").expect("loads").cluster_id, "old");
+        assert!(load_last_run(state, "b").is_none());
     }
 
     #[test]

@@ -19,12 +19,16 @@ fn has_three_members(world: &World) -> bool {
     world.declared.len() == 3
 }
 
-/// The first host is lost before the first action, and after each in turn.
 fn lose_first_host(build: impl Fn() -> World) -> Vec<History> {
+    lose_host(0, build)
+}
+
+/// The host is lost before the first action, and after each in turn.
+fn lose_host(host: usize, build: impl Fn() -> World) -> Vec<History> {
     let actions = play(0, build(), |_| {}).quorate.world.actions;
     let histories = std::iter::once(0)
         .chain((1..actions).step_by(2))
-        .map(|at| play(0, World { coming_loss: Some((at, 0)), ..build() }, |_| {}));
+        .map(|at| play(0, World { coming_loss: Some((at, host)), ..build() }, |_| {}));
     let histories: Vec<History> = histories.collect();
     for history in &histories {
         let story = &history.quorate.world.story;
@@ -156,4 +160,24 @@ fn the_members_of_a_backup_are_probed_although_they_are_called_dead() {
         let is_probed = |condition: &AnyCondition| matches!(condition, AnyCondition::PortsClosed(closed) if closed.member == "the former n2");
         assert!(plan.steps[0].pre.iter().any(is_probed), "{backend:?}");
     }
+}
+
+#[test]
+fn a_successor_plans_with_the_voters_from_before_the_run() {
+    let has_one_left = |world: &World| has_three_members(world) && world.lost.len() == 1;
+    for backend in [BackendKind::Consul, BackendKind::Zookeeper] {
+        let histories = lose_host(1, find_world(backend, Emergency::OnlyDisks, has_one_left));
+        assert!(count_lines(&histories, "plan r2") > 0, "{backend:?}");
+        let histories = lose_host(2, find_world(backend, Emergency::FullDisk, has_three_members));
+        assert!(count_lines(&histories, "plan r2") > 0, "{backend:?}");
+    }
+}
+
+#[test]
+fn a_host_that_returns_with_the_term_of_an_undone_run_loses_the_election() {
+    let mut history = super::play_seeds(BackendKind::Consul, 1880..1883, |_| {}).last().expect("a history");
+    let world = &mut history.quorate.world;
+    assert!(world.story.contains(&"  undone: 07-keep-files-n2".to_owned()), "{}", world.story.join("\n"));
+    world.return_host();
+    assert_eq!((history.ending, super::find_fault(world)), (Ending::Serves(3), None));
 }

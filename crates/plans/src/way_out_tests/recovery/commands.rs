@@ -22,6 +22,7 @@ use std::path::PathBuf;
 pub(super) struct Quorate {
     pub(super) world: World,
     pub(super) journals: Vec<Journal>,
+    pub(super) remembered_before_run: Option<Vec<String>>,
     /// Changes each plan before it runs.
     pub(super) change_plan: fn(&mut Plan),
 }
@@ -97,6 +98,7 @@ impl Quorate {
         (self.change_plan)(&mut plan);
         let plan = plan.with_hash();
         let world = &mut self.world;
+        self.remembered_before_run.clone_from(&world.remembered);
         world.story.push(format!("  plan {}: {:?}", plan.run_id, plan.loss));
         if matches!(plan.loss, Some(DataLoss::AtRisk { .. })) {
             let is_used =
@@ -139,7 +141,12 @@ impl Quorate {
                 RunMode::Abandon => executor.abandon(&consent).await,
             }
         };
-        let Err(stop) = work.now_or_never().expect("the model never waits") else { return Ok(()) };
+        let Err(stop) = work.now_or_never().expect("the model never waits") else {
+            if way.undoes_cluster(plan) {
+                self.world.remembered.clone_from(&self.remembered_before_run);
+            }
+            return Ok(());
+        };
         let used = plan.members.iter().filter(|member| plan.uses_member(member));
         let silent =
             used.filter(|member| stop.may_mean_lost_host() && self.world.lost.contains(&member.name));

@@ -17,6 +17,7 @@ use crate::plan::dice::Dice;
 use commands::Quorate;
 use emergency::Emergency;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use world::World;
 
 /// The first history of each emergency loses no host, and shows how long its run is.
@@ -69,9 +70,14 @@ fn find_fault(world: &World) -> Option<&'static str> {
     }
 }
 
-fn play_all(backend: BackendKind, count: u64, change_plan: fn(&mut Plan)) -> impl Iterator<Item = History> {
+/// The first seed is a multiple of [`HISTORIES_PER_EMERGENCY`].
+fn play_seeds(
+    backend: BackendKind,
+    seeds: Range<u64>,
+    change_plan: fn(&mut Plan),
+) -> impl Iterator<Item = History> {
     let mut actions = 0;
-    (0..count).map(move |seed| {
+    seeds.map(move |seed| {
         let number = seed / HISTORIES_PER_EMERGENCY;
         let mut world = Emergency::ALL[number as usize % Emergency::ALL.len()].build(backend, Dice(!number));
         world.dice = Dice(seed);
@@ -86,7 +92,7 @@ fn play_all(backend: BackendKind, count: u64, change_plan: fn(&mut Plan)) -> imp
 }
 
 fn play(seed: u64, world: World, change_plan: fn(&mut Plan)) -> History {
-    let mut quorate = Quorate { world, journals: Vec::new(), change_plan };
+    let mut quorate = Quorate { world, journals: Vec::new(), remembered_before_run: None, change_plan };
     let ending = judge(&mut quorate);
     History { seed, ending, quorate }
 }
@@ -94,7 +100,7 @@ fn play(seed: u64, world: World, change_plan: fn(&mut Plan)) -> History {
 fn assert_operator_arrives(backend: BackendKind, count: u64) {
     let mut counts = BTreeMap::<Ending, u64>::new();
     let mut stories = BTreeMap::<(Ending, Emergency), Vec<String>>::new();
-    for History { seed, ending, quorate } in play_all(backend, count, |_| {}) {
+    for History { seed, ending, quorate } in play_seeds(backend, 0..count, |_| {}) {
         *counts.entry(ending).or_default() += 1;
         if matches!(ending, Ending::Fault(_)) {
             let World { emergency, story, .. } = quorate.world;
@@ -119,7 +125,7 @@ fn remove_members(plan: &mut Plan) {
 #[test]
 fn the_operator_finds_a_dead_end_if_no_run_can_do_without_a_host() {
     for backend in BackendKind::ALL {
-        let mut endings = play_all(backend, SAMPLE, remove_members).map(|history| history.ending);
+        let mut endings = play_seeds(backend, 0..SAMPLE, remove_members).map(|history| history.ending);
         assert!(endings.any(|ending| ending == Ending::Fault("a refusal is repeated")), "{backend:?}");
     }
 }

@@ -26,6 +26,9 @@ impl World {
     /// `ended`: the runs whose journals say that they are over.
     pub(super) fn observe_situation(&mut self, run: &str, options: &Options, ended: &[&str]) -> Situation {
         let sample = sample_situation();
+        if self.state.backend.profile().recovery.forgets_members_at_restart {
+            self.remembered = self.read_stored_voters().or(self.remembered.take());
+        }
         let mut situation = Situation {
             run_id: run.to_owned(),
             run_dir: Path::new("/state").join(run),
@@ -61,6 +64,18 @@ impl World {
             self.add_backup(&mut situation, path, options.has("--allow-foreign-snapshot"));
         }
         situation
+    }
+
+    /// As `gather::read_raft_members` does: what the disks agree on, and those of servers that run go first.
+    fn read_stored_voters(&self) -> Option<Vec<String>> {
+        let list = |counts: fn(&World, &str) -> bool| -> Vec<&Vec<String>> {
+            let names = self.declared.iter().filter(|name| self.is_up(name) && counts(self, name));
+            names.filter_map(|name| self.find_replica(name)?.voters.as_ref()).collect()
+        };
+        let mut lists =
+            Some(list(World::runs)).filter(|lists| !lists.is_empty()).unwrap_or(list(|_, _| true));
+        lists.dedup();
+        <[_; 1]>::try_from(lists).ok().map(|[voters]| voters.clone())
     }
 
     fn describe_site(&self, name: &str, sample: &Site) -> Site {
