@@ -19,6 +19,7 @@ mod last_run;
 mod leases;
 mod listeners;
 mod mark;
+mod members;
 mod membership;
 mod merge;
 mod parse;

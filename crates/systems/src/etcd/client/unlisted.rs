@@ -1,6 +1,6 @@
 //! Servers at given addresses that answer but are not in the member list that counts: removed, copied, or of another cluster.
 
-use super::merge::MemberMerger;
+use super::members::MemberMerger;
 use super::response::MemberStatus;
 use crate::facts::*;
 use std::sync::Arc;
