@@ -284,6 +284,24 @@ class OnZookeeper(Emergencies, unittest.TestCase):
 class OnConsul(Emergencies, unittest.TestCase):
     kind = Consul
 
+    def test_host_cut_while_the_new_voters_have_no_leader(self):
+        """The first new server reports voters that will never serve. The survivor is not among them."""
+        survivor, *others = self.start_cluster([1, 2, 3], small_disk=True)
+        self.lose(others)
+        survivor.fill_disk()
+        kept, victim = self.install([2, 3], beside=[survivor])
+        self.knowledge.dead.clear()
+
+        def cut_after_preparation(line):
+            if victim not in self.knowledge.dead and re.match(rf"\d+-prepare-{victim.name}: done", line):
+                victim.cut()
+                self.knowledge.dead.append(victim)
+                self.operator.note(f"(the power of {victim.name} is cut)\n")
+
+        self.operator.on_line = cut_after_preparation
+        self.recover([kept], may_serve=[survivor, victim])
+        self.assertIn(victim, self.knowledge.dead, "the run has ended before the cut")
+
 
 class OnVault(Emergencies, unittest.TestCase):
     kind = Vault

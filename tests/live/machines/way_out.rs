@@ -41,4 +41,9 @@ mod only_etcd {
     });
 }
 
+#[test]
+fn consul_loses_a_host_while_its_new_voters_have_no_leader() {
+    ends_as_root("OnConsul", "host_cut_while_the_new_voters_have_no_leader");
+}
+
 emergencies!(etcd: "OnEtcd", zookeeper: "OnZookeeper", consul: "OnConsul", vault: "OnVault");
