@@ -123,7 +123,8 @@ impl KeyArgs {
                 is_guessed: false,
             }]);
         }
-        let found = backup.find_deletions(&selectors, self.find_since(context)?, cluster)?;
+        let found =
+            backup.find_deletions(&selectors, self.find_since(context)?, self.before_deletion, cluster)?;
         let mut moments: Vec<SelectedMoment> = Vec::new();
         for (selector, found) in selectors.into_iter().zip(found) {
             let is_guessed =

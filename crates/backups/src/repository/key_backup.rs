@@ -6,7 +6,8 @@ use super::key_history::{HistoryStart, KeyHistory};
 use super::{RebuiltMoment, Repository, Tolerance};
 use crate::failure::Failure;
 use crate::format::keys::{
-    Deletion, DeletionChoice, KeyQuery, KeyState, KeyTable, Selector, Stamp, choose_deletion,
+    Burst, Deletion, DeletionChoice, KeyQuery, KeyState, KeyTable, Selector, Stamp, choose_deletion,
+    find_last_burst,
 };
 use crate::format::kubernetes_objects::{NAMESPACES, build_object_key};
 use crate::offline::{ReadKeys, ReadOptions, format_position, read_keys, read_manifest};
@@ -138,19 +139,19 @@ impl<'a> KeyBackup<'a> {
     }
 
     /// For each selector, the moment before the deletion of its keys. Without `since`, it goes back until
-    /// each has one.
+    /// each has one. `counts_objects`: whether deleted objects count in a namespace that was not deleted itself.
     pub fn find_deletions(
         &self,
         selectors: &[Selector],
         since: Option<Timestamp>,
+        counts_objects: bool,
         cluster: Option<&dyn ClusterKeys>,
     ) -> Result<Vec<DeletionSearch>, Failure> {
-        let watched: Vec<Selector> = selectors.iter().map(find_watched_keys).collect();
         cluster.iter().try_for_each(|cluster| self.await_shipper(cluster.position()))?;
         let mut span = SignedDuration::from_hours(1);
         loop {
             let mut history = self.read_history(
-                &watched,
+                selectors,
                 since.map_or(HistoryStart::BeforeNewestSnapshot(span), HistoryStart::At),
             )?;
             let table = &mut history.table;
@@ -163,8 +164,10 @@ impl<'a> KeyBackup<'a> {
                 };
                 table.jump_to(now, cluster.read_again(table)?);
             }
-            let choices: Vec<DeletionChoice> =
-                watched.iter().map(|selector| choose_deletion(table, selector)).collect();
+            let choices: Vec<DeletionChoice> = selectors
+                .iter()
+                .map(|selector| choose_first_deletion(table, selector, counts_objects))
+                .collect();
             if since.is_none()
                 && history.has_older
                 && choices.iter().any(|choice| may_be_older(choice, table))
@@ -221,12 +224,25 @@ impl<'a> KeyBackup<'a> {
     }
 }
 
-/// The deletion of a namespace begins with a write to its own key.
-fn find_watched_keys(selector: &Selector) -> Selector {
-    match selector {
-        Selector::Namespace(name) => Selector::Key(build_object_key(NAMESPACES, name)),
-        other => other.clone(),
+/// That of a namespace includes the objects that went just before it.
+fn choose_first_deletion(table: &KeyTable, selector: &Selector, counts_objects: bool) -> DeletionChoice {
+    let Selector::Namespace(name) = selector else { return choose_deletion(table, selector) };
+    let mut choice = choose_deletion(table, &Selector::Key(build_object_key(NAMESPACES, name)));
+    match &mut choice {
+        DeletionChoice::One { deletion, .. } => {
+            if let Some((burst, true)) = find_last_burst(table, name, deletion.event) {
+                deletion.event = burst.first_event;
+            }
+        }
+        DeletionChoice::None if counts_objects => {
+            if let Some((burst, _)) = find_last_burst(table, name, table.events.len()) {
+                let deletion = Deletion::between(burst.first_event, burst.last_event);
+                choice = DeletionChoice::One { deletion, others: 0, earlier: None };
+            }
+        }
+        DeletionChoice::None | DeletionChoice::Ambiguous(_) => {}
     }
+    choice
 }
 
 fn may_be_older(choice: &DeletionChoice, table: &KeyTable) -> bool {
@@ -276,6 +292,7 @@ impl Search {
             Selector::Prefix(_) => {
                 format!("{} in {}", format_count(deletion.keys, "key"), selector.describe())
             }
+            Selector::Namespace(_) if deletion.keys == 0 => format!("objects in {}", selector.describe()),
             other => other.describe(),
         };
         let mut description = format!("Found the deletion of {what} {}.", self.describe_time(&deletion));
@@ -288,6 +305,11 @@ impl Search {
                 " Other deletions have removed {others}: `snapshot get --history` lists them."
             ));
         }
+        if let Selector::Namespace(name) = selector
+            && let Some((burst, _)) = find_last_burst(table, name, deletion.event)
+        {
+            description.push_str(&self.describe_earlier_burst(&burst));
+        }
         if let Some(earlier) = earlier {
             let (when, before) = (self.describe_time(&earlier), self.name_position_before(&earlier));
             description.push_str(&format!(
@@ -299,6 +321,18 @@ impl Search {
             moment: self.history.find_moment_before(deletion.event),
             description,
         }))
+    }
+
+    fn describe_earlier_burst(&self, burst: &Burst) -> String {
+        const NAMED: usize = 3;
+        let names: Vec<&str> = burst.objects.iter().map(String::as_str).take(NAMED).collect();
+        let more = if burst.objects.len() > NAMED { ", …" } else { "" };
+        let before = self.name_position_before(&Deletion::between(burst.first_event, burst.last_event));
+        format!(
+            " An earlier deletion has removed {} ({}{more}): to include that, use --to-revision {before}.",
+            format_count(burst.objects.len(), "object"),
+            names.join(", ")
+        )
     }
 
     fn name_position_before(&self, deletion: &Deletion) -> String {

@@ -1,7 +1,7 @@
 //! The fields of stored Kubernetes objects that decide whether one can be written back. Built-in resources are stored as protobuf
 //! (the tags are those of generated.proto in k8s.io/api and k8s.io/apimachinery), and custom resources as JSON.
 
-use super::kubernetes::resource_path;
+use super::kubernetes::{REGISTRY_PREFIXES, resource_path};
 use prost::Message;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Deserializer};
@@ -34,13 +34,19 @@ impl<'a> ObjectKey<'a> {
     }
 }
 
+/// The resource of a key below a usual prefix, or below `own_prefix`.
+pub fn find_resource<'k>(key: &'k [u8], own_prefix: Option<&str>) -> Option<&'k [u8]> {
+    let mut prefixes = own_prefix.into_iter().chain(REGISTRY_PREFIXES);
+    resource_path(prefixes.find_map(|prefix| key.strip_prefix(prefix.as_bytes()))?)
+}
+
 /// `name` is `NAMESPACE/NAME` for an object in a namespace.
 pub fn build_object_key(resource: &str, name: &str) -> Vec<u8> {
     format!("{REGISTRY}{resource}/{name}").into_bytes()
 }
 
-pub(super) fn is_terminating_namespace(key: &[u8], value: &[u8]) -> bool {
-    ObjectKey::parse(key).is_some_and(|key| key.resource == NAMESPACES)
+pub(super) fn is_terminating(key: &[u8], value: &[u8]) -> bool {
+    ObjectKey::parse(key).is_some()
         && decode_object::<AnyObject>(value).is_some_and(|object| object.metadata.is_being_deleted())
 }
 
@@ -63,6 +69,10 @@ fn read_presence<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Vec<u8>>,
     Ok(Option::<IgnoredAny>::deserialize(input)?.map(|_| Vec::new()))
 }
 
+fn read_nullable<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(input: D) -> Result<T, D::Error> {
+    Ok(Option::deserialize(input)?.unwrap_or_default())
+}
+
 /// Structs that are read from either encoding.
 macro_rules! objects {
     ($($item:item)*) => {
@@ -82,6 +92,9 @@ objects! {
         #[prost(bytes = "vec", optional, tag = "9")]
         #[serde(deserialize_with = "read_presence")]
         deletion_timestamp: Option<Vec<u8>>,
+        #[prost(btree_map = "string, string", tag = "11")]
+        #[serde(deserialize_with = "read_nullable")]
+        pub labels: std::collections::BTreeMap<String, String>,
         #[prost(message, repeated, tag = "13")]
         pub owner_references: Vec<Reference>,
     }

@@ -40,6 +40,11 @@ impl Deletion {
         Deletion { event, keys: 0, missing: 0, leaves_nothing: false, last_event: event, is_batch: false }
     }
 
+    /// Of a burst in a namespace of Kubernetes.
+    pub fn between(event: usize, last_event: usize) -> Deletion {
+        Deletion { last_event, ..Deletion::begin(event) }
+    }
+
     fn is_total(&self) -> bool {
         self.keys > 1 && self.leaves_nothing
     }
@@ -88,7 +93,7 @@ fn list_deletions(table: &KeyTable, selector: &Selector) -> Vec<Deletion> {
     {
         let event = &events[request[0]];
         if !is_deletion(request[0]) {
-            // A namespace is still written while it terminates.
+            // An object of Kubernetes is still written while it terminates.
             let is_gone = event.kind == KeyEventKind::Changed && deleted.contains_key(&event.key[..]);
             if event.lifetime.has_owner() {
                 written.remove(&event.key[..]);

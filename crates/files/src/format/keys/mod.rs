@@ -1,12 +1,14 @@
 //! Chosen keys with their values, in the same form for every system. The readers of each system fill a [`KeyTable`].
 
 mod deletions;
+mod namespace_deletions;
 mod selection;
 mod table;
 #[cfg(test)]
 mod tests;
 
 pub use deletions::{Deletion, DeletionChoice, choose_deletion};
+pub use namespace_deletions::{Burst, find_last_burst};
 pub use selection::{KeyQuery, Selector, find_parent};
 pub use table::{KeyEvent, KeyEventKind, KeyTable, MAX_TABLE_BYTES, Stamp};
 
@@ -71,7 +73,9 @@ pub struct KeyState {
     /// Since 1970. Only ZooKeeper records times.
     pub created_ms: Option<i64>,
     pub modified_ms: Option<i64>,
-    /// Whether it is a namespace of Kubernetes whose deletion has begun. A [`KeyTable`] sets it.
+    /// How many children of this znode were ever created. It is the number of its next sequential child.
+    pub children_made: i64,
+    /// Whether it is an object of Kubernetes whose deletion has begun. A [`KeyTable`] sets it.
     pub is_terminating: bool,
 }
 

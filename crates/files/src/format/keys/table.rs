@@ -2,7 +2,7 @@
 
 use super::{AclEntry, KeyQuery, KeyState, Lifetime, Selector};
 use crate::facts::BackendKind;
-use crate::format::kubernetes_objects::is_terminating_namespace;
+use crate::format::kubernetes_objects::is_terminating;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -154,7 +154,7 @@ impl KeyTable {
         if self.is_full() {
             return;
         }
-        state.is_terminating |= is_terminating_namespace(key, &state.content.value);
+        state.is_terminating |= is_terminating(key, &state.content.value);
         if !self.query.with_values {
             state.content.value = Vec::new();
         }
@@ -177,6 +177,13 @@ impl KeyTable {
         if let Some(mut state) = self.keys.get(key).cloned() {
             change(&mut state);
             self.put(key, state);
+        }
+    }
+
+    /// A child of this znode was created. That is no change of the znode.
+    pub fn count_child(&mut self, parent: &[u8], number: i64) {
+        if let Some(state) = self.keys.get_mut(parent) {
+            state.children_made = state.children_made.max(number);
         }
     }
 

@@ -8,7 +8,7 @@ use super::snapshot::{ALL_RIGHTS, AclRights, OPEN_ACL, SnapshotNode, SnapshotVis
 use super::txn::{TXN_HEADER_BYTES, TxnHeader, parse_header};
 use crate::facts::ZookeeperCompression;
 use crate::format::changes::MAX_BODY_BYTES;
-use crate::format::keys::{AclEntry, KeyContent, KeyState, KeyTable, Lifetime, Stamp};
+use crate::format::keys::{AclEntry, KeyContent, KeyState, KeyTable, Lifetime, Stamp, find_parent};
 use crate::format::source::{Damage, Location, Source, read_exact};
 use std::collections::HashMap;
 
@@ -78,6 +78,7 @@ impl SnapshotVisitor for NodeLoader<'_> {
             KeyContent { value: node.value.to_vec(), flags: 0, acl, lifetime: decode_lifetime(node.owner) };
         let state = KeyState {
             version: Some(node.version.into()),
+            children_made: node.children_made.into(),
             created_ms: Some(node.created_ms),
             modified_ms: Some(modified_ms),
             ..KeyState::new(content, node.created.0.cast_signed(), modified)
@@ -151,8 +152,13 @@ fn replay_operation(header: &TxnHeader, mut body: JuteReader<'_>, table: &mut Ke
         DELETE | DELETE_CONTAINER => table.delete(body.read_bytes()?),
         CREATE | CREATE_WITH_STAT | CREATE_CONTAINER | CREATE_TTL => {
             let path = body.read_bytes()?;
-            if table.wants(path) {
-                table.put(path, read_new_node(header, body)?);
+            let parent = find_parent(path).filter(|parent| table.keys.contains_key(*parent));
+            if parent.is_some() || table.wants(path) {
+                let (state, number) = read_new_node(header, body)?;
+                parent.into_iter().for_each(|parent| table.count_child(parent, number.into()));
+                if table.wants(path) {
+                    table.put(path, state);
+                }
             }
         }
         SET_DATA | RECONFIG => {
@@ -172,26 +178,27 @@ fn replay_operation(header: &TxnHeader, mut body: JuteReader<'_>, table: &mut Ke
     Some(())
 }
 
-/// `body` begins after the path.
-fn read_new_node(header: &TxnHeader, mut body: JuteReader<'_>) -> Option<KeyState> {
+/// `body` begins after the path. Also returns how many children its parent has had with it.
+fn read_new_node(header: &TxnHeader, mut body: JuteReader<'_>) -> Option<(KeyState, i32)> {
     let value = body.read_bytes()?.to_vec();
     let acl = read_acl(&mut body)?;
+    let is_ephemeral = !matches!(header.kind, CREATE_CONTAINER | CREATE_TTL) && body.read_bool()?;
+    // The first releases of 3.4 wrote no such number.
+    let number = body.read_int().unwrap_or_default();
     let lifetime = match header.kind {
         CREATE_CONTAINER => Lifetime::Container,
-        CREATE_TTL => {
-            let _parent_version = body.read_int()?;
-            Lifetime::Ttl(body.read_long()?.cast_unsigned())
-        }
-        _ if body.read_bool()? => Lifetime::Session(header.session.cast_signed()),
+        CREATE_TTL => Lifetime::Ttl(body.read_long()?.cast_unsigned()),
+        _ if is_ephemeral => Lifetime::Session(header.session.cast_signed()),
         _ => Lifetime::Persistent,
     };
     let zxid = header.zxid.0.cast_signed();
-    Some(KeyState {
+    let state = KeyState {
         version: Some(0),
         created_ms: Some(header.time_ms),
         modified_ms: Some(header.time_ms),
         ..KeyState::new(KeyContent { value, flags: 0, acl, lifetime }, zxid, zxid)
-    })
+    };
+    Some((state, number))
 }
 
 fn read_acl(body: &mut JuteReader<'_>) -> Option<Vec<AclEntry>> {
