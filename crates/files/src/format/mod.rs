@@ -10,6 +10,7 @@ pub mod java;
 pub mod keys;
 pub mod kubernetes;
 pub mod kubernetes_objects;
+pub mod kubernetes_owners;
 pub mod landmarks;
 pub mod prefixes;
 pub mod probes;
