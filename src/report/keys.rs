@@ -175,7 +175,7 @@ pub struct RestoredKey {
     pub action: KeyAction,
     /// Why, if the action does not say it.
     pub reason: Option<String>,
-    /// `written`, `skipped` or `unknown`; `null` if it was not sent.
+    /// `written`, `skipped`, `unknown`, or `deleted-again` by a controller of Kubernetes; `null` if it was not sent.
     pub result: Option<&'static str>,
 }
 
@@ -293,6 +293,13 @@ impl RestoreReport {
             values_file: None,
             progress: RunProgress::new(&planned.plan, &[]),
             keys: keys.collect(),
+        }
+    }
+
+    pub fn mark_deleted_again(&mut self, gone: &[Vec<u8>]) {
+        let gone: std::collections::BTreeSet<String> = gone.iter().map(|key| encode_base64(key)).collect();
+        for key in self.keys.iter_mut().filter(|key| gone.contains(&key.name.key_base64)) {
+            key.result = Some("deleted-again");
         }
     }
 

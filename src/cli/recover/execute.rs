@@ -10,6 +10,7 @@ use crate::cli::Context;
 use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
 use crate::cli::runs::{
     HelperGuard, RunMode, RunSession, begin_journal, journal_failure, offer_on_run, open_driver,
+    read_back_key_restore, require_none_deleted,
 };
 use crate::failure::Failure;
 use crate::host::Hosts;
@@ -125,6 +126,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
             work.run_to_end(&mut journal, &consent, &run_dirs, context)
         }
     };
+    if way == RunMode::Resume && ended.is_ok() {
+        require_none_deleted(&read_back_key_restore(plan, &target, context)?)?;
+    }
     // The command that is offered in place of a new plan names the plain copy of the backup.
     if way != RunMode::Abandon || ended.is_ok() {
         remove_unused_copies(&target, context);

@@ -13,10 +13,11 @@ pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 use super::observed::observe_options;
 use super::{Context, block_on};
 use crate::advice::Advice;
-use crate::failure::Failure;
-use crate::maintain::keys::{LiveCluster, recheck_objects};
+use crate::failure::{Failure, FailureKind};
+use crate::maintain::keys::{LiveCluster, list_deleted_again, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::journal::{self, JOURNAL_FILE};
+use crate::plan::keys::list_some_keys;
 use crate::plan::runs::RunDirs;
 use crate::plan::ways_on::list_ways_on;
 use crate::plan::{Plan, Purpose};
@@ -76,6 +77,33 @@ pub(super) fn recheck_key_restore(plan: &Plan, target: &Target, context: &Contex
     let backend = crate::backend::open_backend(target)?;
     let facts = block_on(backend.observe(&observe_options(target, context)))?;
     block_on(recheck_objects(plan, &LiveCluster { backend: backend.as_ref(), facts: &facts }))?
+}
+
+/// After a key restore has ended: the objects of Kubernetes that its controllers have deleted again.
+pub(super) fn read_back_key_restore(
+    plan: &Plan,
+    target: &Target,
+    context: &Context,
+) -> Result<Vec<Vec<u8>>, Failure> {
+    if plan.purpose != Purpose::Keys || !target.backend.profile().client.can_store_kubernetes {
+        return Ok(Vec::new());
+    }
+    let backend = crate::backend::open_backend(target)?;
+    let observe = async || backend.observe(&observe_options(target, context)).await;
+    let read = block_on(list_deleted_again(plan, target, backend.as_ref(), observe))?;
+    read.map_err(|failure| {
+        Failure { kind: FailureKind::Undecided, ..failure }
+            .hint("all keys were written; see with kubectl whether they have stayed")
+    })
+}
+
+pub(super) fn require_none_deleted(gone: &[Vec<u8>]) -> Result<(), Failure> {
+    if gone.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::failed(format!("Kubernetes has deleted {} again", list_some_keys(gone.iter().map(Vec::as_slice))))
+        .hint("create owners that are missing, pause GitOps tools, and restart kube-controller-manager, which remembers deleted owners")
+        .hint("then restore again, with the --to-revision that the preview has shown"))
 }
 
 /// Refuses while a recovery of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged

@@ -3,11 +3,15 @@
 use super::key_args::KeyArgs;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
 use crate::cli::observed::ObservedCluster;
-use crate::cli::runs::{UpkeepArgs, UpkeepRun, journal_failure, offer_on_run, recheck_key_restore};
+use crate::cli::runs::{
+    UpkeepArgs, UpkeepRun, journal_failure, offer_on_run, read_back_key_restore, recheck_key_restore,
+    require_none_deleted,
+};
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::failure::{Failure, FailureKind};
 use crate::format::keys::{KeyQuery, KeyState, KeyTable, Selector};
+use crate::format::kubernetes_objects::REGISTRY;
 use crate::maintain::keys::{KeyGuard, KeyOptions, KeyRestore, LiveCluster, PlannedRestore};
 use crate::offline::ClusterOrigin;
 use crate::plan::Purpose;
@@ -16,6 +20,7 @@ use crate::plan::journal::JournalRecord;
 use crate::plan::keys::{KEY_FILE, KeyFate, KeyFile, read_fates};
 use crate::report::keys::{KeyMoment, RestoreReport};
 use crate::repository::{ClusterFilter, ClusterKeys, KeyBackup, Tolerance};
+use crate::target::Target;
 use crate::value::format_count;
 use crate::{quote, render, trust};
 use clap::Args;
@@ -41,7 +46,7 @@ use std::path::PathBuf;
     quorate snapshot restore prod-etcd --prefix /app/ --before-deletion\n  \
     quorate snapshot restore prod-zk --key /app/db --to-time '1h ago' --overwrite\n  \
     quorate snapshot restore prod-etcd --kubernetes-namespace shop\n\n\
-    Exit codes: 0 done, or nothing to do · 2 failed before a change · 4 refused, or not confirmed · 64 usage or configuration · 75 \
+    Exit codes: 0 done, or nothing to do · 2 failed before a change, or Kubernetes has deleted objects again · 3 they could not be read back · 4 refused, or not confirmed · 64 usage or configuration · 75 \
     incomplete: continue with `quorate recover resume`")]
 pub(in crate::cli) struct RestoreArgs {
     /// Snapshot, data directory or repository
@@ -103,6 +108,7 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
         named.targets.push(args.backup.display().to_string());
     }
     let subject = ObservedCluster::observe_for_change(&named, context)?;
+    refuse_other_prefix(args, &subject.target)?;
     let limits = Timeouts { ready: args.how.timeout, ..Timeouts::default() };
     let run = UpkeepRun::begin(&subject, Purpose::Keys, args.how.is_dry_run(), limits, context)?;
     let (planned, moments) = make_plan(args, (&place, selectors), (&subject, &run), context)?;
@@ -129,6 +135,18 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
         context.notify("hint: for keys that were deleted before this moment, add --before-deletion");
     }
     ended.map(|()| 0)
+}
+
+/// Such a distribution keeps a part of a namespace below further prefixes, as OpenShift does.
+fn refuse_other_prefix(args: &RestoreArgs, target: &Target) -> Result<(), Failure> {
+    match target.kubernetes_prefix.as_deref().filter(|prefix| *prefix != REGISTRY && !args.keys.namespaces.is_empty()) {
+        None => Ok(()),
+        Some(prefix) => Err(Failure::refused(format!(
+            "--kubernetes-namespace knows only objects below {REGISTRY}, and kubernetes_prefix of {} is {prefix}",
+            target.name
+        ))
+        .hint(format!("restore single resources with --prefix {prefix}RESOURCE/NAMESPACE/, the owners first"))),
+    }
 }
 
 /// In every other command, and in etcdctl, `--key` is the file of the private key for `--cert`. Returns the other values of `--key`.
@@ -238,5 +256,8 @@ fn confirm_and_run(
             .hint("if a right is missing, use a login that may write these keys");
     }
     report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default(), &run_dir.join(KEY_FILE));
-    ended.and(fates.map(drop).map_err(Failure::from))
+    ended.and(fates.map(drop).map_err(Failure::from))?;
+    let gone = read_back_key_restore(plan, run.upkeep.target, context)?;
+    report.mark_deleted_again(&gone);
+    require_none_deleted(&gone)
 }

@@ -93,7 +93,8 @@ pub struct Plan {
     /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
     /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
     /// `quorate.plan/v10` for a key restore, `quorate.plan/v11` for Vault, `quorate.plan/v12` if it takes the files of Consul or Vault
-    /// to another host, `quorate.plan/v13` if a service starts only until a reboot or ZooKeeper gets a new member list.
+    /// to another host, `quorate.plan/v13` if a service starts only until a reboot or ZooKeeper gets a new member list,
+    /// `quorate.plan/v14` if a key restore sets owners or counters.
     /// Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.

@@ -2,7 +2,9 @@
 use crate::stored::StoredFormat;
 
 /// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
-pub const PLAN_SCHEMA: &str = BOOT_HOLD_SCHEMA;
+pub const PLAN_SCHEMA: &str = OWNERS_SCHEMA;
+/// Of a key restore that sets the owners of objects in a step of its own, or the counters of znodes from the backup.
+pub const OWNERS_SCHEMA: &str = "quorate.plan/v14";
 /// Of a recovery whose first voter does not start after a reboot, as long as it is the only one, or which writes a new member
 /// list into the data of ZooKeeper.
 pub const BOOT_HOLD_SCHEMA: &str = "quorate.plan/v13";
@@ -10,7 +12,7 @@ pub const BOOT_HOLD_SCHEMA: &str = "quorate.plan/v13";
 pub const TRANSFER_SCHEMA: &str = "quorate.plan/v12";
 /// Of any plan for Vault.
 pub const SEALED_SCHEMA: &str = "quorate.plan/v11";
-/// Of a key restore.
+/// Of any other key restore.
 pub const KEYS_SCHEMA: &str = "quorate.plan/v10";
 /// Of a recovery in pods whose rollback leaves the empty members stopped.
 pub const KEPT_GATE_SCHEMA: &str = "quorate.plan/v9";

@@ -85,6 +85,11 @@ pub enum Counter {
     OutOfReach,
 }
 
+impl Counter {
+    /// Each number costs a creation and a deletion.
+    pub const MOST_BEHIND: i64 = 1_000_000;
+}
+
 pub type KeyVisitor<'v> = dyn FnMut(&[u8], &KeyState) -> ControlFlow<()> + 'v;
 
 #[async_trait(?Send)]

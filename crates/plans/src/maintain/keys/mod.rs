@@ -1,11 +1,12 @@
 //! Which keys of a backup go back into a cluster that serves.
 
+mod counters;
 mod kubernetes;
 mod observe;
 mod origin;
 mod since;
 
-pub use kubernetes::recheck_objects;
+pub use kubernetes::{list_deleted_again, recheck_objects};
 pub use observe::LiveCluster;
 pub use origin::compare_backup;
 pub use since::ChangesSince;
@@ -15,12 +16,12 @@ use crate::backend::key_store::LiveKey;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::format::keys::{KeyState, Selector, find_parent, name_key};
-use crate::format::kubernetes_objects::REGISTRY;
+use crate::format::kubernetes_objects::find_resource;
 use crate::plan::keys::{KeyFile, PlannedKey, ReplacedKey, check_quota};
 use crate::plan::own_keys::is_own_key;
 use crate::plan::{
-    KEYS_SCHEMA, KeyWork, LOCAL_HOST, MemberOutcome, PathExists, Phase, Plan, Purpose, RestoreKeys, StepList,
-    Undo, random_hex,
+    KEYS_SCHEMA, KeyWork, LOCAL_HOST, MemberOutcome, OWNERS_SCHEMA, PathExists, Phase, Plan, Purpose,
+    RestoreKeys, StepList, Undo, random_hex,
 };
 use crate::repository::BackupKeys;
 use crate::value::format_count;
@@ -95,8 +96,6 @@ pub struct ChosenKey {
     pub reason: Option<String>,
     saved: KeyState,
     live: LiveKey,
-    /// Keys with the same number, which follow each other, are written in one request.
-    family: Option<usize>,
 }
 
 impl ChosenKey {
@@ -191,14 +190,8 @@ impl<'a> KeyRestore<'a> {
                 true => (KeyAction::LeftOut, Some("written by the servers or by quorate")),
                 false => choose_action(&saved, &live, self.options.overwrite),
             };
-            let chosen = ChosenKey {
-                key: key.clone(),
-                action,
-                reason: reason.map(str::to_owned),
-                saved,
-                live,
-                family: None,
-            };
+            let chosen =
+                ChosenKey { key: key.clone(), action, reason: reason.map(str::to_owned), saved, live };
             if selectors.iter().any(|selector| table.matches(selector, &key)) {
                 self.selected.insert(key, chosen);
             } else if action == KeyAction::Create {
@@ -227,7 +220,9 @@ impl<'a> KeyRestore<'a> {
             );
         }
         self.check_keys(&keys)?;
-        let mut last_family = None;
+        let has_writes = keys.iter().any(ChosenKey::is_written);
+        let (counters, notes) = if has_writes { counters::plan_counters(&keys) } else { Default::default() };
+        self.notes.extend(notes);
         let planned = keys.iter_mut().filter(|chosen| chosen.is_written()).map(|chosen| {
             let new = std::mem::take(&mut chosen.saved.content);
             let old = match std::mem::replace(&mut chosen.live, LiveKey::Absent) {
@@ -237,13 +232,24 @@ impl<'a> KeyRestore<'a> {
                 LiveKey::Absent | LiveKey::Hidden => None,
             };
             let grants_access = old.is_none() && new.restricts_children() && parents.contains(&chosen.key);
-            let joins_previous = std::mem::replace(&mut last_family, chosen.family)
-                .is_some_and(|last| chosen.family == Some(last));
-            PlannedKey { key: chosen.key.clone(), new, old, grants_access, joins_previous }
+            PlannedKey {
+                key: chosen.key.clone(),
+                new,
+                old,
+                grants_access,
+                joins_previous: false,
+                owners: Vec::new(),
+            }
         });
-        let mut file =
-            KeyFile { position: self.cluster.find_position(), password: None, keys: planned.collect() };
-        kubernetes::check_owned_claims(&file.keys)?;
+        let mut file = KeyFile {
+            position: self.cluster.find_position(),
+            password: None,
+            keys: planned.collect(),
+            counters,
+        };
+        if !self.namespaces.is_empty() {
+            kubernetes::prepare_writes(&mut file.keys);
+        }
         if self.upkeep.target.auth.is_none() && file.keys.iter().any(|key| key.grants_access) {
             file.password = Some(random_hex::<16>()?);
         }
@@ -281,9 +287,10 @@ impl<'a> KeyRestore<'a> {
             return Err(Failure::refused(format!("the backup lacks the ACL of {}", name_key(&bare.key)))
                 .hint("use a backup that has the transaction log beside its snapshot"));
         }
+        let prefix = self.upkeep.target.kubernetes_prefix.as_deref();
         if client.can_store_kubernetes
             && self.namespaces.is_empty()
-            && written().any(|chosen| chosen.key.starts_with(REGISTRY.as_bytes()))
+            && written().any(|chosen| find_resource(&chosen.key, prefix).is_some())
         {
             self.notes.push("These keys are objects of Kubernetes. Only --kubernetes-namespace checks their owners, volumes, addresses and encryption keys.".to_owned());
         }
@@ -321,6 +328,16 @@ impl<'a> KeyRestore<'a> {
                 };
             });
         }
+        let owned = file.keys.iter().filter(|key| !key.owners.is_empty()).count();
+        if owned > 0 {
+            let set = RestoreKeys { work: KeyWork::SetOwners, checks_quota: false, ..write.clone() };
+            steps.add("set-owners", Phase::Finish, LOCAL_HOST, set, |step| {
+                step.what = format!("Wait 5 s, and set the owners of {}", format_count(owned, "object"));
+                step.why = "The garbage collector remembers them as deleted until it has seen them again."
+                    .to_owned();
+                step.undo = Undo::NotNeeded("the writes cannot be undone".to_owned());
+            });
+        }
         let acls = file.keys.iter().filter(|key| key.needs_acl()).count();
         if acls > 0 {
             steps.add(
@@ -336,7 +353,8 @@ impl<'a> KeyRestore<'a> {
             );
         }
         let plan = Plan {
-            schema: KEYS_SCHEMA.to_owned(),
+            schema: if owned > 0 || !file.counters.is_empty() { OWNERS_SCHEMA } else { KEYS_SCHEMA }
+                .to_owned(),
             hosts: BTreeMap::new(),
             statements: state_skipped(options.skipped.iter().map(|guard| guard.name())),
             notes,

@@ -4,15 +4,22 @@ use super::{REQUEST_TIMEOUT, list_some_keys, open_key_store};
 use crate::backend::key_store::{AclChange, KeyStore, KeyWrite, LiveKey, WriteOutcome};
 use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
+use crate::format::kubernetes_objects::find_resource;
 use crate::plan::prelude::*;
 use futures_util::future::try_join_all;
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// In base64, it fits into a transaction of Consul. A larger value goes alone.
 const BATCH_BYTES: usize = 256 << 10;
 /// For the rate, a key counts once more for each so many bytes.
 const BYTES_PER_KEY: usize = 4 << 10;
+
+/// ZooKeeper does not say that a request is longer than `jute.maxbuffer`: it closes the connection. A request above these bytes
+/// that loses so many connections in a row is taken to be too large.
+const SMALL_REQUEST_BYTES: usize = 4 << 10;
+const MOST_LOST_CONNECTIONS: u32 = 3;
 
 /// To any voter; it is opened again after an error.
 pub(super) struct Connection<'a> {
@@ -23,6 +30,8 @@ pub(super) struct Connection<'a> {
     /// Keys a second; 0 for no limit.
     rate: u32,
     next_request: Cell<Deadline>,
+    /// For the keys of one request. It falls when a server refuses that many.
+    most_bytes: Cell<usize>,
 }
 
 impl<'a> Connection<'a> {
@@ -33,7 +42,15 @@ impl<'a> Connection<'a> {
         rate: u32,
     ) -> Connection<'a> {
         let next_request = Cell::new(Deadline::after(Duration::ZERO));
-        Connection { driver, consent, password, store: Cell::default(), rate, next_request }
+        Connection {
+            driver,
+            consent,
+            password,
+            store: Cell::default(),
+            rate,
+            next_request,
+            most_bytes: Cell::new(BATCH_BYTES),
+        }
     }
 
     pub(super) async fn close(self) {
@@ -86,6 +103,53 @@ impl<'a> Connection<'a> {
         self.call(async |store, deadline| store.read(&keys, deadline).await).await
     }
 
+    /// `requests` counts how often it was sent.
+    pub(super) async fn write(
+        &self,
+        writes: &[KeyWrite<'_>],
+        requests: &Cell<u32>,
+    ) -> Result<WriteOutcome, String> {
+        let (bytes, lost) = (writes.iter().map(KeyWrite::count_bytes).sum::<usize>(), Cell::new(0));
+        let send = async |store: &dyn KeyStore, deadline| {
+            if lost.get() >= MOST_LOST_CONNECTIONS && bytes > SMALL_REQUEST_BYTES {
+                return Ok(WriteOutcome::TooLarge);
+            }
+            requests.update(|count| count + 1);
+            match store.write(self.consent, writes, deadline).await {
+                Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => {
+                    Ok(WriteOutcome::Refused(trouble.to_string()))
+                }
+                answer => answer.inspect_err(|trouble| {
+                    lost.update(
+                        |count| if trouble.kind == TroubleKind::ConnectionReset { count + 1 } else { 0 },
+                    )
+                }),
+            }
+        };
+        let outcome = self.call(send).await?;
+        if outcome == WriteOutcome::TooLarge && writes.len() > 1 {
+            self.most_bytes.update(|most| most.min(bytes / 2));
+        }
+        Ok(outcome)
+    }
+
+    /// Like [`Connection::take_turn`], but never for two objects of one resource of Kubernetes. They would share a revision, and a
+    /// watch that ends between them goes on after both (kubernetes/kubernetes issue 110210).
+    pub(super) async fn take_turn_to_write(
+        &self,
+        writes: impl Iterator<Item = KeyWrite<'_>>,
+    ) -> Result<usize, String> {
+        let target = &self.driver.target;
+        let find = |key| {
+            find_resource(key, target.kubernetes_prefix.as_deref())
+                .filter(|_| target.backend.profile().client.can_store_kubernetes)
+        };
+        let mut resources = BTreeSet::new();
+        let writes =
+            writes.take_while(|write| find(write.key).is_none_or(|resource| resources.insert(resource)));
+        self.take_turn(writes.map(|write| write.count_bytes())).await
+    }
+
     /// How many of these, from the first on, go into one request. It waits for the turn of that request.
     pub(super) async fn take_turn(&self, sizes: impl Iterator<Item = usize>) -> Result<usize, String> {
         let most = self.call(async |store, _| Ok(store.max_keys())).await?;
@@ -93,7 +157,7 @@ impl<'a> Connection<'a> {
         let most = if self.rate == 0 { most } else { most.min(self.rate as usize / 10).max(1) };
         let (mut count, mut bytes) = (0, 0);
         for size in sizes.take(most) {
-            if count > 0 && bytes + size > BATCH_BYTES {
+            if count > 0 && bytes + size > self.most_bytes.get() {
                 break;
             }
             (count, bytes) = (count + 1, bytes + size);
@@ -151,8 +215,7 @@ impl<'a> Connection<'a> {
         let mut left = Vec::new();
         let mut batches = vec![writes];
         while let Some(mut batch) = batches.pop().filter(|batch| !batch.is_empty()) {
-            match self.call(async |store, deadline| store.write(self.consent, &batch, deadline).await).await?
-            {
+            match self.write(&batch, &Cell::default()).await? {
                 WriteOutcome::Written(_) => {}
                 WriteOutcome::Refused(why) => return Err(why),
                 _ if batch.len() > 1 => batches.extend([batch.split_off(batch.len() / 2), batch]),

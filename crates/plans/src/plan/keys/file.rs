@@ -20,6 +20,9 @@ pub struct KeyFile {
     pub password: Option<String>,
     /// In the order in which they are written.
     pub keys: Vec<PlannedKey>,
+    /// Znodes that have had more children than the run gives them, each with the number that its next sequential child needs.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub counters: BTreeMap<String, i64>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -34,6 +37,9 @@ pub struct PlannedKey {
     pub grants_access: bool,
     /// Whether it goes into the request of the key before it, because a controller that saw only that one would make this one again.
     pub joins_previous: bool,
+    /// The references to its owners, which `new` lacks, in the encoding of that object. A later step puts them back.
+    #[serde(default, with = "crate::format::base64::as_text", skip_serializing_if = "Vec::is_empty")]
+    pub owners: Vec<u8>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -77,7 +83,7 @@ impl PlannedKey {
 }
 
 /// How many of these keys, from the first on, belong together and fit into one request of etcd with default settings.
-pub fn count_joined<'k>(keys: impl Iterator<Item = &'k PlannedKey>) -> usize {
+pub(super) fn count_joined<'k>(keys: impl Iterator<Item = &'k PlannedKey>) -> usize {
     const MAX_KEYS: usize = 128;
     const MAX_BYTES: usize = 1400 << 10;
     let mut bytes = 0;

@@ -4,10 +4,11 @@
 mod connection;
 mod file;
 mod ledger;
+mod owners;
 mod quota;
 mod writer;
 
-pub use file::{KeyFile, PlannedKey, ReplacedKey, count_joined};
+pub use file::{KeyFile, PlannedKey, ReplacedKey};
 pub use ledger::{KeyFate, read_fates};
 pub use quota::check_quota;
 pub(super) use writer::KeyWriter;
@@ -40,7 +41,7 @@ pub(crate) async fn open_key_store(
 }
 
 /// `3 keys (a, b, c)`, with only the first names of many.
-pub(crate) fn list_some_keys<'k>(keys: impl IntoIterator<Item = &'k [u8]>) -> String {
+pub fn list_some_keys<'k>(keys: impl IntoIterator<Item = &'k [u8]>) -> String {
     const NAMED: usize = 5;
     let keys: Vec<&[u8]> = keys.into_iter().collect();
     let names: Vec<String> = keys.iter().take(NAMED).map(|key| crate::format::keys::name_key(key)).collect();

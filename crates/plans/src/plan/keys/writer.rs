@@ -5,16 +5,17 @@ use super::file::{count_joined, list_counters};
 use super::ledger::{KeyFate, Ledger};
 use super::{KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, check_quota, list_some_keys};
 use crate::backend::key_store::{AclChange, Counter, KeyStore, KeyWrite, LiveKey, WriteOutcome};
-use crate::facts::TroubleKind;
 use crate::format::keys::KeyState;
 use crate::plan::prelude::*;
 use crate::plan::{KeyWork, RestoreKeys};
 use crate::value::format_count;
 use std::cell::Cell;
+use std::collections::BTreeMap;
 
 pub(in crate::plan) struct KeyWriter<'a> {
-    member: Connection<'a>,
-    keys: Vec<PlannedKey>,
+    pub(super) member: Connection<'a>,
+    pub(super) keys: Vec<PlannedKey>,
+    counters: BTreeMap<String, i64>,
     ledger: Ledger,
 }
 
@@ -26,11 +27,11 @@ impl<'a> KeyWriter<'a> {
     ) -> Result<KeyWriter<'a>, String> {
         let explain =
             |name: &str, error: std::io::Error| format!("{}: {error}", step.run_dir.join(name).display());
-        let KeyFile { password, keys, .. } =
+        let KeyFile { password, keys, counters, .. } =
             KeyFile::load(&step.run_dir, &step.sha256).map_err(|error| explain(KEY_FILE, error))?;
         let ledger = Ledger::open(&step.run_dir, keys.len()).map_err(|error| explain(LEDGER_FILE, error))?;
         let member = Connection::new(driver, consent, password, step.rate);
-        Ok(KeyWriter { member, keys, ledger })
+        Ok(KeyWriter { member, keys, counters, ledger })
     }
 
     pub(in crate::plan) async fn close(self) {
@@ -63,7 +64,7 @@ impl<'a> KeyWriter<'a> {
         let mut rest = &pending[..];
         while !rest.is_empty() {
             let count =
-                self.member.take_turn(rest.iter().map(|at| self.keys[*at].to_write().count_bytes())).await?;
+                self.member.take_turn_to_write(rest.iter().map(|at| self.keys[*at].to_write())).await?;
             let is_border = |count: &usize| rest.get(*count).is_none_or(|at| !self.keys[*at].joins_previous);
             let count = (1..=count)
                 .rfind(is_border)
@@ -97,7 +98,7 @@ impl<'a> KeyWriter<'a> {
 
     /// `is_in_doubt`: whether an earlier request with exactly these keys may have succeeded. Keys that are too large stay pending.
     async fn write_batch(&mut self, batch: Vec<usize>, is_in_doubt: bool) -> Result<(), String> {
-        let KeyWriter { member, keys, ledger } = self;
+        let KeyWriter { member, keys, ledger, .. } = self;
         let requests = Cell::new(u32::from(is_in_doubt));
         let mut batches = vec![batch];
         while let Some(mut batch) = batches.pop() {
@@ -106,16 +107,7 @@ impl<'a> KeyWriter<'a> {
             }
             let writes: Vec<KeyWrite<'_>> = batch.iter().map(|at| keys[*at].to_write()).collect();
             ledger.record(&batch, KeyFate::Sent)?;
-            let send = async |store: &dyn KeyStore, deadline| {
-                requests.update(|count| count + 1);
-                match store.write(member.consent, &writes, deadline).await {
-                    Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => {
-                        Ok(WriteOutcome::Refused(trouble.to_string()))
-                    }
-                    answer => answer,
-                }
-            };
-            let outcome = member.call(send).await?;
+            let outcome = member.write(&writes, &requests).await?;
             let is_repeated = requests.take() > 1;
             let live = match outcome {
                 WriteOutcome::Refused(why) if is_repeated => return Err(why),
@@ -163,7 +155,12 @@ impl<'a> KeyWriter<'a> {
         let member = &self.member;
         let written = self.ledger.list_written().into_iter().map(|(at, _)| &self.keys[at]);
         let mut low = Vec::new();
-        for (parent, count) in list_counters(written) {
+        let mut counters = list_counters(written);
+        for (parent, count) in &self.counters {
+            let needed = counters.entry(parent.as_bytes()).or_default();
+            *needed = (*count).max(*needed);
+        }
+        for (parent, count) in counters {
             let raise = async |store: &dyn KeyStore, deadline| {
                 store.raise_counter(member.consent, parent, count, deadline).await
             };
@@ -175,10 +172,7 @@ impl<'a> KeyWriter<'a> {
                 };
             }
         }
-        member.warn_about(
-            low,
-            "new sequential znodes can sort before restored ones, or collide with them, below",
-        );
+        member.warn_about(low, "new sequential znodes can get numbers that were used before, below");
         Ok(())
     }
 
@@ -209,7 +203,7 @@ impl<'a> KeyWriter<'a> {
         let mut left: Vec<&[u8]> = Vec::new();
         let mut done = 0;
         while done < undos.len() {
-            let count = self.member.take_turn(undos[done..].iter().map(KeyWrite::count_bytes)).await?;
+            let count = self.member.take_turn_to_write(undos[done..].iter().copied()).await?;
             left.extend(self.undo_batch(&planned[done..done + count], &undos[done..done + count]).await?);
             done += count;
             self.member.show_progress(done, undos.len());

@@ -26,7 +26,9 @@ pub enum KeyWork {
     Write,
     /// Sets the ACLs that the writes could not set.
     SetAcls,
-    /// Takes both back.
+    /// Gives objects of Kubernetes the owners that the writes have left out.
+    SetOwners,
+    /// Takes the writes and the ACLs back.
     Undo,
 }
 
@@ -54,7 +56,7 @@ impl Operation for RestoreKeys {
     }
 
     fn completes_earlier_step(&self) -> bool {
-        self.work == KeyWork::SetAcls
+        matches!(self.work, KeyWork::SetAcls | KeyWork::SetOwners)
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
@@ -65,6 +67,7 @@ impl Operation for RestoreKeys {
         let ended = match self.work {
             KeyWork::Write => writer.write_keys().await,
             KeyWork::SetAcls => writer.set_acls().await,
+            KeyWork::SetOwners => writer.set_owners().await,
             KeyWork::Undo => writer.undo().await,
         };
         writer.close().await;

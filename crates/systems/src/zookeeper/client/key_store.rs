@@ -62,6 +62,11 @@ fn choose_options(lifetime: Lifetime, acl: &[Acl]) -> CreateOptions<'_> {
     }
 }
 
+/// For clients, `cversion` counts creations and deletions.
+fn count_children_made(stat: &Stat) -> i64 {
+    (i64::from(stat.cversion) + i64::from(stat.num_children)) / 2
+}
+
 /// Some versions give no stat for a node that a multi has created.
 fn find_zxid(stat: &Stat) -> Option<i64> {
     Some(stat.mzxid).filter(|zxid| *zxid > 0)
@@ -94,6 +99,7 @@ impl ZookeeperKeyStore {
         };
         Ok(LiveKey::Present(KeyState {
             version: Some(stat.version.into()),
+            children_made: count_children_made(&stat),
             created_ms: Some(stat.ctime),
             modified_ms: Some(stat.mtime),
             ..KeyState::new(content, stat.czxid, stat.mzxid)
@@ -225,7 +231,7 @@ impl KeyStore for ZookeeperKeyStore {
         self.0.await_response(deadline, replace).await
     }
 
-    /// Only a creation raises it. No client sees a child that the same multi deletes.
+    /// Only a creation raises it. No read sees a child that the same multi deletes, but a recursive watch gets both events.
     async fn raise_counter(
         &self,
         _: &Consent,
@@ -233,15 +239,14 @@ impl KeyStore for ZookeeperKeyStore {
         next: i64,
         deadline: Deadline,
     ) -> Result<Counter, Trouble> {
-        const MOST_CHILDREN: i64 = 1_000_000;
-        const CHILDREN_AT_A_TIME: i64 = 500;
+        // With a path of 100 bytes, their request has 56 KiB.
+        const CHILDREN_AT_A_TIME: i64 = 200;
         let client = &self.0.client;
         let raise = async {
             let path = parse_path(parent)?;
             let stat = client.check_stat(path).await?.ok_or(Error::NoNode)?;
-            // For clients, `cversion` counts creations and deletions.
-            let missing = next - (i64::from(stat.cversion) + i64::from(stat.num_children)) / 2;
-            if !(1..=MOST_CHILDREN).contains(&missing) {
+            let missing = next - count_children_made(&stat);
+            if !(1..=Counter::MOST_BEHIND).contains(&missing) {
                 return Ok(if missing > 0 { Counter::OutOfReach } else { Counter::Reached });
             }
             let mut multi = client.new_multi_writer();

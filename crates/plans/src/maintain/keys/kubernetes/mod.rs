@@ -2,11 +2,13 @@
 //! controllers act on each one at once.
 
 mod observe;
+mod read_back;
 mod recheck;
 #[cfg(test)]
 mod tests;
 
 pub(super) use observe::observe_surroundings;
+pub use read_back::list_deleted_again;
 pub use recheck::recheck_objects;
 
 use super::{ChosenKey, KeyAction, KeyGuard, KeyOptions};
@@ -15,7 +17,8 @@ use crate::format::kubernetes::{ValueEncoding, detect_encoding};
 use crate::format::kubernetes_objects::{
     AnyObject, Claim, Job, Metadata, NAMESPACES, ObjectKey, Service, Volume, build_object_key, decode_object,
 };
-use crate::plan::keys::{PlannedKey, count_joined};
+use crate::format::kubernetes_owners::replace_owners;
+use crate::plan::keys::PlannedKey;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -38,8 +41,9 @@ const FIRST_RESOURCES: [&str; 11] = [
     SERVICES,
 ];
 
-/// By [`rank_object`]. Only namespaces come before it.
-const DEFAULT_ACCOUNT_RANK: usize = 2;
+/// The values of `endpointslice.kubernetes.io/managed-by` of the controllers that make their slices again.
+const SLICE_CONTROLLERS: [&str; 2] =
+    ["endpointslice-controller.k8s.io", "endpointslicemirroring-controller.k8s.io"];
 
 /// Longer chains of owners are cycles.
 const MAX_OWNERS: usize = 16;
@@ -182,7 +186,8 @@ fn judge_object(
             return Ok(Some((KeyAction::LeftOut, "already being deleted".to_owned())));
         }
         ("events" | "leases", _) | ("configmaps", "kube-root-ca.crt") => return made_again,
-        ("pods" | "endpointslices", _) if has_owner()? => return made_again,
+        ("pods", _) if has_owner()? => return made_again,
+        ("endpointslices", _) if is_managed_slice(metadata.ok_or_else(unread)?) => return made_again,
         ("services/endpoints", _) if has_selector(object, keys) => return made_again,
         ("pods", _) => Some(
             "a pod without a controller must be created again: its node, address and status are stale"
@@ -204,6 +209,11 @@ fn judge_object(
             .and_then(|key| explain_lost_definition(value, found.objects.get(&key))),
     };
     Ok(loss.map(|why| (KeyAction::Lost, why)))
+}
+
+fn is_managed_slice(metadata: &Metadata) -> bool {
+    let manager = metadata.labels.get("endpointslice.kubernetes.io/managed-by");
+    manager.is_some_and(|manager| SLICE_CONTROLLERS.contains(&manager.as_str()))
 }
 
 /// Whether the Service of these Endpoints has one. Otherwise a user has written them.
@@ -264,7 +274,8 @@ fn explain_lost_definition(object: &[u8], definition: Option<&Vec<u8>>) -> Optio
     (!is_defined).then(|| format!("its CustomResourceDefinition no longer has the version {version}"))
 }
 
-/// Puts each object right after its owners, into their request. The garbage collector deletes one whose owners are all missing, so that is not written.
+/// Puts each object before its owners, whose controllers would otherwise make it again, a claim with an empty volume. The garbage
+/// collector deletes an object whose owners are all missing, so that is not written.
 fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Option<String> {
     let by_uid: HashMap<&str, usize> =
         metadata.iter().enumerate().filter_map(|(at, own)| Some((own.as_ref()?.uid.as_str(), at))).collect();
@@ -278,22 +289,17 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
         let live = chosen.live.state().and_then(|live| read_metadata(&live.content.value));
         chosen.is_written() || live.is_some_and(|live| live.uid == uid && !live.is_being_deleted())
     };
-    let ranks: Vec<usize> =
-        keys.iter().zip(metadata).map(|(chosen, own)| rank_object(&chosen.key, own.is_some())).collect();
-    let mut paths: Vec<Vec<(usize, usize)>> = vec![Vec::new(); keys.len()];
+    // The length of the longest chain of owners above each object.
+    let mut depths = vec![0; keys.len()];
     for _ in 0..MAX_OWNERS {
-        let extend = |at: usize| {
-            let last_owner = list_owners(at).filter_map(|(_, owner)| Some(&paths[owner?])).max();
-            last_owner.into_iter().flatten().copied().chain([(ranks[at], at)]).collect()
-        };
-        paths = (0..keys.len()).map(extend).collect();
+        let measure =
+            |at: usize| list_owners(at).filter_map(|(_, owner)| Some(depths[owner?] + 1)).max().unwrap_or(0);
+        depths = (0..keys.len()).map(measure).collect();
     }
     let mut order: Vec<usize> = (0..keys.len()).collect();
-    order.sort_by_key(|at| &paths[*at]);
+    order.sort_by_key(|at| depths[*at]);
     let mut unseen = BTreeSet::new();
     for &at in &order {
-        let (rank, top) = paths[at][0];
-        keys[at].family = Some(if rank <= DEFAULT_ACCOUNT_RANK { usize::MAX } else { top });
         let Some((first, _)) = list_owners(at).next().filter(|_| keys[at].is_written()) else { continue };
         unseen.extend(
             list_owners(at)
@@ -309,6 +315,9 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
             );
         }
     }
+    order.sort_by_cached_key(|at| {
+        (rank_object(&keys[*at].key, metadata[*at].is_some()), std::cmp::Reverse(depths[*at]))
+    });
     let mut unordered: Vec<Option<ChosenKey>> = keys.drain(..).map(Some).collect();
     keys.extend(order.into_iter().filter_map(|at| unordered[at].take()));
     name_some(
@@ -317,28 +326,41 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
     )
 }
 
-/// A StatefulSet that arrives before its claims starts on new, empty volumes.
-pub(super) fn check_owned_claims(keys: &[PlannedKey]) -> Result<(), Failure> {
-    for family in keys.chunk_by(|_, next| next.joins_previous) {
-        let mut late =
-            family[count_joined(family.iter())..].iter().filter_map(|key| ObjectKey::parse(&key.key));
-        if let Some(claim) = late.find(|object| object.resource == CLAIMS) {
-            return Err(Failure::refused(format!("the claim {} does not fit into one request with its owner, which would create an empty one first", claim.name))
-    .hint("create the namespace and the claims with kubectl, each with the volumeName of its old volume, and restore again"));
+/// Takes the owners out of the objects: see `plan::keys::owners`. The account `default` shares the request of its namespace, because
+/// a controller creates one at once.
+pub(super) fn prepare_writes(keys: &mut [PlannedKey]) {
+    let mut last_namespace = None;
+    for key in keys {
+        let object = ObjectKey::parse(&key.key);
+        key.joins_previous = object.is_some_and(|object| {
+            is_default_account(object)
+                && object.namespace.is_some()
+                && object.namespace == last_namespace.as_deref()
+        });
+        last_namespace =
+            object.filter(|object| object.resource == NAMESPACES).map(|object| object.name.to_owned());
+        let has_owner = read_metadata(&key.new.value).is_some_and(|own| !own.owner_references.is_empty());
+        if let Some(parts) = has_owner.then(|| replace_owners(&key.new.value, &[])).flatten() {
+            (key.new.value, key.owners) = parts;
         }
     }
-    Ok(())
 }
 
-/// The account `default` shares the request of its namespace, because a controller creates one at once. An encrypted Secret may have an
-/// owner that cannot be seen, so it comes after all others.
-fn rank_object(key: &[u8], is_readable: bool) -> usize {
-    let Some(object) = ObjectKey::parse(key) else { return usize::MAX };
-    let rank = match FIRST_RESOURCES.iter().position(|first| *first == object.resource) {
-        Some(_) if !is_readable && object.resource != "serviceaccounts" => FIRST_RESOURCES.len() + 1,
-        rank => rank.unwrap_or(FIRST_RESOURCES.len()),
-    };
-    2 * rank + usize::from(object.name != "default")
+fn is_default_account(object: ObjectKey<'_>) -> bool {
+    (object.resource, object.name) == ("serviceaccounts", "default")
+}
+
+/// Each namespace with its account `default` comes first. An encrypted Secret may have an owner that cannot be taken out, so it comes
+/// after all others.
+fn rank_object(key: &[u8], is_readable: bool) -> (usize, Option<(&str, bool)>) {
+    let Some(object) = ObjectKey::parse(key) else { return (usize::MAX, None) };
+    if object.resource == NAMESPACES || is_default_account(object) {
+        return (0, Some((object.namespace.unwrap_or(object.name), object.namespace.is_some())));
+    }
+    match FIRST_RESOURCES.iter().position(|first| *first == object.resource) {
+        Some(_) if !is_readable && object.resource != "serviceaccounts" => (FIRST_RESOURCES.len() + 1, None),
+        rank => (rank.unwrap_or(FIRST_RESOURCES.len()), None),
+    }
 }
 
 /// An API server that cannot decrypt one object fails to list its resource in all namespaces.

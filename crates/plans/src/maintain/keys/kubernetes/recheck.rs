@@ -5,6 +5,7 @@ use crate::backend::key_store::LiveKey;
 use crate::failure::Failure;
 use crate::format::keys::{KeyState, name_key};
 use crate::format::kubernetes_objects::{NAMESPACES, ObjectKey, build_object_key};
+use crate::format::kubernetes_owners::replace_owners;
 use crate::maintain::keys::observe::read_keys;
 use crate::maintain::keys::{ChosenKey, KeyAction, KeyGuard, KeyOptions, LiveCluster};
 use crate::maintain::state_skipped;
@@ -20,9 +21,14 @@ pub async fn recheck_objects(plan: &Plan, cluster: &LiveCluster<'_>) -> Result<(
     let file = KeyFile::load(&write.run_dir, &write.sha256)?;
     // Each key with its saved state, and whether it is still to be written.
     let mut planned = BTreeMap::new();
-    for (fate, key) in read_fates(&write.run_dir, file.keys.len())?.into_iter().zip(file.keys) {
+    for (fate, mut key) in read_fates(&write.run_dir, file.keys.len())?.into_iter().zip(file.keys) {
         if let Some(name) = ObjectKey::parse(&key.key).and_then(|object| object.namespace) {
             planned.entry(build_object_key(NAMESPACES, name)).or_insert((None, false));
+        }
+        if let Some((whole, _)) =
+            replace_owners(&key.new.value, &key.owners).filter(|_| !key.owners.is_empty())
+        {
+            key.new.value = whole;
         }
         // The plan has compared its age with that of the other objects.
         let saved = KeyState::new(key.new, 0, file.position);
@@ -42,7 +48,7 @@ pub async fn recheck_objects(plan: &Plan, cluster: &LiveCluster<'_>) -> Result<(
             )));
         };
         let action = if is_open && live == LiveKey::Absent { KeyAction::Create } else { KeyAction::Exists };
-        keys.push(ChosenKey { key, action, reason: None, saved, live, family: None });
+        keys.push(ChosenKey { key, action, reason: None, saved, live });
     }
     let is_skipped = |guard: &KeyGuard| {
         state_skipped([guard.name()]).iter().all(|statement| plan.statements.contains(statement))

@@ -24,7 +24,6 @@ fn missing(path: &str, owner: Option<&str>, mut object: Value) -> ChosenKey {
         reason: None,
         saved: to_state(&object),
         live: LiveKey::Absent,
-        family: None,
     }
 }
 
@@ -53,7 +52,7 @@ fn decide(mut keys: Vec<ChosenKey>, found: &Surroundings) -> String {
 }
 
 #[test]
-fn owners_come_first_and_orphans_stay_out() {
+fn dependents_come_first_and_orphans_stay_out() {
     let keys = vec![
         missing("configmaps/shop/owned", Some("set"), json!({})),
         missing("configmaps/shop/free", None, json!({})),
@@ -67,8 +66,21 @@ fn owners_come_first_and_orphans_stay_out() {
     ];
     assert_eq!(
         decide(keys, &Surroundings::default()),
-        "shop default free web set owned replica:LeftOut bare:Lost db:Exists old:Lost"
+        "shop default owned free replica:LeftOut old:Lost set web bare:Lost db:Exists"
     );
+}
+
+#[test]
+fn only_the_slices_of_kubernetes_are_made_again() {
+    let mut managed = missing("endpointslices/shop/managed", None, json!({}));
+    let labels = json!({ "endpointslice.kubernetes.io/managed-by": SLICE_CONTROLLERS[0] });
+    managed.saved = to_state(&json!({ "metadata": { "labels": labels } }));
+    let keys = vec![
+        managed,
+        missing("endpointslices/shop/own", Some("web"), json!({})),
+        missing("services/specs/shop/web", None, json!({})),
+    ];
+    assert_eq!(decide(keys, &Surroundings::default()), "shop web own managed:LeftOut");
 }
 
 #[test]
