@@ -134,6 +134,11 @@ pub struct ClusterReport {
     #[serde(skip)]
     #[schemars(skip)]
     pub worst: ClusterVerdict,
+    /// What gives the exit code: only the selected checks, and only those unknown ones that could reach `fail_on`. Not part of the
+    /// document.
+    #[serde(skip)]
+    #[schemars(skip)]
+    pub outcome: ClusterVerdict,
     /// The answer to `--before-restart`; not part of the document.
     #[serde(skip)]
     #[schemars(skip)]
@@ -322,6 +327,10 @@ pub struct FindingReport {
     pub runbook: Option<Word>,
     /// The waiver that silences it.
     pub waiver: Option<WaiverReport>,
+    /// Whether it is unknown only because it cannot be seen from this machine, or not yet. Then it decides neither a verdict nor
+    /// the exit code. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub out_of_sight: bool,
 }
 
 /// A waiver in force.
@@ -377,7 +386,6 @@ impl ClusterReport {
     pub fn new(judged: &JudgedCluster, fail_on: FailOn) -> ClusterReport {
         let JudgedCluster { facts, findings, declared_at } = judged;
         let common = &facts.common;
-        let worst = checks::cluster_verdict(findings, fail_on.severity());
         let backups = common.backups.as_ref().and_then(Observed::known);
         let backup = backups.and_then(|backups| backups.newest.as_ref());
         let point = backups.and_then(|backups| backups.recovery_point.as_ref()?.known());
@@ -386,13 +394,12 @@ impl ClusterReport {
         let drill = drills.and_then(|drills| drills.last.as_ref());
         let reports: Vec<FindingReport> =
             findings.iter().map(|finding| finding_report(finding, common)).collect();
-        let quorum = quorum_report(facts);
-        ClusterReport {
-            verdicts: Verdicts::from_findings(&reports, &quorum, fail_on),
+        let report = ClusterReport {
+            verdicts: Verdicts::default(),
             name: facts.cluster.clone(),
             backend: common.backend.name(),
             cluster_id: common.cluster_ids.first().cloned(),
-            verdict: worst.name(),
+            verdict: "",
             fail_on: fail_on.name(),
             last_backup_at: backup.map(|backup| format_rfc3339(backup.taken_at)),
             recovery_point: point.map(|point| RecoveryPointReport {
@@ -403,7 +410,7 @@ impl ClusterReport {
             last_drill: drill
                 .map(|last| LastDrillReport { began_at: format_rfc3339(last.began_at), passed: last.passed }),
             declared_at: declared_at.clone(),
-            quorum,
+            quorum: quorum_report(facts),
             members: member_reports(facts),
             unreachable: unreachable_reports(facts),
             findings: reports,
@@ -412,10 +419,12 @@ impl ClusterReport {
                 .as_deref()
                 .cloned()
                 .map(|activity| Box::new(DiagnosisReport { causes: list_causes(findings), activity })),
-            worst,
+            worst: ClusterVerdict::Unknown,
+            outcome: ClusterVerdict::Unknown,
             restart: None,
             is_restarting: false,
-        }
+        };
+        report.judge(fail_on)
     }
 }
 

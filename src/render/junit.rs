@@ -54,7 +54,7 @@ fn test_status(case: &Case<'_>, cluster: &ClusterReport) -> TestCaseStatus {
             status.set_description(describe_case(case, worst));
             status
         }
-        (Status::Unknown, _) if !cluster.fails_gate() => {
+        (Status::Unknown, _) if worst.out_of_sight || !cluster.fails_gate() => {
             let mut status = TestCaseStatus::skipped();
             status.set_type("unknown").set_message(escape(&worst.summary));
             status

@@ -29,7 +29,7 @@ fn write_headline(cluster: &ClusterReport, report: &CheckReport, page: &mut Page
     writeln!(page, "**Quorum {}**: {why}\n", cluster.quorum.state.name());
     let alone =
         if cluster.fails_by_hardening_alone() { format!(": {HARDENING_ALONE}") } else { String::new() };
-    writeln!(page, "**{}**{alone}\n", cluster.verdicts.describe());
+    writeln!(page, "**{}**{alone}\n", cluster.describe_verdicts());
     let when = if report.replayed { "replay of" } else { "checked at" };
     let taken_at = &report.taken_at;
     writeln!(page, "{}{id}, {when} {taken_at}: {}", cluster.backend, count_findings(&cluster.findings));

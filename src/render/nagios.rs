@@ -13,7 +13,14 @@ const MAX_NAMED_FINDINGS: usize = 4;
 
 pub(super) fn write_nagios(report: &CheckReport, page: &mut Page) {
     let clusters: Vec<String> = report.clusters.iter().map(describe_cluster).collect();
-    write!(page, "QUORATE {} - {}", report.verdict.to_uppercase(), clusters.join("; "));
+    // A monitor expects the word of the exit code.
+    let status = report
+        .clusters
+        .iter()
+        .map(|cluster| cluster.outcome)
+        .max()
+        .map_or(report.verdict, |worst| worst.name());
+    write!(page, "QUORATE {} - {}", status.to_uppercase(), clusters.join("; "));
     write!(page, " |");
     for cluster in &report.clusters {
         write_performance_data(cluster, page);

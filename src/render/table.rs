@@ -248,7 +248,11 @@ fn write_summary(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page
     }
     if cluster.fails_by_hardening_alone() {
         HARDENING_ALONE.clone_into(&mut text);
+    } else if cluster.judge_unselected_quorum() > cluster.outcome
+        && cluster.verdicts.get(Concern::Availability).is_some()
+    {
+        text = format!("quorum {}, but its checks were not selected; {text}", cluster.quorum.state.name());
     }
-    page.paragraph(&cluster.verdicts.describe());
+    page.paragraph(&cluster.describe_verdicts());
     page.hanging(&cluster.verdict.to_uppercase(), choose_color(cluster.worst), &text);
 }

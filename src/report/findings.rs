@@ -58,5 +58,6 @@ pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingR
             .waiver
             .as_ref()
             .map(|w| WaiverReport { until: w.until.to_string(), reason: w.reason.clone() }),
+        out_of_sight: finding.is_out_of_sight,
     }
 }

@@ -1,7 +1,7 @@
 //! The reports of several runs as one. What is missing becomes an entry with the verdict `unknown`.
 
 use super::{CHECK_SCHEMA, CheckReport, ClusterReport, ShardReport, Verdicts};
-use crate::checks::{ClusterVerdict, Concern, combine_results, find_check, find_concern};
+use crate::checks::{Concern, find_check, find_concern};
 use crate::config::values::FailOn;
 use crate::config::{Config, Shard};
 use crate::failure::Failure;
@@ -129,22 +129,15 @@ pub fn merge_reports(
     Ok(CheckReport { replayed, ..CheckReport::new(first, duration_ms.unwrap_or_default(), clusters) })
 }
 
-/// From the findings: whether an unknown one counts depends on `fail_on`.
 fn judge_again(mut cluster: ClusterReport, fail_on: Option<FailOn>) -> ClusterReport {
     let fail_on = fail_on.unwrap_or(cluster.find_fail_on());
-    let results: Vec<_> = cluster.findings.iter().map(|finding| (finding.status, finding.severity)).collect();
-    let worst: ClusterVerdict = combine_results(&results, fail_on.severity());
     // Reports of 0.2.0 have no concerns.
     for finding in cluster.findings.iter_mut().filter(|finding| finding.concern.is_empty()) {
         finding.concern = find_check(finding.check).map_or(Concern::Availability, find_concern).name();
     }
-    let was_asked = cluster.verdicts != Verdicts::unknown();
-    let verdicts = if was_asked {
-        Verdicts::from_findings(&cluster.findings, &cluster.quorum, fail_on)
-    } else {
-        cluster.verdicts
-    };
-    ClusterReport { worst, verdicts, verdict: worst.name(), fail_on: fail_on.name(), ..cluster }
+    let unasked = Some(cluster.verdicts).filter(|verdicts| *verdicts == Verdicts::unknown());
+    let judged = cluster.judge(fail_on);
+    ClusterReport { verdicts: unasked.unwrap_or(judged.verdicts), ..judged }
 }
 
 /// The name of each, and why it is unknown.

@@ -35,6 +35,7 @@ impl ClusterReport {
             advice: None,
             runbook: None,
             waiver: None,
+            out_of_sight: false,
         };
         ClusterReport {
             name: name.to_owned(),
@@ -61,6 +62,7 @@ impl ClusterReport {
             unreachable: Vec::new(),
             findings: vec![finding],
             worst: ClusterVerdict::Unknown,
+            outcome: ClusterVerdict::Unknown,
             restart: None,
             is_restarting: false,
             diagnosis: None,

@@ -1,10 +1,12 @@
 //! The verdict of each concern, and the one order in which people get findings.
 
 use super::words::{self, Word};
-use super::{ClusterReport, FindingReport, QuorumReport};
+use super::{ClusterReport, FindingReport};
 use crate::checks::{ClusterVerdict, Concern, combine_results};
 use crate::config::values::FailOn;
+use crate::facts::NO_CLUSTER_REASON;
 use crate::finding::{Severity, Status};
+use crate::quorum::QuorumState;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,22 +29,6 @@ impl Verdicts {
         let [serving, data_safety, hardening] =
             Concern::ALL.map(|concern| judge(concern).map(ClusterVerdict::name));
         Verdicts { serving, data_safety, hardening }
-    }
-
-    /// Without a quorum, nobody knows which writes the missing members alone have. A file has no voters.
-    pub(super) fn from_findings(
-        findings: &[FindingReport],
-        quorum: &QuorumReport,
-        fail_on: FailOn,
-    ) -> Verdicts {
-        Verdicts::from_fn(|concern| match judge_findings(findings, fail_on, |own| own == concern)? {
-            ClusterVerdict::Ok
-                if concern == Concern::Data && quorum.voters > 0 && !quorum.state.is_serving() =>
-            {
-                Some(ClusterVerdict::Unknown)
-            }
-            verdict => Some(verdict),
-        })
     }
 
     /// The worst of each.
@@ -68,33 +54,102 @@ impl Verdicts {
     pub fn get_name(&self, concern: Concern) -> &'static str {
         self.get(concern).map_or("not checked", ClusterVerdict::name)
     }
-
-    /// Such as `serving ok, data safety warning, hardening critical`.
-    pub fn describe(&self) -> String {
-        Concern::ALL.map(|concern| format!("{} {}", concern.label(), self.get_name(concern))).join(", ")
-    }
 }
 
+/// `least`: the severity from which an unknown result counts. `None` if no finding is counted.
 fn judge_findings(
     findings: &[FindingReport],
-    fail_on: FailOn,
+    least: Severity,
     counts: impl Fn(Concern) -> bool,
 ) -> Option<ClusterVerdict> {
-    let counted = findings.iter().filter(|finding| counts(finding.find_concern()));
-    let results: Vec<_> = counted.map(|finding| (finding.status, finding.severity)).collect();
-    (!results.is_empty()).then(|| combine_results(&results, fail_on.severity()))
+    let mut counted = findings.iter().filter(|finding| counts(finding.find_concern())).peekable();
+    counted.peek()?;
+    let deciding = counted.filter(|finding| !finding.out_of_sight);
+    Some(combine_results(
+        &deciding.map(|finding| (finding.status, finding.severity)).collect::<Vec<_>>(),
+        least,
+    ))
 }
 
 impl ClusterReport {
-    pub fn fails_gate(&self) -> bool {
-        self.find_fail_on().is_reached_by(self.worst)
+    /// Sets the verdicts, whose words do not depend on `fail_on`, and the outcome of the gate.
+    pub(super) fn judge(self, fail_on: FailOn) -> ClusterReport {
+        let verdicts = Verdicts::from_fn(|concern| {
+            let found = judge_findings(&self.findings, Severity::Warning, |own| own == concern)?;
+            Some(match (concern, found) {
+                (Concern::Availability, _) => found.max(self.judge_unselected_quorum()),
+                (Concern::Data, ClusterVerdict::Ok) if self.find_missing_evidence().is_some() => {
+                    ClusterVerdict::Unknown
+                }
+                _ => found,
+            })
+        });
+        let judge_all = |least| judge_findings(&self.findings, least, |_| true).unwrap_or_default();
+        let of_quorum = verdicts.get(Concern::Availability).map(|_| self.judge_unselected_quorum());
+        let worst = judge_all(Severity::Warning).max(of_quorum.unwrap_or(ClusterVerdict::Ok));
+        let outcome = judge_all(fail_on.severity());
+        ClusterReport { verdicts, worst, outcome, verdict: worst.name(), fail_on: fail_on.name(), ..self }
     }
 
-    /// Whether the same run would pass with `--only availability`.
+    fn is_of_file(&self) -> bool {
+        self.quorum.why == NO_CLUSTER_REASON
+    }
+
+    fn has_run(&self, check: &str) -> bool {
+        self.findings.iter().any(|finding| finding.check == check)
+    }
+
+    /// What the checks of the quorum would have found, if `--only` or `--skip` has left them out.
+    pub fn judge_unselected_quorum(&self) -> ClusterVerdict {
+        let (check, verdict) = match self.quorum.state {
+            _ if self.is_of_file() || self.has_run("before-restart") => return ClusterVerdict::Ok,
+            QuorumState::Healthy => return ClusterVerdict::Ok,
+            QuorumState::Lost => ("quorum-lost", ClusterVerdict::Critical),
+            QuorumState::Unknown => ("quorum-lost", ClusterVerdict::Unknown),
+            _ if self.quorum.failures_until_stuck.is_none() => ("quorum-margin", ClusterVerdict::Unknown),
+            QuorumState::Degraded | QuorumState::AtRisk => ("quorum-margin", ClusterVerdict::Warning),
+        };
+        if self.has_run(check) { ClusterVerdict::Ok } else { verdict }
+    }
+
+    /// Why data safety is not ok although no check has failed.
+    fn find_missing_evidence(&self) -> Option<&'static str> {
+        let is_judged =
+            |finding: &FindingReport| finding.check == "snapshot-age" && finding.status != Status::Unknown;
+        match () {
+            () if self.is_of_file() => None,
+            // Nobody knows which writes the missing members alone have.
+            () if !self.quorum.state.is_serving() => Some(""),
+            () if self.findings.iter().any(is_judged) => None,
+            () if self.last_backup_at.is_some() => Some(" (backups not checked)"),
+            () => Some(" (no backup is known)"),
+        }
+    }
+
+    /// Such as `serving ok, data safety warning, hardening critical`.
+    pub fn describe_verdicts(&self) -> String {
+        let describe = |concern: Concern| {
+            let is_unknown =
+                concern == Concern::Data && self.verdicts.get(concern) == Some(ClusterVerdict::Unknown);
+            let why = self.find_missing_evidence().filter(|_| is_unknown).unwrap_or_default();
+            format!("{} {}{why}", concern.label(), self.verdicts.get_name(concern))
+        };
+        Concern::ALL.map(describe).join(", ")
+    }
+
+    pub fn fails_gate(&self) -> bool {
+        self.find_fail_on().is_reached_by(self.outcome)
+    }
+
+    /// Whether serving is ok, and the same run would pass with `--only availability`.
     pub fn fails_by_hardening_alone(&self) -> bool {
+        let fail_on = self.find_fail_on();
         let rest =
-            judge_findings(&self.findings, self.find_fail_on(), |concern| concern != Concern::Hardening);
-        self.fails_gate() && rest.is_some_and(|rest| !self.find_fail_on().is_reached_by(rest))
+            judge_findings(&self.findings, fail_on.severity(), |concern| concern != Concern::Hardening);
+        self.fails_gate()
+            && rest.is_some_and(|rest| !fail_on.is_reached_by(rest))
+            && self.verdicts.get(Concern::Availability).is_none_or(|serving| serving == ClusterVerdict::Ok)
+            && self.quorum.state == QuorumState::Healthy
     }
 
     /// Failures by concern and severity, then what is unknown, waived, noted or passed.

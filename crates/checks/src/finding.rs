@@ -366,6 +366,8 @@ pub struct Finding {
     pub remedy: Option<&'static str>,
     /// The waiver that silences it.
     pub waiver: Option<Waiver>,
+    /// Whether it is unknown only because it cannot be seen from here, or not yet. Then it decides no verdict.
+    pub is_out_of_sight: bool,
 }
 
 /// Begins the summary of a finding that is unknown.

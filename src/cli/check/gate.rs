@@ -76,9 +76,9 @@ pub(super) fn check_options(args: &CheckArgs) -> Result<(), Failure> {
 pub(in crate::cli) fn find_exit_code(report: &CheckReport, is_plugin: bool) -> u8 {
     let failing = report.clusters.iter().filter(|cluster| match cluster.find_fail_on() {
         fail_on if is_plugin => fail_on != FailOn::Never,
-        fail_on => fail_on.is_reached_by(cluster.worst),
+        fail_on => fail_on.is_reached_by(cluster.outcome),
     });
-    match failing.map(|cluster| cluster.worst).max() {
+    match failing.map(|cluster| cluster.outcome).max() {
         None | Some(ClusterVerdict::Ok) => 0,
         Some(ClusterVerdict::Warning) => 1,
         Some(ClusterVerdict::Critical) => 2,

@@ -193,6 +193,6 @@ fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, page: &
         text += " (-v shows tables and timeline)";
     }
     writeln!(page);
-    page.paragraph(&cluster.verdicts.describe());
+    page.paragraph(&cluster.describe_verdicts());
     page.hanging(&cluster.verdict.to_uppercase(), super::layout::choose_color(cluster.worst), &text);
 }

@@ -1,6 +1,6 @@
 //! Shared code of the Consul checks.
 
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member, Reason};
 use crate::finding::{Severity, Tally};
 use crate::quorum;
 
@@ -23,7 +23,7 @@ pub(super) fn judge_leader_metrics<'a>(
         }
     });
     if leaders == 0 {
-        tally.add_gap(format!("{what}: only a leader reports that, and none was reached"), Severity::Warning);
+        tally.add_gap(format!("{what}: {}", Reason::LeaderNotReached), Severity::Warning);
     }
     tally
 }

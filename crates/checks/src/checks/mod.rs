@@ -20,6 +20,7 @@ mod hazards;
 mod longer_windows;
 mod membership;
 mod moved_voters;
+mod out_of_sight;
 mod pods;
 mod quorum;
 mod remedies_without_quorum;
@@ -148,6 +149,7 @@ pub fn evaluate_checks(
     way_out::fit_remedies(&mut findings, facts);
     pods::remedies::fit_remedies(&mut findings, &facts.common);
     let quorum = assess_quorum(&facts.common);
+    out_of_sight::mark_findings(&mut findings, &facts.common, &quorum, selection);
     // A cluster is also at risk if it is too small beside unlisted servers: then there is no voter to bring back first.
     if quorum.state.is_serving() && quorum.serving == quorum.voters {
         return findings;
@@ -269,6 +271,7 @@ fn passed_finding(check: &'static Check, evidence: Vec<(&'static str, Value)>, f
         evidence,
         remedy: None,
         waiver: None,
+        is_out_of_sight: false,
     }
 }
 
@@ -310,6 +313,7 @@ fn finding_from_problem(
         evidence: problem.values,
         remedy: problem.remedy,
         waiver,
+        is_out_of_sight: false,
     }
 }
 
@@ -324,6 +328,7 @@ fn finding_from_gap(check: &'static Check, gap: Gap) -> Finding {
         evidence: Vec::new(),
         remedy: None,
         waiver: None,
+        is_out_of_sight: false,
     }
 }
 
@@ -363,12 +368,10 @@ impl ClusterVerdict {
 
 /// Judges a list of findings. An unknown result counts only if it could hide a problem that is at least
 /// `fail_on` and worse than the findings: otherwise it would not change the verdict. If every result is unknown,
-/// or there is none, so is the verdict.
+/// or there is none, so is the verdict. What is out of sight does not count.
 pub fn cluster_verdict(findings: &[Finding], fail_on: Severity) -> ClusterVerdict {
-    combine_results(
-        &findings.iter().map(|finding| (finding.status, finding.severity)).collect::<Vec<_>>(),
-        fail_on,
-    )
+    let counted = findings.iter().filter(|finding| !finding.is_out_of_sight);
+    combine_results(&counted.map(|finding| (finding.status, finding.severity)).collect::<Vec<_>>(), fail_on)
 }
 
 /// The same for the status and the severity of each finding.

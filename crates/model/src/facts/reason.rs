@@ -31,6 +31,16 @@ pub enum Reason {
     RefusesRequests,
     /// ZooKeeper refuses a four-letter command.
     NotWhitelisted,
+    /// Only ZooKeeper's usual port was tried.
+    NoAdminServer,
+    /// etcd serves its metrics at another port.
+    NoHttpPages,
+    /// Only one of the servers behind an address was meant.
+    SharedEndpoint,
+    LeaderNotReached,
+    /// Consul and Vault publish metrics for intervals of 10 s. It has just started, or its role has changed.
+    NoWholeInterval,
+    TooFewSamples,
     /// A file has changed during every attempt to read it.
     KeptChanging,
     /// The C library's words for `EACCES`.
@@ -55,6 +65,12 @@ impl Reason {
             Reason::NoLeader => "no leader",
             Reason::RefusesRequests => "it refuses requests",
             Reason::NotWhitelisted => "is not in 4lw.commands.whitelist",
+            Reason::NoAdminServer => "no AdminServer answers",
+            Reason::NoHttpPages => "the client port serves no HTTP pages",
+            Reason::SharedEndpoint => super::FROM_SHARED_ENDPOINT,
+            Reason::LeaderNotReached => "only a leader reports that, and none was reached",
+            Reason::NoWholeInterval => "one interval of its metrics (10 s)",
+            Reason::TooFewSamples => "at least 100 samples are needed for a result",
             Reason::KeptChanging => "a server went on writing to it during each of 5 attempts",
             Reason::FileAccessDenied => "Permission denied",
         }

@@ -1,5 +1,5 @@
 use crate::address::Address;
-use crate::facts::{CommonFacts, Endpoint, Member, ZookeeperFacts};
+use crate::facts::{CommonFacts, Endpoint, FROM_SHARED_ENDPOINT, Member, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 
 pub(super) const CHECK: Check = Check {
@@ -49,6 +49,10 @@ fn judge(facts: &CommonFacts, is_advertised: impl Fn(&str) -> bool) -> Outcome {
         |member, tally| {
             for url in member.client_urls.iter().filter(|url| is_advertised(url)) {
                 judged += 1;
+                if is_hidden_by_balancer(facts, member, url) {
+                    tally.add_gap(format!("where {url} leads: {FROM_SHARED_ENDPOINT}"), Severity::Warning);
+                    continue;
+                }
                 let problem = check_url(facts, member, url);
                 tally.add_problems(problem.map(|problem| problem.with_value("url", url.as_str())));
             }
@@ -66,6 +70,15 @@ fn judge(facts: &CommonFacts, is_advertised: impl Fn(&str) -> bool) -> Outcome {
 fn is_in_member_list(zookeeper: &ZookeeperFacts, url: &str) -> bool {
     let lists = zookeeper.members.iter().filter_map(|member| member.config.known());
     lists.flat_map(|list| list.servers.values()).any(|server| server.client.as_deref() == Some(url))
+}
+
+/// Only the balancer may be open to this machine.
+fn is_hidden_by_balancer(facts: &CommonFacts, member: &Member, url: &str) -> bool {
+    let mut own = facts.endpoints.iter().filter(|endpoint| endpoint.url == url);
+    member.reachable
+        && member.endpoint.as_ref().is_some_and(|used| facts.is_shared_endpoint(used))
+        && own
+            .any(|endpoint| endpoint.reach.trouble().is_some_and(|trouble| trouble.kind.means_out_of_reach()))
 }
 
 fn check_url(facts: &CommonFacts, member: &Member, url: &str) -> Option<Problem> {

@@ -93,7 +93,7 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
         let lease =
             native.settings.known().and_then(|settings| settings.lease_ms).filter(|lease| *lease > 0.0);
         let (Some(contact), Some(lease)) = (contact, lease) else {
-            let missing = "the leader has not led for a full metrics interval (10 s)";
+            let missing = format!("the leader has not led for {}", crate::facts::Reason::NoWholeInterval);
             return tally.add_gap(format!("{what}: {missing}"), Severity::Warning);
         };
         if contact.max / lease * 100.0 > policy.value(&CONTACT_WARN) {

@@ -34,7 +34,7 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
         }
         Some(leases) => tally.add_evidence("leases", *leases as u64),
         None => tally.add_gap(
-            "its leases: it has not been active for one interval of its metrics (10 s)",
+            format!("its leases: it has not been active for {}", crate::facts::Reason::NoWholeInterval),
             Severity::Warning,
         ),
     })

@@ -123,7 +123,7 @@ impl FileFacts {
 }
 
 /// The reason why member facts are unknown when a file is judged.
-const NO_CLUSTER_REASON: &str = "this check used a file, not a running cluster";
+pub const NO_CLUSTER_REASON: &str = "this check used a file, not a running cluster";
 
 impl Facts {
     pub fn is_keeper(&self) -> bool {

@@ -1,0 +1,75 @@
+//! Tells what cannot be seen from this machine, or not yet, from what should have answered. A cause that is not named here decides.
+
+use super::Selection;
+use crate::facts::{CommonFacts, Listener, Member, Reason, TroubleKind};
+use crate::finding::{Family, Finding, Status};
+use crate::quorum::Quorum;
+
+/// How a cluster was set up, or how young a server is. No fault gives these.
+const REASONS: [Reason; 9] = [
+    Reason::SharedEndpoint,
+    Reason::LeaderNotReached,
+    Reason::NotWhitelisted,
+    Reason::NoAdminServer,
+    Reason::NoHttpPages,
+    Reason::NoWholeInterval,
+    Reason::TooFewSamples,
+    Reason::NeedsDeep,
+    Reason::KeyringNotAsked,
+];
+
+/// How checks say that they had nobody to ask.
+const NOBODY: [&str; 5] = ["no member ", "no server ", "no voter ", "no address ", "the leader is unknown"];
+
+/// What a firewall does to a connection.
+const CLOSED: [TroubleKind; 4] = [
+    TroubleKind::ConnectTimeout,
+    TroubleKind::HostUnreachable,
+    TroubleKind::ConnectionRefused,
+    TroubleKind::DnsFailure,
+];
+
+/// Without the quorum and its margin, too little is known for anything to be left out. A check that the user names always decides.
+pub(super) fn mark_findings(
+    findings: &mut [Finding],
+    facts: &CommonFacts,
+    quorum: &Quorum,
+    selection: &Selection,
+) {
+    if !quorum.state.is_serving() || quorum.failures_until_stuck.is_none() {
+        return;
+    }
+    for finding in findings.iter_mut().filter(|finding| finding.status == Status::Unknown) {
+        finding.is_out_of_sight = !selection.names(finding.check) && is_out_of_sight(finding, facts);
+    }
+}
+
+fn is_out_of_sight(finding: &Finding, facts: &CommonFacts) -> bool {
+    let text = finding.summary.as_str();
+    let is_its_own = |member: &&Member| finding.member.as_ref().is_none_or(|label| *label == member.label());
+    let members = || facts.members.iter().filter(is_its_own);
+    let names_closed_port =
+        |listener: &Listener| find_closed_port(listener, facts).is_some_and(|why| text.contains(why));
+    REASONS.iter().any(|reason| reason.is_in(text))
+        || is_relayed(facts) && NOBODY.iter().any(|words| text.contains(words))
+        || finding.member.is_some() && members().any(|member| member.is_vouched_for)
+        || finding.check.family == Family::Transport
+            && members()
+                .filter(|member| member.reachable)
+                .flat_map(|member| &member.listeners)
+                .any(names_closed_port)
+}
+
+/// Whether all answers have come through a balancer or an agent.
+fn is_relayed(facts: &CommonFacts) -> bool {
+    facts
+        .reachable_members()
+        .all(|member| member.endpoint.as_ref().is_some_and(|url| facts.is_shared_endpoint(url)))
+}
+
+/// The reason, for another port than one that has answered.
+fn find_closed_port<'a>(listener: &'a Listener, facts: &CommonFacts) -> Option<&'a str> {
+    let mut answered = facts.endpoints.iter().filter(|endpoint| endpoint.reach.is_answered());
+    let why = listener.chain.reason().filter(|why| CLOSED.iter().any(|kind| why.contains(kind.name())))?;
+    (!answered.any(|endpoint| endpoint.url.ends_with(&listener.address))).then_some(why)
+}
