@@ -14,6 +14,9 @@ pub struct ZookeeperFacts {
     /// Whether a server is ClickHouse Keeper, which speaks ZooKeeper's protocol to clients and has nothing else in common with it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_keeper: bool,
+    /// The leader's `synced_followers`, if it was asked through a balancer because not all servers were seen there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub relayed_followers: Option<usize>,
     /// How many addresses the user gave: more than one means that an ensemble is expected.
     pub addresses_given: usize,
     /// Whether the root's ACL gives everybody every right.

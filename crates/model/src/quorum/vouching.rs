@@ -153,8 +153,11 @@ fn ask_zookeeper(
         return Some(true);
     }
     // The leader only counts its followers, so it speaks for all that may run, or for none.
-    let leader = common.find_member(leader?).filter(|leader| leader.role == Role::Leader && member.voter)?;
-    let synced =
-        zookeeper.members.iter().find(|native| native.id == leader.id)?.metric("synced_followers")?;
-    Some(synced as usize + 1 == may_run().count())
+    let ask_leader = || {
+        let leader = common.find_member(leader?).filter(|leader| leader.role == Role::Leader)?;
+        Some(zookeeper.members.iter().find(|native| native.id == leader.id)?.metric("synced_followers")?
+            as usize)
+    };
+    let synced = ask_leader().or(zookeeper.relayed_followers).filter(|_| member.voter)?;
+    Some(synced + 1 == may_run().count())
 }

@@ -75,6 +75,11 @@ pub trait Backend: Send {
     /// Whether the credentials have the rights that a recovery needs. It only reads, and needs a quorum.
     async fn check_recovery_login(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble>;
 
+    /// When its token expires. `None` if it never does, or if that cannot be read.
+    async fn fetch_token_expiry(&self, _endpoint: &str, _: Deadline) -> Option<jiff::Timestamp> {
+        None
+    }
+
     /// Reads the state of the cluster within `options.timeout`, and never writes to it. What cannot be read is in the facts as
     /// unknown, with the reason.
     async fn observe(&self, options: &ObserveOptions) -> Facts;

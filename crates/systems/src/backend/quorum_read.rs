@@ -1,8 +1,10 @@
-//! How long a read that needs a quorum is awaited.
+//! How long a read that needs a quorum is awaited, and when it is repeated.
 
+use super::ObserveOptions;
 use crate::diagnostic;
-use crate::facts::{Observed, QuorumRead, Reason};
+use crate::facts::{Facts, Observed, QuorumRead, Reason};
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::time::Duration;
 
 /// How soon a refused quorum read is tried again.
@@ -10,6 +12,52 @@ pub(crate) const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// How much longer a quorum read may take once it is clear that too few voters answer.
 const NO_QUORUM_GRACE: Duration = Duration::from_millis(250);
+
+/// Two thirds of the default limit of `linearizable-read`.
+const REPEAT_ABOVE_MS: f64 = 100.0;
+
+/// The first of them may have to open a connection.
+const MOST_REPEATS: usize = 3;
+
+/// Beyond the deadline, which a port that drops packets may have used up.
+const LEAST_TIME_TO_REPEAT: Duration = Duration::from_millis(600);
+
+/// The first read of a member competes with all other requests of a check, and with their handshakes. So a slow one is repeated
+/// when they have ended, and the fastest counts. `read` asks an endpoint, and returns the milliseconds if it was served.
+pub(crate) async fn repeat_slow_reads(
+    mut facts: Facts,
+    options: &ObserveOptions,
+    read: impl AsyncFn(&str, Deadline) -> Option<f64>,
+) -> Facts {
+    if !options.for_checks {
+        return facts;
+    }
+    let left = options.timeout.saturating_sub(Duration::from_secs_f64(facts.duration_ms / 1000.0));
+    let deadline = Deadline::after(left.max(LEAST_TIME_TO_REPEAT));
+    let repeats = facts.common.members.iter_mut().map(async |member| {
+        let (Some(endpoint), Observed::Known(QuorumRead::Served { ms })) =
+            (&member.endpoint, &mut member.quorum_read)
+        else {
+            return;
+        };
+        for _ in 0..MOST_REPEATS {
+            if *ms <= REPEAT_ABOVE_MS {
+                break;
+            }
+            let Some(again) = read(endpoint, deadline).await else { break };
+            *ms = ms.min(again);
+        }
+    });
+    join_all(repeats).await;
+    facts.duration_ms += deadline.elapsed_ms();
+    facts
+}
+
+/// The milliseconds of a read that succeeds.
+pub(crate) async fn time_read<T, E>(read: impl Future<Output = Result<T, E>>) -> Option<f64> {
+    let began = Deadline::after(Duration::ZERO);
+    read.await.ok().map(|_| began.elapsed_ms())
+}
 
 /// For an error that does not speak of the quorum, such as that of a rate limit. It proves neither a quorum nor its loss.
 pub(crate) fn record_other_refusal(words: &str) -> Observed<QuorumRead> {

@@ -6,6 +6,9 @@ use crate::facts::{CommonFacts, EtcdFacts, Member, Observed, SyncLatency, Window
 use crate::finding::{Outcome, Problem, Severity, Tally, Value, each_member, fill_template};
 use crate::policy::{Policy, Threshold};
 
+/// So many samples above 100 ms decide before there are a hundred. A server that starts can have one or two.
+const ENOUGH_VERY_SLOW: f64 = 10.0;
+
 /// What is judged and by which limits.
 pub(super) struct LatencyLimits {
     /// What one sample is called, in the plural: `fsyncs`.
@@ -23,7 +26,7 @@ pub(super) fn judge_percentile(
     common: &CommonFacts,
     policy: &Policy,
 ) -> Outcome {
-    let tally = each_member(etcd.responding_members(common), Severity::Critical, |(member, _), tally| {
+    let mut tally = each_member(etcd.responding_members(common), Severity::Critical, |(member, _), tally| {
         let latency = common.find_member(&member.id).map(limits.pick);
         match (&member.metrics, latency) {
             (_, Some(Observed::Known(latency))) => {
@@ -37,6 +40,14 @@ pub(super) fn judge_percentile(
             (Observed::Unknown(why), _) => tally.add_gap(format!("its metrics: {why}"), Severity::Critical),
         }
     });
+    // A balancer has fetched their metrics.
+    let hidden = common.members.iter().filter(|member| !member.reachable);
+    tally.judge_each(
+        hidden.filter_map(|member| Some((member, (limits.pick)(member).known()?))),
+        |(member, latency), tally| {
+            judge_member(limits, latency, member.label(), policy, tally);
+        },
+    );
     tally.into_outcome()
 }
 
@@ -56,6 +67,12 @@ fn judge_member(
     }
     // The slowest of a few samples proves nothing about the rest, in either direction.
     let few = latency.slowest_only;
+    let very_slow = (latency.over_100ms * latency.samples as f64).round();
+    if few && very_slow >= ENOUGH_VERY_SLOW && warn < 100.0 {
+        let message = "{slow} of its {samples} {what} {window} took more than 100 ms (limit {limit})";
+        let problem = Problem::new(Severity::Warning, message).with_value("slow", very_slow as u64);
+        return tally.add_problem(problem.with_values(latency_values(limits, latency, warn)));
+    }
     let severity = match latency.p99_ms.unwrap_or(latency.p99_low_ms) {
         low if few || low < warn => None,
         low if low >= critical => Some(Severity::Critical),

@@ -77,6 +77,7 @@ pub fn zookeeper_ensemble(n: usize) -> TestFacts {
             members,
         },
         native: NativeFacts::Zookeeper(ZookeeperFacts {
+            relayed_followers: None,
             remembered: None,
             is_keeper: false,
             members: ids.iter().map(|id| zookeeper_member(id, &config)).collect(),

@@ -94,8 +94,15 @@ impl Backend for Consul {
         self.require_management_token(endpoint, deadline).await
     }
 
+    async fn fetch_token_expiry(&self, endpoint: &str, deadline: Deadline) -> Option<jiff::Timestamp> {
+        let server = connect::ServerConnection::open(self, endpoint).ok()?;
+        let token: serde_json::Value = server.api().get_json("acl/token/self", deadline).await.ok()?;
+        token["ExpirationTime"].as_str()?.parse().ok()
+    }
+
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        discover::observe_cluster(self, options).await
+        let facts = discover::observe_cluster(self, options).await;
+        query::repeat_slow_reads(self, facts, options).await
     }
 
     fn keep_state(&mut self, memory: Arc<RunMemory>) {

@@ -9,7 +9,7 @@ use super::shared_address::find_servers_behind;
 use super::shared_queries::SharedQueries;
 use super::{Consul, client_agent, gossip_keys, metrics, zones};
 use crate::backend::hashicorp::recognise_other_product;
-use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
+use crate::backend::quorum_read::{self, RETRY_AFTER, await_quorum_read, record_other_refusal};
 use crate::backend::{ObserveOptions, clock};
 use crate::diagnostic;
 use crate::facts::*;
@@ -330,23 +330,31 @@ async fn query_quorum(
 
 pub(super) fn explain_missing_metrics(trouble: &Trouble) -> String {
     if trouble.detail.contains("no data") {
-        NO_INTERVAL_YET.to_owned()
+        format!("the server is younger than {}", Reason::NoWholeInterval)
     } else if trouble.detail.contains(NAN_ERROR) {
-        NAN_EXPLANATION.to_owned()
+        // Autopilot's gauges become NaN when a server starts or stops leading, and stay in that interval. The first interval after
+        // a start is served until the second one is complete.
+        format!(
+            "Consul answers 500 (NaN) until it has kept its role for {}: try again in 20 s",
+            Reason::NoWholeInterval
+        )
     } else {
         trouble.to_string()
     }
 }
 
-const NO_INTERVAL_YET: &str = "the server is younger than one interval of its metrics (10 s)";
-
 /// The error of 1.13 and 1.14 for metrics that Go cannot write as JSON.
 const NAN_ERROR: &str = "unsupported value: NaN";
 
-/// Autopilot's gauges become NaN when a server starts or stops leading, and stay in that interval. The first interval after a
-/// start is served until the second one is complete.
-const NAN_EXPLANATION: &str = "Consul answers 500 (NaN), because the server started or stopped leading in this interval: try again \
-                               in 20 s";
+pub(super) async fn repeat_slow_reads(consul: &Consul, facts: Facts, options: &ObserveOptions) -> Facts {
+    let http = std::cell::LazyCell::new(|| consul.connection.open_http().ok());
+    let read = async |endpoint: &str, deadline| {
+        let address = super::parse_address(endpoint).ok()?;
+        let api = ServerApi::new(http.as_ref()?, &address, &consul.connection.credentials);
+        quorum_read::time_read(api.get_ok(QUORUM_READ, deadline)).await
+    };
+    quorum_read::repeat_slow_reads(facts, options, read).await
+}
 
 /// Reads until a quorum answers. A server may serve a read soon after it refused one during an election.
 async fn retry_quorum_read(api: ServerApi<'_>, began: Deadline, deadline: Deadline) -> Observed<QuorumRead> {
@@ -360,6 +368,9 @@ async fn retry_quorum_read(api: ServerApi<'_>, began: Deadline, deadline: Deadli
             Observed::Known(QuorumRead::Failed { why, after_ms: began.elapsed_ms(), refused })
         };
         match trouble.kind {
+            TroubleKind::ServerError if trouble.detail.to_lowercase().contains("rate limit") => {
+                return record_other_refusal(&trouble.detail);
+            }
             TroubleKind::ServerError => {
                 let refused = attempt.elapsed_ms() >= LEADER_HOLD_MS;
                 diagnostic::pause(RETRY_AFTER.min(deadline.remaining())).await;

@@ -81,7 +81,7 @@ pub(super) async fn observe_cluster(etcd: &Etcd, options: &ObserveOptions) -> Fa
         let deadline = deadline.extended_by(options.window.unwrap_or_default());
         heard_peers::add_heard_peers(&mut responses, http, options, deadline).await;
         responses.serves_unseen =
-            heard_peers::ask_unseen_members(etcd, &responses, http, options, deadline).await;
+            heard_peers::ask_unseen_members(etcd, &mut responses, http, options, deadline).await;
     }
     merge::merge_facts(etcd, options, responses, last, deadline.elapsed_ms())
 }

@@ -19,23 +19,31 @@ const READINGS: u32 = 4;
 /// Beyond the deadline, which a silent member may have used up.
 const EXTRA_TIME: Duration = Duration::from_secs(1);
 
-/// With so many for each member, a balancer that chooses at random misses one of three in 2 of 100 runs.
-const PAGES_PER_MEMBER: usize = 4;
-const MOST_PAGES: usize = 28;
+/// In each round. After all rounds, a balancer that chooses at random has missed one of three members in 1 of 5,000 runs.
+const PAGES_PER_MEMBER: usize = 2;
+const ROUNDS: usize = 4;
+const MOST_PAGES: usize = 14;
 
-/// By id, whether the members that gave no status have a leader. Those that cannot be asked are left out.
+/// By id, whether the members that gave no status have a leader. Those of which nothing is known are left out.
 pub(super) async fn ask_unseen_members(
     etcd: &Etcd,
-    responses: &Responses,
+    responses: &mut Responses,
     http: &HttpClient,
     options: &ObserveOptions,
     deadline: Deadline,
 ) -> BTreeMap<String, bool> {
-    let (mut answers, behind_balancer) = tokio::join!(
+    let (mut answers, behind) = tokio::join!(
         read_at_peer_ports(responses, http, deadline),
-        list_members_behind_balancer(etcd, responses, options, deadline),
+        read_through_balancer(etcd, responses, options, deadline),
     );
-    answers.extend(behind_balancer.into_iter().map(|id| (id, true)));
+    if let Some((url, pages, serving)) = behind {
+        answers.extend(serving);
+        responses
+            .details
+            .iter_mut()
+            .filter(|details| details.url == url)
+            .for_each(|details| details.behind = pages.clone());
+    }
     answers
 }
 
@@ -63,34 +71,59 @@ async fn read_at_peer_ports(
     join_all(reads).await.into_iter().flatten().collect()
 }
 
-/// Ids of the members that have a leader, by the pages that a balancer has fetched from them.
-async fn list_members_behind_balancer(
+/// The address that may be a balancer, the metrics that it has fetched by id, and whether each member serves.
+async fn read_through_balancer(
     etcd: &Etcd,
     responses: &Responses,
     options: &ObserveOptions,
     deadline: Deadline,
-) -> BTreeSet<String> {
+) -> Option<(String, BTreeMap<String, EtcdMetrics>, BTreeMap<String, bool>)> {
     let answered: BTreeSet<&String> =
         responses.statuses.iter().filter_map(|status| shared_address::member_id(status)).collect();
-    let balancer = responses.statuses.iter().find_map(|status| {
+    let (url, members, leader) = responses.statuses.iter().find_map(|status| {
         let members =
             status.members.as_ref().ok().filter(|members| members.keys().any(|id| !answered.contains(id)))?;
         let details = responses.details.iter().find(|details| details.url == status.address.url())?;
-        let own = shared_address::member_id(status)?;
-        shared_address::ids_in_answers(details)
-            .iter()
-            .any(|id| id != own)
-            .then_some((&details.url, members.len()))
-    });
-    let Some((url, members)) = balancer else { return BTreeSet::new() };
-    let deadline = deadline.extended_by(EXTRA_TIME).limited_to(EXTRA_TIME);
-    let pages = (0..MOST_PAGES.min(members * PAGES_PER_MEMBER)).map(|_| async {
-        // A client of its own has a connection of its own.
-        let http = HttpClient::for_one_observation(&etcd.connection.credentials).ok()?;
-        let page = http_pages::fetch_metrics(url, &http, options, deadline).await;
-        page.known().filter(|page| page.has_leader)?.member_id.clone()
-    });
-    join_all(pages).await.into_iter().flatten().collect()
+        let answer = status.answer.as_ref().ok()?;
+        let has_other_ids = shared_address::ids_in_answers(details).iter().any(|id| *id != answer.member_id);
+        // The first connections may all have reached one member.
+        let is_unlisted = etcd.connection.addresses.len() == 1
+            && etcd.connection.target.containers.is_none()
+            && members.values().all(|member| !status.is_listed_address(member));
+        (has_other_ids || is_unlisted).then_some((&details.url, members, answer.leader.as_ref()))
+    })?;
+    let deadline = deadline.extended_by(EXTRA_TIME).limited_to(deadline.remaining().max(EXTRA_TIME));
+    let (mut pages, mut serving) = (BTreeMap::<String, EtcdMetrics>::new(), BTreeMap::new());
+    for _ in 0..ROUNDS {
+        let round = (0..MOST_PAGES.min(members.len() * PAGES_PER_MEMBER)).map(|_| async {
+            // A client of its own has a connection of its own.
+            let http = HttpClient::for_one_observation(&etcd.connection.credentials).ok()?;
+            let page = http_pages::fetch_metrics(url, &http, options, deadline).await.known()?.clone();
+            Some((page.member_id.clone().filter(|id| members.contains_key(id))?, page))
+        });
+        pages.extend(join_all(round).await.into_iter().flatten());
+        serving = judge_by_pages(members.keys(), &pages, leader);
+        if serving.len() == members.len() {
+            break;
+        }
+    }
+    Some((url.clone(), pages, serving))
+}
+
+/// A member serves if its own page has a leader. It does not if the leader has no connection to it.
+fn judge_by_pages<'a>(
+    members: impl Iterator<Item = &'a String>,
+    pages: &BTreeMap<String, EtcdMetrics>,
+    leader: Option<&String>,
+) -> BTreeMap<String, bool> {
+    let peers = leader.and_then(|id| pages.get(id)).map(|page| &page.active_peers);
+    // A leader that cannot dial counts no peer as active.
+    let peers = peers.filter(|peers| peers.values().any(|streams| *streams > 0.0));
+    let judge = |id: &String| match pages.get(id) {
+        Some(page) => page.has_leader.then_some(true),
+        None => peers?.get(id).is_none_or(|streams| *streams == 0.0).then_some(false),
+    };
+    members.filter_map(|id| Some((id.clone(), judge(id)?))).collect()
 }
 
 /// Sets `heard_from` of the leader. A cluster whose members all answer costs no request.

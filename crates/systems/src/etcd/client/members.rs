@@ -56,8 +56,11 @@ impl MemberMerger<'_> {
         let details = answered.and_then(|status| self.details.get(&status.address.url()));
         // An election may have ended between the two answers.
         let latest = details.and_then(|details| details.status_again.known()).or(answer);
-        let latency = |select: window::SelectHistogram| {
-            details.map_or_else(Observed::default, |d| self.sync_latency(id, d, select))
+        let relayed = self.details.values().find_map(|details| details.behind.get(id));
+        let latency = |select: window::SelectHistogram| match (details, relayed) {
+            (Some(details), _) => self.sync_latency(id, details, select),
+            (None, Some(metrics)) => window::sync_latency(metrics, None, select),
+            (None, None) => Observed::default(),
         };
         // Up to 3.5.30 and 3.6.11, `member update` makes a learner a voter in the member list only.
         let is_learner = details.and_then(|details| details.metrics.known()?.is_learner) == Some(true);

@@ -115,7 +115,8 @@ impl Backend for Etcd {
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        discover::observe_cluster(self, options).await
+        let facts = discover::observe_cluster(self, options).await;
+        query::repeat_slow_reads(self, facts, options).await
     }
 
     fn keep_state(&mut self, memory: Arc<RunMemory>) {

@@ -2,13 +2,13 @@
 
 use super::connect::{self, await_response};
 use super::response::{MemberDetails, MemberStatus};
-use super::{Etcd, EtcdError, auth, http_pages, parse};
+use super::{Etcd, EtcdError, auth, http_pages, parse, parse_address};
 use crate::backend::ObserveOptions;
 use crate::backend::membership::ListedMembers;
-use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
+use crate::backend::quorum_read::{self, RETRY_AFTER, await_quorum_read, record_other_refusal};
 use crate::backend::refused_connection::retry_if_refused;
 use crate::diagnostic;
-use crate::facts::{EndpointOrigin, EtcdStatus, Observed, QuorumRead, Trouble, TroubleKind};
+use crate::facts::{EndpointOrigin, EtcdStatus, Facts, Observed, QuorumRead, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::credentials::is_withheld;
@@ -272,6 +272,19 @@ async fn read_then_fetch_status(
     (read, Observed::from_result(again))
 }
 
+pub(super) async fn repeat_slow_reads(etcd: &Etcd, facts: Facts, options: &ObserveOptions) -> Facts {
+    let read = async |endpoint: &str, deadline| {
+        let client = etcd.open_observer(&parse_address(endpoint).ok()?, deadline).await.ok()?;
+        // The connection is opened by the first request.
+        let _ = fetch_status(&client, deadline).await;
+        match retry_quorum_read(&client, deadline, deadline).await {
+            Observed::Known(QuorumRead::Served { ms }) => Some(ms),
+            _ => None,
+        }
+    };
+    quorum_read::repeat_slow_reads(facts, options, read).await
+}
+
 /// Reads until a quorum answers. A server may serve a read soon after it refused one during an election (`leader changed`,
 /// `no leader`).
 async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline) -> Observed<QuorumRead> {
@@ -303,8 +316,46 @@ async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline)
             _ => {}
         }
         let why = last_refusal.unwrap_or_default();
-        // A refusal during an election is not final.
-        let refused = !why.contains("leader changed") && !why.contains("no leader");
-        return failed(why, refused);
+        return judge_refusal(why, began.elapsed_ms());
+    }
+}
+
+/// By the words of api/v3rpc/rpctypes/error.go. Only the server's own timeout shows that it has waited for a quorum in vain.
+fn judge_refusal(why: String, after_ms: f64) -> Observed<QuorumRead> {
+    let has = |words: &[&str]| words.iter().any(|words| why.contains(words));
+    let refused = match () {
+        () if has(&[
+            "leader changed",
+            "no leader",
+            "server stopped",
+            "context deadline",
+            "context canceled",
+        ]) =>
+        {
+            false
+        }
+        () if has(&["request timed out", "not supported for learner"]) => true,
+        () => return record_other_refusal(&why),
+    };
+    Observed::Known(QuorumRead::Failed { why, after_ms, refused })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::Reason;
+
+    #[test]
+    fn only_a_timeout_of_the_server_speaks_against_the_quorum() {
+        let judge = |words: &str| judge_refusal(format!("etcdserver: {words}"), 1.0);
+        assert!(matches!(judge("request timed out").known(), Some(QuorumRead::Failed { refused: true, .. })));
+        assert!(matches!(judge("no leader").known(), Some(QuorumRead::Failed { refused: false, .. })));
+        for words in ["too many requests", "corrupt cluster", "an error of a later version"] {
+            let read = judge(words);
+            assert!(
+                read.reason().is_some_and(|why| Reason::RefusesRequests.is_in(why) && why.ends_with(words)),
+                "{read:?}"
+            );
+        }
     }
 }

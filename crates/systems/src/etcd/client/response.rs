@@ -61,6 +61,8 @@ pub(super) struct MemberDetails {
     pub(super) metrics_url: String,
     /// The first of two readings of the metrics, if `--window` asks for two.
     pub(super) earlier: Option<EtcdMetrics>,
+    /// By id: the metrics of the members behind this address, if it may be a balancer.
+    pub(super) behind: std::collections::BTreeMap<String, EtcdMetrics>,
     pub(super) vars: Observed<EtcdVars>,
     pub(super) clock: Observed<ClockOffset>,
 }

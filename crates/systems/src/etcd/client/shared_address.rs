@@ -45,12 +45,14 @@ impl SharedAddresses {
         self.0.get(address).into_iter().flatten().cloned().collect()
     }
 
-    /// The certificate at a shared address may be that of any member, or of a proxy. It stays if the member has no other
-    /// client listener.
+    /// The certificate at a shared address may be that of any member, or of a proxy. It stays unless the member has
+    /// another client listener that has answered.
     pub(super) fn drop_shared_listeners(&self, member: &mut Member) {
         let is_own =
             |listener: &Listener| self.0.keys().all(|address| address.authority() != listener.address);
-        if member.listeners.iter().any(|listener| listener.kind == ListenerKind::Client && is_own(listener)) {
+        let has_answered =
+            |listener: &&Listener| listener.kind == ListenerKind::Client && listener.chain.known().is_some();
+        if member.listeners.iter().filter(has_answered).any(is_own) {
             member.listeners.retain(is_own);
         }
     }
@@ -104,6 +106,7 @@ pub(super) fn ids_in_answers(details: &MemberDetails) -> BTreeSet<String> {
         .filter(|_| details.metrics_url == details.url);
     let ids = metrics.filter_map(|metrics| metrics.member_id.as_ref());
     let ids = ids.chain(details.vars.known().and_then(|vars| vars.member_id.as_ref()));
+    let ids = ids.chain(details.behind.keys());
     ids.chain(details.status_again.known().map(|status| &status.member_id)).cloned().collect()
 }
 
@@ -140,7 +143,8 @@ pub(super) fn drop_foreign_answers(statuses: &[Arc<MemberStatus>], details: &mut
         let is_foreign = |id: Option<&String>| !is_own_page(id, status, statuses);
         details.earlier.take_if(|earlier| is_foreign(earlier.member_id.as_ref()));
         if details.metrics.known().is_some_and(|metrics| is_foreign(metrics.member_id.as_ref())) {
-            details.metrics = Observed::unknown(FROM_SHARED_ENDPOINT);
+            let own = member_id(status).and_then(|id| details.behind.get(id)).cloned();
+            details.metrics = Observed::from_option(own, FROM_SHARED_ENDPOINT);
             details.versions = Observed::unknown(FROM_SHARED_ENDPOINT);
         }
         if details.vars.known().is_some_and(|vars| is_foreign(vars.member_id.as_ref())) {

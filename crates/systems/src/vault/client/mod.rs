@@ -74,8 +74,15 @@ impl Backend for Vault {
         self.require_rights(endpoint, &recovery::RECOVERY_RIGHTS, deadline).await
     }
 
+    async fn fetch_token_expiry(&self, endpoint: &str, deadline: Deadline) -> Option<jiff::Timestamp> {
+        const PATH: &str = "auth/token/lookup-self";
+        let answer = self.open_api(endpoint).ok()?.get(PATH, deadline).await.ok()?;
+        connect::parse_data::<serde_json::Value>(answer, PATH).ok()?["expire_time"].as_str()?.parse().ok()
+    }
+
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        discover::observe_cluster(self, options).await
+        let facts = discover::observe_cluster(self, options).await;
+        query::repeat_slow_reads(self, facts, options).await
     }
 
     fn keep_state(&mut self, memory: Arc<RunMemory>) {

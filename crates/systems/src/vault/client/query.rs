@@ -7,7 +7,7 @@ use crate::backend::connection::is_settled;
 use crate::backend::hashicorp::metrics::parse_metrics;
 use crate::backend::hashicorp::{parse_answer, parse_duration_ms, recognise_other_product};
 use crate::backend::membership::ListedMembers;
-use crate::backend::quorum_read::record_other_refusal;
+use crate::backend::quorum_read::{self, record_other_refusal};
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::*;
 use crate::port_probe::anonymous::{Socket, probe_socket};
@@ -50,7 +50,9 @@ pub(super) struct Details {
     pub(super) active_id: Option<String>,
     pub(super) read: Observed<QuorumRead>,
     /// Its words, if it has turned a request down for another reason than the quorum.
-    refusal: Option<String>,
+    pub(super) refusal: Option<String>,
+    /// Whether it is active, or reports that it hears from the active server.
+    is_connected: bool,
     /// Whether its log is behind that of the active server, and does not grow.
     pub(super) is_stalled: bool,
     /// Only one server is asked for it.
@@ -128,7 +130,7 @@ pub(super) async fn query_server(
         Err(trouble) => Err(connection.refine_trouble(trouble, &api.address, VAULT, deadline).await),
         Ok(health) => {
             details.clock = clock::measure_clock_offset(&health, options.now, sent, sent + ms);
-            read_status(&api, health, &mut details.refusal, deadline).await
+            read_status(&api, health, &mut details, deadline).await
         }
     };
     if let Ok(server) = &mut server {
@@ -208,11 +210,11 @@ fn explain_no_queries(vault: &Vault, api: &ServerApi, server: &VaultServer) -> O
 }
 
 /// The status of `health` is one of seven, and its page says the same. A rate limit spares that page but not the one of the leader:
-/// `refusal` then gets the server's words.
+/// `details` then gets the server's words.
 pub(super) async fn read_status(
     api: &ServerApi,
     health: HttpResponse,
-    refusal: &mut Option<String>,
+    details: &mut Details,
     deadline: Deadline,
 ) -> Result<VaultServer, Trouble> {
     let health: HealthPage = match parse_answer(&health.body, "/v1/sys/health", "Vault") {
@@ -237,10 +239,11 @@ pub(super) async fn read_status(
         HealthPage { standby: true, .. } => VaultState::Standby,
         HealthPage { .. } => VaultState::Active,
     };
+    details.is_connected = state == VaultState::Active || health.ha_connection_healthy == Some(true);
     let page: LeaderPage = if state.is_unsealed() {
         match api.read_open("sys/leader", deadline).await {
             Err(trouble) if is_other_refusal(&trouble) => {
-                *refusal = Some(trouble.detail);
+                details.refusal = Some(trouble.detail);
                 LeaderPage::default()
             }
             page => page?,
@@ -282,6 +285,18 @@ async fn query_with_token(
     // A standby waits for an active server that hangs. The rest of the time is for the addresses that are found later.
     let configuration = read_configuration(api, deadline.limited_to(deadline.remaining().mul_f64(0.7))).await;
     let ms = deadline.elapsed_ms() - began;
+    // A standby of OpenBao reads its own copy. Autopilot runs only on an active server.
+    let configuration = match configuration {
+        Ok(_)
+            if !details.is_connected
+                && let Err(trouble) = read_health(api, now, deadline).await
+                && trouble.kind == TroubleKind::ServerError
+                && !is_other_refusal(&trouble) =>
+        {
+            Err(trouble)
+        }
+        read => read,
+    };
     details.read = match &configuration {
         Ok(_) => Observed::Known(QuorumRead::Served { ms }),
         Err(trouble) if is_token_refusal(trouble) => Observed::unknown(trouble.to_string()),
@@ -314,6 +329,18 @@ async fn query_with_token(
         let autopilot = details.observe(AUTOPILOT_CONFIGURATION, read_autopilot(api, deadline).await);
         details.cluster = Some(ClusterView { api_addresses, health, autopilot });
     }
+}
+
+pub(super) async fn repeat_slow_reads(vault: &Vault, facts: Facts, options: &ObserveOptions) -> Facts {
+    let http = std::cell::LazyCell::new(|| vault.connection.open_http().ok());
+    let read = async |endpoint: &str, deadline| {
+        let api = vault.build_api(http.clone()?, super::parse_address(endpoint).ok()?);
+        match api.tokens.is_empty() {
+            true => quorum_read::time_read(api.get_open("sys/health", deadline)).await,
+            false => quorum_read::time_read(read_configuration(&api, deadline)).await,
+        }
+    };
+    quorum_read::repeat_slow_reads(facts, options, read).await
 }
 
 pub(super) async fn fetch_metrics(api: &ServerApi, deadline: Deadline) -> Result<Vec<u8>, Trouble> {

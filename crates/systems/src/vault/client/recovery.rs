@@ -3,7 +3,7 @@
 use super::Vault;
 use super::connect::parse_data;
 use super::keys::PROBE_PATH;
-use super::query::{CONFIGURATION, read_status};
+use super::query::{CONFIGURATION, Details, read_status};
 use super::snapshots::SNAPSHOT;
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind, VaultServer};
@@ -29,11 +29,11 @@ impl Vault {
     /// What a server tells without a token.
     pub async fn fetch_status(&self, endpoint: &str, deadline: Deadline) -> Result<VaultServer, Trouble> {
         let api = self.open_api(endpoint)?;
-        let mut refusal = None;
+        let mut details = Details::default();
         let health = api.get_open("sys/health", deadline).await?;
-        let server = read_status(&api, health, &mut refusal, deadline).await?;
+        let server = read_status(&api, health, &mut details, deadline).await?;
         // A run decides by the leader and the position of the log.
-        refusal.map_or(Ok(server), |words| Err(Trouble::new(TroubleKind::ServerError, words)))
+        details.refusal.map_or(Ok(server), |words| Err(Trouble::new(TroubleKind::ServerError, words)))
     }
 
     /// The server then waits to be unsealed. It gets the CA of the target, but not our client certificate and its key: a cluster that

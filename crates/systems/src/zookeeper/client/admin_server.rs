@@ -36,8 +36,9 @@ impl AdminAddress {
         }
         let why = why.split(": ").next().unwrap_or(why);
         format!(
-            "no AdminServer answers on port {DEFAULT_ADMIN_PORT} ({why}): set admin.enableServer=true, or, if it listens elsewhere, \
-             admin = \"http://HOST:PORT\" of the member in the config file"
+            "{} on port {DEFAULT_ADMIN_PORT} ({why}): set admin.enableServer=true, or, if it listens elsewhere, \
+             admin = \"http://HOST:PORT\" of the member in the config file",
+            crate::facts::Reason::NoAdminServer
         )
     }
 }
@@ -69,7 +70,7 @@ pub(super) struct AdminResponse {
 
 const DEFAULT_METRICS_PORT: u16 = 7000;
 
-/// Longest wait for the first page: a check must not wait for its whole deadline where a firewall drops packets.
+/// The wait for the first page, or a quarter of a longer timeout: a check must not wait for its whole deadline where a firewall drops packets.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) async fn query_admin(
@@ -193,7 +194,7 @@ async fn query_configuration(
     // A declared page is worth waiting for; the other pages take the rest of the time.
     let limited = match page.declared {
         true => deadline.limited_to(deadline.remaining().mul_f64(0.8)),
-        false => http.limit_probe(deadline, PROBE_TIMEOUT),
+        false => http.limit_probe(deadline, PROBE_TIMEOUT.max(options.timeout / 4)),
     };
     let answer = http.get(&url, limited).await.map_err(|trouble| trouble.to_string())?;
     let clock = clock::measure_clock_offset(&answer, options.now, sent, deadline.elapsed_ms());

@@ -5,8 +5,9 @@ use super::login::Login;
 use super::relay::Relay;
 use super::{Zookeeper, login, parse};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
+use crate::backend::{ObserveOptions, quorum_read};
 use crate::diagnostic::Activity;
-use crate::facts::{Observed, QuorumRead, Trouble, TroubleKind, ZookeeperConfig};
+use crate::facts::{Facts, Observed, QuorumRead, Trouble, TroubleKind, ZookeeperConfig};
 use crate::target::Auth;
 use crate::transport::address::Address;
 use crate::transport::{Credentials, Deadline};
@@ -211,6 +212,25 @@ impl Session {
                 .map_err(|error| self.relay.refusal().unwrap_or_else(|| classify_session_error(&error))),
         }
     }
+}
+
+pub(super) async fn repeat_slow_sessions(
+    zookeeper: &Zookeeper,
+    facts: Facts,
+    options: &ObserveOptions,
+) -> Facts {
+    let read = async |endpoint: &str, deadline| match query_session(
+        zookeeper,
+        &zookeeper.member_address(endpoint).ok()?,
+        deadline,
+    )
+    .await
+    .read
+    {
+        Observed::Known(QuorumRead::Served { ms }) => Some(ms),
+        _ => None,
+    };
+    quorum_read::repeat_slow_reads(facts, options, read).await
 }
 
 /// The library does not report why a server ended the connection.

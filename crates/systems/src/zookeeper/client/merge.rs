@@ -60,6 +60,7 @@ pub(super) fn merge_facts(
                     | ServingState::Serving(ZookeeperSrvr { is_keeper: true, .. }))
             )
         }),
+        relayed_followers: servers.iter().find_map(|server| server.relayed_followers),
         // A server that was given by two names is one.
         addresses_given: zookeeper.connection.addresses.len().saturating_sub(members.aliases.len()),
         root_open: first_known(|session| &session.root_open),

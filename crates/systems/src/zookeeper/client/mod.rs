@@ -112,7 +112,8 @@ impl Backend for Zookeeper {
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        discover::observe_cluster(self, options).await
+        let facts = discover::observe_cluster(self, options).await;
+        connect::repeat_slow_sessions(self, facts, options).await
     }
 
     fn keep_state(&mut self, memory: Arc<RunMemory>) {

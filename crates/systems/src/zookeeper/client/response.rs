@@ -44,6 +44,8 @@ pub(super) struct ServerResponse {
     pub(super) digest_matches_again: bool,
     /// Ids of the servers that opened a session there, if the address leads to several.
     pub(super) shared_by: Vec<String>,
+    /// The synced followers of the leader behind such an address.
+    pub(super) relayed_followers: Option<usize>,
 }
 
 impl ServerResponse {
@@ -69,6 +71,7 @@ impl ServerResponse {
             listeners: Vec::new(),
             digest_matches_again: false,
             shared_by: Vec::new(),
+            relayed_followers: None,
         }
     }
 

@@ -2,9 +2,11 @@
 //! server. Only a session says which server has answered: by the first byte of its id.
 
 use super::Zookeeper;
+use super::client_port::ask_word;
 use super::connect::open_and_close_session;
 use super::identity::{ResolvedHosts, has_session_byte, listed_at_address, session_byte};
-use super::query::query_srvr;
+use super::parse::parse_mntr;
+use super::query::{query_srvr, to_word_text};
 use super::response::{ServerResponse, ServingState};
 use crate::facts::{EndpointOrigin, FROM_SHARED_ENDPOINT, Observed};
 use crate::transport::Deadline;
@@ -61,7 +63,13 @@ pub(super) async fn keep_proven_answers(
         return response;
     }
     let ServerResponse { address, origin, ms, session, .. } = response;
+    let relayed_followers =
+        match session.config.known().is_some_and(|list| list.servers.len() > shared_by.len()) {
+            true => count_synced_followers(zookeeper, &address, deadline).await,
+            false => None,
+        };
     ServerResponse {
+        relayed_followers,
         session,
         shared_by,
         metrics: Observed::unknown(FROM_SHARED_ENDPOINT),
@@ -69,6 +77,22 @@ pub(super) async fn keep_proven_answers(
         any_word: Observed::unknown(FROM_SHARED_ENDPOINT),
         ..ServerResponse::new(address, origin, Ok(ServingState::Mute), ms)
     }
+}
+
+/// Asks until the leader answers: only its page has that number.
+async fn count_synced_followers(
+    zookeeper: &Zookeeper,
+    address: &Address,
+    deadline: Deadline,
+) -> Option<usize> {
+    let deadline = deadline.limited_to(deadline.remaining().mul_f64(TIME_SHARE));
+    for _ in 0..MOST_SESSIONS {
+        let page = to_word_text("mntr", ask_word(zookeeper, address, "mntr", deadline).await);
+        if let Some(count) = parse_mntr(page.known()?).get("synced_followers") {
+            return Some(*count as usize);
+        }
+    }
+    None
 }
 
 /// Ids of the servers that have opened a session there, or none if only one server was seen. A session is a transaction, so none is
