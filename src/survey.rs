@@ -6,12 +6,9 @@ use crate::causes::{self, BuiltInError, Effect};
 use crate::config::Config;
 use crate::discovery::data_dir::observe_data_dirs;
 use crate::discovery::environment::LocalEnvironments;
-use crate::drill::due;
-use crate::drill::evidence::{DrillRecord, EvidenceStore};
-use crate::drill::report::DrillVerdict;
-use crate::facts::{
-    BackendKind, Baseline, DrillFacts, Facts, LastDrill, MemberMachine, Observed, OpenRun, ServerActivity,
-};
+use crate::drill::evidence::{EvidenceStore, StoredDrills};
+use crate::drill::facts::describe_drills;
+use crate::facts::{BackendKind, Baseline, Facts, MemberMachine, Observed, OpenRun, ServerActivity};
 use crate::offline::ClusterOrigin;
 use crate::plan::journal;
 use crate::plan::list_held_members;
@@ -22,6 +19,7 @@ use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, find_runs_of_new_members, list_silent_machines,
     look_at_machines, look_at_member,
 };
+use crate::snapshot::damage::find_backup_damage;
 use crate::snapshot::save::rank_candidates;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -40,12 +38,17 @@ const CALLER_WAIT: Duration = Duration::from_millis(500);
 /// For one request to a bucket.
 const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// About half a second of reading.
+const MOST_VERIFIED_BYTES: u64 = 256 << 20;
+
 /// Reads the files of one cluster: it can wait for a disk or a bucket.
 #[derive(Clone)]
 pub struct FileSurvey {
     /// `None` if backups do not matter.
     access: Option<Access>,
     machine: String,
+    /// The newest backup is read whole if it has at most so many bytes.
+    pub most_verified_bytes: u64,
 }
 
 impl FileSurvey {
@@ -57,6 +60,14 @@ impl FileSurvey {
                 members.iter().map(|member| member.revision.cast_signed()).filter(|at| *at > 0).max();
             let cluster = ClusterOrigin::from_facts(facts, &self.machine);
             facts.common.backups = observe_backups(target, &cluster, position, access, now);
+            if let (Some(Observed::Known(backups)), Some(dir)) =
+                (&mut facts.common.backups, &target.snapshots)
+            {
+                let newest =
+                    backups.newest.as_ref().filter(|newest| newest.bytes <= self.most_verified_bytes);
+                backups.damage =
+                    newest.and_then(|newest| find_backup_damage(dir, &newest.file, now)).map(str::to_owned);
+            }
         }
     }
 }
@@ -66,7 +77,8 @@ pub struct Survey {
     pub files: FileSurvey,
     environments: LocalEnvironments,
     evidence_dir: Option<PathBuf>,
-    drills: BTreeMap<BackendKind, Option<Observed<DrillFacts>>>,
+    /// Read when it is first needed.
+    evidence: Option<Result<StoredDrills, String>>,
     now: Timestamp,
 }
 
@@ -81,10 +93,10 @@ impl Survey {
     ) -> std::io::Result<Survey> {
         let access = access.map(|access| Access { time_limit: Some(BUCKET_TIMEOUT), ..access });
         Ok(Survey {
-            files: FileSurvey { access, machine },
+            files: FileSurvey { access, machine, most_verified_bytes: MOST_VERIFIED_BYTES },
             environments: LocalEnvironments::start_listing(backends)?,
             evidence_dir,
-            drills: BTreeMap::new(),
+            evidence: None,
             now,
         })
     }
@@ -95,9 +107,14 @@ impl Survey {
     }
 
     pub fn add_shared(&mut self, facts: &mut Facts) {
-        let backend = facts.common.backend;
-        let read = || observe_drills(backend, self.evidence_dir.as_deref()?);
-        facts.common.drills = self.drills.entry(backend).or_insert_with(read).clone();
+        if let Some(dir) = &self.evidence_dir {
+            let read =
+                || EvidenceStore::new(dir.clone()).read_drills(false).map_err(|error| error.to_string());
+            facts.common.drills = match self.evidence.get_or_insert_with(read) {
+                Ok(shelved) => describe_drills(shelved, dir, facts),
+                Err(why) => Some(Observed::unknown(why.as_str())),
+            };
+        }
         self.environments.observe(facts);
     }
 }
@@ -322,44 +339,6 @@ fn read_logs(look: MachineLook, backend: BackendKind) -> MemberMachine {
             MemberMachine { log: Observed::Known(reading), log_command: Some(command), ..look.machine }
         }
         None => look.machine,
-    }
-}
-
-/// The drills of one system in this machine's evidence; `None` if there is no evidence.
-fn observe_drills(backend: BackendKind, dir: &Path) -> Option<Observed<DrillFacts>> {
-    let read = EvidenceStore::new(dir.to_owned()).read_drills(false).map(|shelved| {
-        let of = |record: &&DrillRecord| record.report.backend == backend.name();
-        let judged = |record: &&DrillRecord| {
-            record.report.scenario == due::DEFAULT_SCENARIO && record.report.verdict != DrillVerdict::Invalid
-        };
-        let last = shelved.records.iter().filter(of).rfind(judged).and_then(|record| {
-            let passed = record.report.verdict == DrillVerdict::Pass;
-            let began_at = record.report.began_at.parse().ok()?;
-            Some(LastDrill { id: record.report.id.clone(), passed, began_at })
-        });
-        let broken = shelved.breaks.first().map(|broken| match &broken.drill {
-            Some(drill) => format!("{drill}: {}", broken.what),
-            None => broken.what.clone(),
-        });
-        let last_id = last.as_ref().map(|last| last.id.as_str());
-        if let (None, Some(newer)) =
-            (&broken, shelved.find_newer(due::DEFAULT_SCENARIO, backend.name(), last_id))
-        {
-            return Some(Observed::unknown(newer.describe()));
-        }
-        let any = broken.is_some() || shelved.records.iter().any(|record| of(&record));
-        any.then(|| {
-            Observed::Known(DrillFacts {
-                dir: dir.display().to_string(),
-                scenario: due::DEFAULT_SCENARIO.into(),
-                last,
-                broken,
-            })
-        })
-    });
-    match read {
-        Ok(found) => found,
-        Err(error) => Some(Observed::unknown(error.to_string())),
     }
 }
 

@@ -70,8 +70,8 @@ pub(super) struct CheckArgs {
     window: Option<Duration>,
     /// Also run expensive checks
     ///
-    /// They compare data hashes, read all stored objects, try old TLS versions, and read snapshots and logs of
-    /// ZooKeeper servers on this machine.
+    /// They compare data hashes, read all stored objects, try old TLS versions, read snapshots and logs of
+    /// ZooKeeper servers on this machine, and verify a newest backup of more than 256 MiB.
     #[arg(long)]
     deep: bool,
     /// Check if this member may restart now
@@ -204,6 +204,9 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
         }
     }
     let mut survey = start_survey(targets.iter().map(|target| target.backend), context)?;
+    if args.deep {
+        survey.files.most_verified_bytes = u64::MAX;
+    }
     let options = ObserveOptions {
         timeout: DEFAULT_TIMEOUT,
         deep: args.deep,
@@ -383,8 +386,8 @@ impl<'a> CheckRun<'a> {
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,
-            is_safe: (report.worst != ClusterVerdict::Unknown)
-                .then(|| !gate.fail_on.is_reached_by(report.worst)),
+            is_safe: (report.outcome != ClusterVerdict::Unknown)
+                .then(|| !gate.fail_on.is_reached_by(report.outcome)),
         });
         self.reports.insert(index, report);
         if self.keeps_facts {

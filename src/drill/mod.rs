@@ -11,6 +11,7 @@ pub mod databases;
 pub mod due;
 mod etcd;
 pub mod evidence;
+pub mod facts;
 pub mod newer;
 pub mod oracle;
 mod paused_client;

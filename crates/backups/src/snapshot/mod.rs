@@ -4,6 +4,7 @@ pub mod backups;
 mod clear_text;
 mod compact;
 mod compare;
+pub mod damage;
 mod descent;
 mod error;
 mod fall;

@@ -30,6 +30,9 @@ pub struct Backups {
     /// `None` without a snapshot of this cluster that quorate has saved, and in older facts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery_point: Option<Observed<RecoveryPoint>>,
+    /// What is wrong with the newest one, as a phrase. `None` also if it was not read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damage: Option<String>,
     /// The public keys of `encrypt_to` in the config file; `None` without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configured_keys: Option<Observed<Vec<String>>>,

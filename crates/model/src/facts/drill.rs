@@ -11,6 +11,9 @@ pub struct DrillFacts {
     pub scenario: String,
     /// The last drill of it that came to a verdict; `None` when there was none.
     pub last: Option<LastDrill>,
+    /// The last restore drill with a backup of this cluster, if it failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_restore: Option<LastDrill>,
     /// Description of changed or missing evidence; then no drill counts.
     pub broken: Option<String>,
 }

@@ -195,7 +195,7 @@ impl OpenedBackup {
     }
 }
 
-fn is_packed(path: &Path) -> bool {
+pub(super) fn is_packed(path: &Path) -> bool {
     matches!(read_signature(path), Ok(Signature::Packed(_)))
 }
 

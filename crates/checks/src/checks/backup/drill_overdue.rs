@@ -58,6 +58,15 @@ fn judge(common: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
              another directory.",
         ));
     }
+    if let Some(failed) = &drills.failed_restore {
+        let problem = Problem::new(
+            Severity::Warning,
+            "the last drill that restored a backup of this cluster ({drill}) failed",
+        );
+        return Outcome::from_problem(problem.with_value("drill", failed.id.as_str()).with_remedy(
+            "See why with `quorate drill show {drill}`. Repair that, or save a new backup, and run `quorate drill run restore` again.",
+        ));
+    }
     let Some(last) = &drills.last else {
         let message = "no drill of {scenario} is recorded in {dir}";
         let problem = Problem::new(Severity::Warning, message).with_value("dir", drills.dir.as_str());
@@ -105,7 +114,8 @@ mod tests {
             began_at: sample.0.taken_at - SignedDuration::from_hours(24 * days),
         });
         let (dir, scenario, broken) = ("/drills".into(), "stuck-quorum".into(), broken.map(str::to_owned));
-        sample.0.common.drills = Some(Observed::Known(DrillFacts { dir, scenario, last, broken }));
+        sample.0.common.drills =
+            Some(Observed::Known(DrillFacts { dir, scenario, last, failed_restore: None, broken }));
         sample
     }
 

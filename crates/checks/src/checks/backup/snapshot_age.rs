@@ -18,6 +18,9 @@ pub const CRITICAL: Threshold = Threshold {
 const REMEDY: &str = "Take a snapshot now and verify it, then find out why the backup job did not run: see the \
                       runbook.";
 
+const SAVE_ANOTHER: &str =
+    "Save a new one now: `quorate backup`. Then check the disk and the job that wrote this one.";
+
 const COMPARE: &str =
     "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
 
@@ -100,6 +103,13 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
     }
     if let Some(newest) = &backups.newest {
         check_newest_snapshot(newest, now, &mut tally);
+    }
+    if let Some((newest, damage)) = backups.newest.as_ref().zip(backups.damage.as_deref()) {
+        let severity = if backups.snapshots > 1 { Severity::Warning } else { Severity::Critical };
+        let problem = Problem::new(severity, "the newest snapshot ({file} in {dir}) is damaged: {damage}");
+        let problem =
+            problem.with_value("file", newest.file.as_str()).with_value("dir", backups.dir.as_str());
+        tally.add_problem(problem.with_value("damage", damage).with_remedy(SAVE_ANOTHER));
     }
     if !backups.broken.is_empty() {
         let message = "files in {dir} are named like snapshots, but are not valid snapshots: {files}";
