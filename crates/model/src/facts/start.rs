@@ -35,6 +35,9 @@ pub struct StartSettings {
     /// Why the server rejects them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
+    /// The words with which its own program has rejected them. That holds for any data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejection: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer_files: Option<PeerFiles>,
 }

@@ -249,7 +249,7 @@ fn judge_service(service: &str, obstacle: &StartObstacle) -> StartProblem {
 /// A plan that replaces the data also writes `myid`.
 fn judge_settings(starter: &Starter<'_>, settings: &StartSettings) -> Option<StartProblem> {
     let has_files = starter.data != ExpectedData::Replaced && starter.facts.has_data.known() == Some(&true);
-    let refusal = settings.refusal.as_ref().filter(|_| has_files)?;
+    let refusal = settings.rejection.as_ref().or(settings.refusal.as_ref().filter(|_| has_files))?;
     let why = format!("it would reject its settings: {refusal}");
     Some(problem(StartFault::SettingsRejected, why, format!("Correct {}.", settings.place)))
 }

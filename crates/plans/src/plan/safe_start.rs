@@ -6,7 +6,7 @@ use super::service::read_status;
 use super::shared::{RunAtMember, find_runs_at, open_store};
 use super::supervisor::Delay;
 use super::{AnyOperation, StartService, journal};
-use crate::discovery::start::{StartPlace, read_start};
+use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::host::Host;
 use crate::service::{RunStatus, ServiceManager};
 use crate::start::{ExpectedData, StartFault, StartScene, Starter, judge_start};
@@ -51,6 +51,7 @@ impl LiveDriver {
             data_dir,
             wal_dir: declared.and_then(|(_, member)| member.wal_dir.as_deref()),
             seen_settings: Some(&trace.path),
+            validation: Validation::Skipped,
         };
         let (machine, deadline) = (self.find_host(host).ok()?, Deadline::after(self.limits.host));
         let name = declared.map_or(host, |(name, _)| name);

@@ -30,7 +30,7 @@ pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::{MemberDisk, Site};
 use crate::diagnostic::Wait;
-use crate::discovery::start::{StartPlace, read_start};
+use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::facts::{BackendKind, Observed};
 use crate::host::{Host, HostError, HostSpec, Hosts};
 use crate::offline::{self, EtcdFiles};
@@ -156,6 +156,9 @@ async fn inspect_site(
             data_dir,
             wal_dir: member.wal_dir.as_deref(),
             seen_settings: Some(&site.service.trace.path),
+            validation: Validation::Wanted(
+                site.program.known().map(|(path, _)| path.as_path()).or(member.program.as_deref()),
+            ),
         };
         site.start = read_start(place, host.as_ref(), Deadline::after(HOST_TIMEOUT)).await;
         site.addresses.ips = read_interfaces(host.as_ref()).await;

@@ -13,7 +13,7 @@ pub use here::{add_all_members_here, add_members_here};
 pub use runs::find_runs_of_new_members;
 
 use crate::discovery::find_servers_of;
-use crate::discovery::start::{StartPlace, read_start};
+use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::facts::{
     BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, ServiceRuns,
     StartFacts, StartObstacle, TroubleKind,
@@ -278,7 +278,14 @@ async fn read_member_start(
     deadline: Deadline,
 ) -> Option<StartFacts> {
     let (service, wal_dir) = (member.service.as_ref(), member.wal_dir.as_deref());
-    let place = StartPlace { backend, service, data_dir: member.data_dir.as_ref()?, wal_dir, seen_settings };
+    let place = StartPlace {
+        backend,
+        service,
+        data_dir: member.data_dir.as_ref()?,
+        wal_dir,
+        seen_settings,
+        validation: Validation::Wanted(member.program.as_deref()),
+    };
     Some(read_start(place, host, deadline).await)
 }
 

@@ -85,7 +85,7 @@ impl Settings {
 }
 
 /// The files that it reads, in its order: those of a directory by name, if they end in `.json` or `.hcl`.
-async fn config_files(
+pub(super) async fn config_files(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
@@ -240,6 +240,7 @@ pub(super) async fn read_start_settings(
         serves_alone: server.command.has_switch("dev"),
         bootstraps_alone: bootstraps_alone(&server.command, &settings),
         refusal: None,
+        rejection: None,
         peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
     })
 }

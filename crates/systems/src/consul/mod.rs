@@ -5,6 +5,7 @@ mod contained;
 pub(crate) mod discovery;
 pub mod lab;
 mod lock;
+mod validator;
 
 use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
@@ -64,6 +65,15 @@ impl Discovery for ConsulSystem {
         deadline: Deadline,
     ) -> Result<(StartSettings, Option<PathBuf>), String> {
         Ok((discovery::read_start_settings(server, host, deadline).await?, None))
+    }
+
+    async fn find_validator(
+        &self,
+        server: &LaunchedServer,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Option<crate::discovery::validator::Validator> {
+        validator::find_validator(server, host, deadline).await
     }
 
     fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]> {

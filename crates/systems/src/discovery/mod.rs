@@ -18,6 +18,7 @@ pub(crate) mod rancher;
 mod running;
 pub mod start;
 pub(crate) mod units;
+pub(crate) mod validator;
 
 pub use crate::consul::discovery::ConsulSetup;
 pub use crate::vault::discovery::VaultSetup;
@@ -82,6 +83,16 @@ pub(crate) trait Discovery {
         host: &dyn Host,
         deadline: Deadline,
     ) -> Result<(StartSettings, Option<PathBuf>), String>;
+
+    /// `None` if its program cannot judge its settings without a start.
+    async fn find_validator(
+        &self,
+        _: &LaunchedServer,
+        _: &dyn Host,
+        _: Deadline,
+    ) -> Option<crate::discovery::validator::Validator> {
+        None
+    }
 
     /// The words before the path in a command that starts a server with a file, or a directory, of settings.
     fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]>;

@@ -29,6 +29,15 @@ pub struct StartPlace<'a> {
     pub wal_dir: Option<&'a Path>,
     /// The file of settings that its process was seen with. It counts if the service does not show the server's command.
     pub seen_settings: Option<&'a Path>,
+    pub validation: Validation<'a>,
+}
+
+/// Whether the server's own program is asked about its settings.
+#[derive(Debug, Clone, Copy)]
+pub enum Validation<'a> {
+    Skipped,
+    /// With a trusted program, for the case that the service names none that is trusted.
+    Wanted(Option<&'a Path>),
 }
 
 pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> StartFacts {
@@ -80,7 +89,15 @@ async fn read_settings(
     };
     let service = Some(service.clone());
     let server = LaunchedServer { backend: place.backend, command, paths, service, pid: None, user: None };
-    find_system(place.backend).discovery().read_start_settings(&server, place.data_dir, host, deadline).await
+    let discovery = find_system(place.backend).discovery();
+    let (mut settings, log) = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;
+    // The program of a container is not on its host.
+    if let (Validation::Wanted(declared), true) = (place.validation, server.paths == PathMap::default())
+        && let Some(validator) = discovery.find_validator(&server, host, deadline).await
+    {
+        settings.rejection = validator.ask(&server, declared, host, deadline).await;
+    }
+    Ok((settings, log))
 }
 
 async fn find_command(
@@ -197,6 +214,7 @@ mod tests {
             data_dir: dir.path(),
             wal_dir: None,
             seen_settings: None,
+            validation: Validation::Skipped,
         };
         read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await
     }
@@ -241,6 +259,7 @@ mod tests {
             data_dir,
             wal_dir: None,
             seen_settings,
+            validation: Validation::Skipped,
         };
         let by_process = read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await;
         assert_eq!(summarize(&by_process), Some([false, true, true]));

@@ -192,6 +192,7 @@ pub(super) async fn read_start_settings(
         serves_alone: settings.is_on("force-new-cluster"),
         bootstraps_alone: is_new && !finds_others && names.len() <= 1,
         refusal: None,
+        rejection: None,
         peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
     };
     Ok((found, log))

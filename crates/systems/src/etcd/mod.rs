@@ -5,6 +5,7 @@ mod contained;
 mod discovery;
 pub mod lab;
 mod lock;
+mod validator;
 
 use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
@@ -64,6 +65,15 @@ impl Discovery for EtcdSystem {
         deadline: Deadline,
     ) -> Result<(StartSettings, Option<PathBuf>), String> {
         discovery::read_start_settings(server, data_dir, host, deadline).await
+    }
+
+    async fn find_validator(
+        &self,
+        server: &LaunchedServer,
+        _: &dyn Host,
+        _: Deadline,
+    ) -> Option<crate::discovery::validator::Validator> {
+        validator::find_validator(&server.command)
     }
 
     fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]> {

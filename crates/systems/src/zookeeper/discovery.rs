@@ -150,6 +150,7 @@ pub(super) async fn read_start_settings(
     // A key store has the key too, which stays on its machine.
     let is_here = host.is_local() && server.paths == PathMap::default();
     Ok(StartSettings {
+        rejection: None,
         place: config.display().to_string(),
         serves_alone: lines.keys().filter(|key| key.starts_with("server.")).count() <= 1,
         bootstraps_alone: false,
