@@ -13,10 +13,14 @@ use crate::drill::backup::describe_backup;
 use crate::drill::readiness::{ReadinessDrill, build_report};
 use crate::drill::report::{DrillReport, RestoredBackup};
 use crate::drill::timeline::{DrillClock, Timeline};
+use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::lab::servers::ServerSearch;
 use crate::plan::runs::RunDirs;
-use crate::recover::readiness::{Obstacle, Readiness, ReadinessRequest, Standing, assess_readiness};
+use crate::policy::Policy;
+use crate::recover::readiness::{
+    Obstacle, Precondition, Readiness, ReadinessRequest, Standing, assess_readiness,
+};
 use crate::repository::is_bucket;
 use crate::snapshot::OpenedBackup;
 use crate::target::Target;
@@ -44,6 +48,7 @@ pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillRe
         backup: backup
             .clone()
             .and(snapshot.as_ref().map(|snapshot| snapshot.path.as_path()).map_err(Obstacle::clone)),
+        backup_place: args.snapshot.as_deref().or(target.snapshots.as_deref()),
         max_backup_age: find_max_backup_age(&target, context)?,
         run_dirs: &run_dirs,
         here: &recover::read_surroundings(&target, context),
@@ -59,6 +64,7 @@ pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillRe
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed(DrillError::Interrupted.to_string())),
         }
     })??;
+    readiness.common.extend(check_hazards(&readiness.facts, load_config(context)?.find_policy(&target.name)));
     readiness.notes.extend(list_backup_notes(&target, args, context));
     complete_words(&mut readiness, snapshot.as_ref().ok(), &target, context);
     let drill = ReadinessDrill {
@@ -66,11 +72,34 @@ pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillRe
         began_at,
         operator: context.name_operator(),
         note: args.note.clone(),
-        cluster: describe_cluster(&target, &readiness.facts),
+        cluster: describe_cluster(&target, &readiness.facts.common),
         backup: backup.ok(),
         max_outage: args.max_outage,
     };
     Ok(build_report(drill, readiness, &timeline))
+}
+
+/// What forbids a restart today makes a recovery fail too: it starts the same servers. `None` if nothing does.
+fn check_hazards(facts: &Facts, policy: &Policy) -> Option<Precondition> {
+    let hazards = checks::Hazards::find(facts, policy);
+    let describe = |found: &checks::HazardousProblem| Obstacle {
+        why: found
+            .problem
+            .member
+            .iter()
+            .cloned()
+            .chain([found.problem.sentence()])
+            .collect::<Vec<_>>()
+            .join(": "),
+        fix: format!("`quorate check --only {}` says what to do.", found.check.slug),
+    };
+    let obstacles: Vec<Obstacle> = hazards.against_new_start().map(describe).collect();
+    let what = "the servers would work after a start".to_owned();
+    (!obstacles.is_empty()).then_some(Precondition {
+        what,
+        standing: Standing::Blocked(obstacles),
+        expected_s: None,
+    })
 }
 
 fn refuse_lab_options(args: &RunArgs) -> Result<(), Failure> {

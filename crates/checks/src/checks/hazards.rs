@@ -73,6 +73,15 @@ impl Hazards {
         self.problems.iter().filter(|found| found.forbids_start(member)).collect()
     }
 
+    /// Why servers would not work after a start, also with new data: their certificates, or the service that unseals them.
+    pub fn against_new_start(&self) -> impl Iterator<Item = &HazardousProblem> {
+        let is_of_seal =
+            |found: &HazardousProblem| found.check.slug == "seal" && found.has_hazard(&Hazard::AnyStop);
+        self.problems
+            .iter()
+            .filter(move |found| found.has_hazard(&Hazard::NewConnections) || is_of_seal(found))
+    }
+
     /// Why no member that serves may be taken away, by whichever command.
     pub fn against_any_stop(&self) -> impl Iterator<Item = &HazardousProblem> {
         self.problems.iter().filter(|found| found.has_hazard(&Hazard::AnyStop))

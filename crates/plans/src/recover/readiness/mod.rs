@@ -1,6 +1,7 @@
 //! Could this serving cluster be recovered now? The real planner gets the situation after each disaster: one voter survives, or none.
 //! No member is changed, and no data of a member is read.
 
+mod backup_place;
 mod suppose;
 mod survey;
 #[cfg(test)]
@@ -102,13 +103,15 @@ pub struct Readiness {
     /// One for each disaster. They hold only together with the common ones.
     pub recoveries: Vec<Precondition>,
     pub notes: Vec<String>,
-    pub facts: crate::facts::CommonFacts,
+    pub facts: crate::facts::Facts,
 }
 
 pub struct ReadinessRequest<'a> {
     pub target: &'a Target,
     /// A backup without encryption, or why there is none.
     pub backup: Result<&'a Path, Obstacle>,
+    /// Where it is kept. `backup` may be a copy.
+    pub backup_place: Option<&'a Path>,
     pub max_backup_age: SignedDuration,
     pub run_dirs: &'a RunDirs,
     pub here: &'a Surroundings<'a>,
@@ -134,7 +137,7 @@ pub async fn assess_readiness(request: &ReadinessRequest<'_>) -> Result<Readines
     }
     let mut notes = survey.notes.clone();
     recoveries.push(survey.assess_backup(request, &mut notes).await);
-    Ok(Readiness { common: survey.preconditions, recoveries, notes, facts: survey.situation.facts.common })
+    Ok(Readiness { common: survey.preconditions, recoveries, notes, facts: survey.situation.facts })
 }
 
 impl Survey {
@@ -189,6 +192,9 @@ impl Survey {
         };
         let mut obstacles = Vec::new();
         obstacles.extend(check_age(&situation, request.max_backup_age));
+        obstacles.extend(
+            request.backup_place.and_then(|place| backup_place::judge_place(place, request.target, notes)),
+        );
         // Without the hosts, the planner would only restate that, or doubt whose backup it is.
         let has_hosts =
             self.situation.facts.common.voters().all(|voter| self.usable.contains_key(&voter.name));

@@ -3,7 +3,7 @@
 use super::suppose::UsableMember;
 use super::{Obstacle, Precondition};
 use crate::backend::{Backend, ObserveOptions, open_backend};
-use crate::facts::{CommonFacts, Facts, Member, TroubleKind};
+use crate::facts::{Facts, Member, TroubleKind};
 use crate::failure::{Failure, FailureKind};
 use crate::host::volumes::ObstacleKind;
 use crate::host::{HOST_TIMEOUT, Hosts};
@@ -18,11 +18,17 @@ use crate::service::ServiceManager;
 use crate::site::Site;
 use crate::site::declarations::check_declarations;
 use crate::site::gather::{self, FileReading};
+use crate::start::ExpectedData;
 use crate::target::{Containers, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
+use jiff::SignedDuration;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// To notice an outage, and to recover.
+const LEAST_TOKEN_LIFE: SignedDuration = SignedDuration::from_mins(15);
+const NOTED_TOKEN_LIFE: SignedDuration = SignedDuration::from_hours(24);
 
 pub(super) struct Survey {
     pub(super) situation: Situation,
@@ -45,8 +51,8 @@ pub(super) async fn survey_cluster(
     let ask = ObserveOptions { timeout, ..observe_options(here.state_dir.clone(), now) };
     let facts = backend.observe(&ask).await;
     require_quorum(&facts)?;
-    let mut preconditions = vec![check_login(backend.as_ref(), &facts.common, timeout).await];
     let mut notes = Vec::new();
+    let mut preconditions = vec![check_login(backend.as_ref(), &facts, timeout, &mut notes).await];
     let mut target = target.clone();
     let (hosts, mut sites) = match target.containers.clone() {
         Some(containers) => {
@@ -101,7 +107,13 @@ fn require_quorum(facts: &Facts) -> Result<(), Failure> {
     ))
 }
 
-async fn check_login(backend: &dyn Backend, common: &CommonFacts, timeout: Duration) -> Precondition {
+async fn check_login(
+    backend: &dyn Backend,
+    facts: &Facts,
+    timeout: Duration,
+    notes: &mut Vec<String>,
+) -> Precondition {
+    let common = &facts.common;
     let endpoint =
         list_serving_voters(common).filter(|voter| voter.reachable).find_map(|voter| voter.endpoint.as_ref());
     let what = "the credentials may recover the cluster".to_owned();
@@ -109,7 +121,12 @@ async fn check_login(backend: &dyn Backend, common: &CommonFacts, timeout: Durat
         return Precondition::unknown(what, "no voter answers this machine".to_owned());
     };
     match backend.check_recovery_login(endpoint, Deadline::after(timeout)).await {
-        Ok(()) => Precondition::new(what, "no right is missing".to_owned(), Vec::new()),
+        Ok(()) => {
+            let expiry = backend.fetch_token_expiry(endpoint, Deadline::after(timeout)).await;
+            let obstacle =
+                expiry.and_then(|expiry| judge_token_life(expiry.duration_since(facts.taken_at), notes));
+            Precondition::new(what, "no right is missing".to_owned(), Vec::from_iter(obstacle))
+        }
         Err(trouble)
             if matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied) =>
         {
@@ -118,6 +135,20 @@ async fn check_login(backend: &dyn Backend, common: &CommonFacts, timeout: Durat
         }
         Err(trouble) => Precondition::unknown(what, trouble.to_string()),
     }
+}
+
+/// Without a quorum, no token is renewed or created.
+fn judge_token_life(left: SignedDuration, notes: &mut Vec<String>) -> Option<Obstacle> {
+    let why = format!(
+        "the token expires in {}",
+        crate::recover::format_estimate(left.as_secs().max(0).unsigned_abs())
+    );
+    let fix = "Without a quorum it cannot be renewed. Give quorate a token that outlasts an outage, and save a backup that has it.";
+    if left >= LEAST_TOKEN_LIFE {
+        notes.extend((left < NOTED_TOKEN_LIFE).then(|| format!("{} {fix}", super::to_sentence(&why))));
+        return None;
+    }
+    Some(Obstacle { why, fix: fix.to_owned() })
 }
 
 /// An owner of the StatefulSet is paused only for the recovery itself.
@@ -196,6 +227,10 @@ async fn survey_member(
     };
     let mut obstacles: Vec<Obstacle> = missing.iter().flat_map(Obstacle::list).collect();
     obstacles.extend(find_outdated_gossip_key(site));
+    // A recovery goes on with a doubt about certificates, because the cluster is down already. Now there is time to repair them.
+    if let Some(problem) = site.judge_start(member, ExpectedData::Replaced, &situation.facts.common) {
+        obstacles.extend(Obstacle::list(&site.refuse_start(member, &problem)));
+    }
     let own = BTreeMap::from([(name.clone(), site.clone())]);
     if let Err(refusal) = check_declarations(&own, &situation.facts.common, []) {
         return (None, [obstacles, Obstacle::list(&refusal)].concat());
