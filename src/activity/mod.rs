@@ -6,6 +6,7 @@ mod links;
 mod logs;
 mod place;
 mod process;
+mod scrub;
 mod writes;
 
 use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};

@@ -11,7 +11,7 @@ pub(crate) const REDACTED: &str = "REDACTED";
 static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
     [
         // A setting, a flag, a header or a parameter, also within escaped JSON.
-        r#"(?i)((?:token|passw(?:or)?d|secret(?:_?id|_?key|_access_key)?|encrypt|superDigest|management|agent_recovery|discovery)\\?"?(?: ?= ?|":\s?))(?:\\?"[^"]*"|'[^']*'|[^\s,&"]+)"#,
+        r#"(?i)((?:token|passw(?:or)?d|api_?key|variable-value|secret(?:_?id|_?key|_access_key)?|encrypt|superDigest|management|agent_recovery|discovery)\\?"?(?: ?= ?|":\s?))(?:\\?"[^"]*"|'[^']*'|[^\s,"]+)"#,
         r#"(?i)(--?[\w-]*(?:token|password|secret|encrypt)(?: |\\?",\\?")|X-Consul-Token: |Bearer |Basic |/acl/token/)[^\s,&"-][^\s,&"]{5,}"#,
         // Protocol buffers as text, Go's maps, a label, the paths of Consul's old ACL API, and a login.
         r#"(?i)((?:token|passw(?:or)?d|secret|\b(?:val|value|prevValue)):)(?:\\?"(?:[^"\\]|\\.)*"?|\[[^\]]*\])"#,

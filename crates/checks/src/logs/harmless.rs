@@ -1,0 +1,171 @@
+//! What of logs and settings may leave the machine in an archive. A value is kept only if its name or its form is known to be harmless.
+//! The free text of messages has no names, so [`super::redact`] still looks at that.
+
+use super::BuiltInError;
+use super::line::compile;
+use super::redact::REDACTED;
+use regex::bytes::{Captures, Regex};
+use std::sync::LazyLock;
+
+/// Fields of logs, and settings, whose text says what a server is or does. A name matches also at the end of a longer one.
+const HARMLESS_NAMES: &str = "level caller msg message error err logger module routine network name type kind mode state status \
+    reason version sha os arch suffix protocol method action event area cluster member members attributes node peer leader follower \
+    server servers host hostname address addresses addr from to target id ids partition namespace datacenter dc signal alarm metric \
+    stacktrace steps step took size duration latency time timestamp ts expiration expiry index term zxid myid \
+    vendor provider factory class classname scheme whitelist suites protocols ciphers gates deprecation outputs format prefix \
+    retention policy clientAuth required verification cn cors metrics origin loginContext principal";
+
+/// Settings whose value is a path if it begins with `/`.
+const PATH_NAMES: &str = "path file filename dir home location socket url";
+
+/// Not even a number is kept of these.
+const SECRET_WORDS: [&str; 9] =
+    ["token", "passw", "secret", "digest", "credential", "encrypt", "value", "pin", "apikey"];
+
+struct Patterns {
+    /// The name, what follows it, and the value: in JSON, in hclog and in Java's messages.
+    field: Regex,
+    /// A number with a unit, a time, a switch, an id of etcd, or `HOST:PORT` with or without a scheme; and lists of these.
+    plain: Regex,
+    /// Such lines have requests and credentials in any form.
+    verbose: Regex,
+}
+
+static PATTERNS: LazyLock<Result<Patterns, BuiltInError>> = LazyLock::new(|| {
+    let quoted = r#""(?:[^"\\]|\\.)*"?"#;
+    let nested = format!(r#"\[(?:{quoted}|[^"\]])*\]?"#);
+    let one = concat!(
+        r"[-+]?[\d.:,TZ+ -]+(?:[a-zA-Z%]{0,3}|\xc2\xb5s)(?:[\d.]+[a-z]{1,2})*|0x[0-9a-f]+|[0-9a-f]{15,16}|true|false|null|yes|no|none|",
+        r"(?:[\w.-]+=)?(?:\w+://)?(?:[\w.-]+|\[[0-9a-f:]+\])(?::\d+)+(?::participant|:observer)?/?"
+    );
+    Ok(Patterns {
+        field: compile(&format!(
+            r#"(?P<json>"[^"\\\s]{{1,80}}": ?)(?P<a>{quoted}|{nested})|(?P<variable>\b[A-Z][A-Z0-9]*_[A-Z0-9_]+=)(?P<b>.*)|(?P<name>\b[A-Za-z][\w.-]*=)(?P<c>\\"(?:[^"\\]|\\[^"])*(?:\\")?|{quoted}|{nested}|[^\s"\\]+)"#
+        ))?,
+        plain: compile(&format!(r#"^[\[\\"]*(?:(?:{one})[,;\s\\")\]}}]*)*$"#))?,
+        verbose: compile(r#"^.{0,60}(?:\b(?:DEBUG|TRACE)\b|"@?level": ?"(?:debug|trace)"| [DT] \| )"#)?,
+    })
+});
+
+/// Whether the last word of the name, or of `someName`, is in the list.
+fn ends_with_any(name: &str, words: &str) -> bool {
+    words.split_whitespace().any(|word| {
+        let Some((start, end)) = name.len().checked_sub(word.len()).and_then(|at| name.split_at_checked(at))
+        else {
+            return false;
+        };
+        end.eq_ignore_ascii_case(word)
+            && (!start.ends_with(char::is_alphanumeric)
+                || end.starts_with(char::is_uppercase) && start.ends_with(char::is_lowercase))
+    })
+}
+
+/// Whether this value of a setting or a field may be kept.
+pub fn is_harmless(name: &str, value: &str) -> Result<bool, BuiltInError> {
+    let text = value.trim_matches(['"', '\\']);
+    let is_path = text.starts_with('/') && !text.contains(['?', ' ']) && ends_with_any(name, PATH_NAMES);
+    let lower = name.to_lowercase();
+    Ok(match () {
+        () if matches!(text, "" | "true" | "false" | REDACTED | "(set)") || is_path => true,
+        () if SECRET_WORDS
+            .iter()
+            .any(|word| lower.contains(word) && (*word != "pin" || ends_with_any(name, word))) =>
+        {
+            false
+        }
+        () => ends_with_any(name, HARMLESS_NAMES) || PATTERNS.as_ref()?.plain.is_match(value.as_bytes()),
+    })
+}
+
+/// One line of a log. `None` for a line of the levels debug and trace.
+pub fn keep_harmless_fields(line: &str) -> Result<Option<String>, BuiltInError> {
+    match PATTERNS.as_ref()?.verbose.is_match(line.as_bytes()) {
+        true => Ok(None),
+        false => hide_other_fields(line, 0).map(Some),
+    }
+}
+
+fn hide_other_fields(text: &str, depth: usize) -> Result<String, BuiltInError> {
+    /// A message in JSON can quote a URL with parameters.
+    const MOST_DEPTH: usize = 3;
+    let (mut kept, mut end) = (Vec::new(), 0);
+    for found in PATTERNS.as_ref()?.field.captures_iter(text.as_bytes()) {
+        let part = |found: &Captures<'_>, names: [&str; 3]| {
+            let part = names.into_iter().find_map(|name| found.name(name));
+            part.map(|part| (String::from_utf8_lossy(part.as_bytes()).into_owned(), part.range()))
+                .unwrap_or_default()
+        };
+        let ((name, _), (value, range)) =
+            (part(&found, ["json", "variable", "name"]), part(&found, ["a", "b", "c"]));
+        let is_kept = depth < MOST_DEPTH && is_harmless(name.trim_matches(['"', ':', ' ', '=']), &value)?;
+        let shown = match (is_kept, value.chars().next()) {
+            (true, _) => hide_other_fields(&value, depth + 1)?,
+            (false, Some('"' | '[')) => format!("\"{REDACTED}\""),
+            (false, _) if found.name("variable").is_some() && depth > 0 && value.ends_with('"') => {
+                format!("{REDACTED}\"")
+            }
+            (false, _) => REDACTED.to_owned(),
+        };
+        kept.extend([&text.as_bytes()[end..range.start], shown.as_bytes()].concat());
+        end = range.end;
+    }
+    kept.extend(&text.as_bytes()[end..]);
+    Ok(String::from_utf8_lossy(&kept).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_fields_are_hidden() {
+        for line in [
+            r#"{"msg":"recognized and used environment variable","variable-name":"ETCD_X","variable-value":"hunter2"}"#,
+            r#"{"msg":"unrecognized environment variable","environment-variable":"ETCD_ROOT_PASSWORD=x&hunter2"}"#,
+            r#"{"msg":"a","of-a-later-release":"hunter2","next":"1"}"#,
+            r#"{"msg":"ETCD_A_B=x hunter2","next":"1"}"#,
+            "pkg/flags: recognized and used environment variable ETCD_DISCOVERY=https://d/x hunter2",
+            r#"[ERROR] agent: check failed: error="Get \"http://a:1/x?api_key=hunter2\": EOF" next=1"#,
+            r#"[ERROR] agent: failed to run watch handler: args=["notify", "--to", "hunter2"]"#,
+            r#"[ERROR] agent: failed to run watch handler: watch_handler="[notify hunter2]""#,
+            "INFO Server environment:plugin.login=hunter2",
+            "[myid:1] - DEBUG [main] Processing ACL: 31,s{'auth,'me:hunter2}",
+            "door.pin=2222",
+        ] {
+            let kept = keep_harmless_fields(line).expect("a line").unwrap_or_default();
+            assert!(!kept.contains("hunter2") && !kept.contains("2222"), "{kept}");
+            assert_eq!(
+                serde_json::from_str::<serde_json::Value>(&kept).is_ok(),
+                line.starts_with('{'),
+                "{kept}"
+            );
+        }
+    }
+
+    #[test]
+    fn what_explains_a_fault_stays() {
+        for line in [
+            r#"{"level":"warn","ts":"2027-01-04T13:44:16.46Z","caller":"wal/wal.go:805","msg":"slow fdatasync","took":"1.2s","expected-duration":"1s"}"#,
+            r#"{"msg":"lost","remote-peer-id":"8e9e05c52164694d","listen-peer-urls":["https://10.0.0.1:2380"],"data-dir":"/var/lib/etcd"}"#,
+            r#"[WARN]  agent.server.raft: failed to contact: server-id=0b7d1f6e-5c1a time=2.5s error="dial tcp 10.0.0.1:8300: i/o timeout""#,
+            "[myid:1] - INFO  Created server with tickTime=2000 dataDir=/var/lib/zookeeper maxCommittedLog=0x100000004",
+        ] {
+            assert_eq!(keep_harmless_fields(line).expect("a line").as_deref(), Some(line));
+        }
+    }
+
+    #[test]
+    fn settings_are_kept_by_their_name_or_form() {
+        for (name, value, expected) in [
+            ("initial-cluster", "a=https://a:2380,b=https://b:2380", true),
+            ("server.1", "zk1:2888:3888:participant;0.0.0.0:2181", true),
+            ("ssl.keyStore.passwordPath", "/etc/zk/password", true),
+            ("4lw.commands.whitelist", "srvr, mntr", true),
+            ("plugin.apiKey", "abc", false),
+            ("plugin.hook", "https://a:1/abc", false),
+            ("my.password", "123456", false),
+        ] {
+            assert_eq!(is_harmless(name, value).expect("judged"), expected, "{name}");
+        }
+    }
+}
