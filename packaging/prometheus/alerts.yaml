@@ -192,7 +192,15 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: 'The check of {{ $labels.cluster }} lacks data that could hide a critical problem.'
+      summary: 'The check of {{ $labels.cluster }} lacks data that could hide a problem.'
+      runbook_url: 'http://127.0.0.1:9479/runbooks/no-monitoring-data'
+  - alert: QuorateOverloaded
+    expr: increase(quorate_exporter_results_withheld_total[5m]) > 0
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'The exporter {{ $labels.instance }} is too busy to judge all its clusters.'
       runbook_url: 'http://127.0.0.1:9479/runbooks/no-monitoring-data'
   - alert: QuorateReloadFailed
     expr: quorate_exporter_reload_successful == 0

@@ -1,6 +1,7 @@
 //! One cluster of the exporter: at most one probe at a time, and its last result.
 
 use super::Exporter;
+use super::overload::Doubts;
 use super::probe::{ProbeState, find_needed_time};
 use crate::checks::{ClusterVerdict, Concern};
 use crate::config::values::FailOn;
@@ -35,6 +36,7 @@ pub(super) struct WatchedCluster {
     awaited_until: Cell<Option<Deadline>>,
     /// `None` while the probe has it.
     state: RefCell<Option<ProbeState>>,
+    doubts: Doubts,
     pub(super) last: RefCell<Option<LastResult>>,
 }
 
@@ -61,6 +63,7 @@ impl WatchedCluster {
             running: RefCell::default(),
             awaited_until: Cell::default(),
             state: RefCell::default(),
+            doubts: Doubts::default(),
             last: RefCell::default(),
         }
     }
@@ -85,6 +88,9 @@ impl WatchedCluster {
             let running = self.running.borrow_mut().get_or_insert_with(start).clone();
             // The probe of another request can have a later deadline.
             let Some(result) = deadline.extended_by(GRACE * 2).run(running).await else {
+                if exporter.load.is_overloaded() {
+                    return report_overload(&exporter);
+                }
                 return draw_metrics(self.report_failure(&exporter, &describe_timeout()), began, deadline).1;
             };
             if result
@@ -100,14 +106,19 @@ impl WatchedCluster {
         let began = exporter.environment.now();
         let has_time = deadline.remaining() >= find_needed_time(&exporter.config(), &self.name);
         let mut state = self.state.take().unwrap_or_default();
-        let checked =
-            deadline.extended_by(GRACE).run(Box::pin(state.check(&self.name, &exporter, deadline))).await;
+        let check = Box::pin(state.check(&self.name, &exporter, deadline));
+        let checked = exporter.load.watch(deadline.extended_by(GRACE).run(check)).await;
         let report = checked.unwrap_or_else(|| Err(describe_timeout())).unwrap_or_else(|failure| {
             state.close_connections();
             self.report_failure(&exporter, &failure)
         });
-        let (report, metrics) = draw_metrics(report, began, deadline);
         exporter.counters.count_probe(deadline.elapsed_ms());
+        self.state.replace(Some(state));
+        self.running.take();
+        if self.doubts.withholds(&report, exporter.load.is_overloaded()) {
+            return ProbeResult { metrics: report_overload(&exporter), cut_short_by: None };
+        }
+        let (report, metrics) = draw_metrics(report, began, deadline);
         let is_whole = |cluster: &ClusterReport| {
             cluster.quorum.state == QuorumState::Healthy
                 && cluster.verdicts.get(Concern::Availability) != Some(ClusterVerdict::Unknown)
@@ -117,8 +128,6 @@ impl WatchedCluster {
             report.clusters.into_iter().for_each(|cluster| self.keep_result(cluster, began));
             self.awaited_until.take();
         }
-        self.state.replace(Some(state));
-        self.running.take();
         ProbeResult { metrics, cut_short_by: (!counts).then_some(deadline) }
     }
 
@@ -134,6 +143,15 @@ impl WatchedCluster {
         fsync.add_report(&report, checked_at.as_second());
         self.last.replace(Some(LastResult { report, checked_at, fsync }));
     }
+}
+
+/// In place of a result.
+fn report_overload(exporter: &Exporter) -> Bytes {
+    exporter.counters.withheld.update(|count| count + 1);
+    Bytes::from_static(
+        b"# HELP quorate_probe_overloaded 1 in place of a result that the load of the exporter may have spoiled; else absent.\n\
+          # TYPE quorate_probe_overloaded gauge\nquorate_probe_overloaded 1\n",
+    )
 }
 
 fn draw_metrics(cluster: ClusterReport, began: Timestamp, deadline: Deadline) -> (CheckReport, Bytes) {

@@ -6,6 +6,7 @@ mod background;
 mod cluster;
 mod connections;
 mod listener;
+mod overload;
 mod own_metrics;
 mod probe;
 mod routes;
@@ -75,6 +76,7 @@ struct Exporter {
     fleet: RefCell<Fleet>,
     survey: RefCell<(Deadline, Survey)>,
     counters: Counters,
+    load: overload::LoadMeter,
     /// A permit for each cluster that may keep its connections.
     connected: Arc<Semaphore>,
 }
@@ -106,6 +108,7 @@ impl Exporter {
             fleet: RefCell::new(fleet),
             survey,
             counters: Counters::default(),
+            load: Default::default(),
         })
     }
 

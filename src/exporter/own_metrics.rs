@@ -12,6 +12,7 @@ pub(super) struct Counters {
     probes: Cell<u64>,
     probe_seconds: Cell<f64>,
     pub(super) refused: Cell<u64>,
+    pub(super) withheld: Cell<u64>,
 }
 
 impl Counters {
@@ -54,6 +55,11 @@ pub(super) fn draw_own_metrics(exporter: &Exporter, in_flight: usize, are_files_
             "quorate_exporter_requests_refused_total",
             "Requests and connections beyond the limit.",
             Some(counters.refused.get() as f64),
+        ),
+        (
+            "quorate_exporter_results_withheld_total",
+            "Results that its own load may have spoiled.",
+            Some(counters.withheld.get() as f64),
         ),
         (
             "process_cpu_seconds_total",

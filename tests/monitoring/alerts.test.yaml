@@ -248,6 +248,7 @@ tests:
   - {series: 'quorate_cluster_status{cluster="a", backend="etcd"}', values: 3x40}
   - {series: 'quorate_last_run_timestamp_seconds{cluster="a", backend="etcd"}', values: 0x40}
   - {series: 'quorate_exporter_reload_successful{instance="x"}', values: 1 0x10}
+  - {series: 'quorate_exporter_results_withheld_total{instance="x"}', values: 0+5x20 100x20}
   alert_rule_test:
   - {alertname: QuorateResultOld, eval_time: 15m}
   - alertname: QuorateResultOld
@@ -262,8 +263,16 @@ tests:
     exp_alerts:
     - exp_labels: {cluster: a, backend: etcd, severity: warning}
       exp_annotations:
-        summary: 'The check of a lacks data that could hide a critical problem.'
+        summary: 'The check of a lacks data that could hide a problem.'
         runbook_url: http://127.0.0.1:9479/runbooks/no-monitoring-data
+  - alertname: QuorateOverloaded
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {instance: x, severity: warning}
+      exp_annotations:
+        summary: 'The exporter x is too busy to judge all its clusters.'
+        runbook_url: http://127.0.0.1:9479/runbooks/no-monitoring-data
+  - {alertname: QuorateOverloaded, eval_time: 30m}
   - alertname: QuorateReloadFailed
     eval_time: 6m
     exp_alerts:
