@@ -2,6 +2,7 @@
 
 import fcntl
 import json
+import signal
 
 from harness import NOBODY, mount_small_disk, provokes, shell
 
@@ -118,3 +119,18 @@ def audit_directory_is_a_file():
     yield server.start().unseal().wait_for_line("failed to setup audit table").log
     directory.unlink()
     server.wait_until_serving()
+
+
+@provokes("audit-disk-full")
+def audit_disk_fills():
+    server = Server().start().wait_until_serving()
+    directory = server.data.with_name("audit")
+    directory.mkdir()
+    mount_small_disk(directory, "64k")
+    server.request("sys/audit/file", {"type": "file", "options": {"file_path": str(directory / "audit.log")}})
+    assert any(server.request("sys/mounts") is None for _ in range(1000))
+    yield server.wait_for_line("no space left").log
+    shell(f"mount -o remount,size=64m {directory}")
+    assert server.request("sys/mounts")
+    server.child.send_signal(signal.SIGHUP)
+    server.wait_for_line("reloading")
