@@ -13,6 +13,7 @@ mod consul_answers;
 mod emergencies;
 mod file_verdicts;
 mod first_screen;
+mod gate;
 mod gate_settings;
 mod keeper;
 mod layers;

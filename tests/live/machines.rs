@@ -4,6 +4,7 @@
 mod default_settings;
 mod rolling_upgrade;
 mod start_failures;
+mod gate;
 mod way_out;
 
 use crate::common::{CommandResult, wait};

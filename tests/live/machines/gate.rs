@@ -1,0 +1,38 @@
+//! The gate of the manual on healthy clusters of many shapes, and then on their faults (`tests/gate/`).
+
+use std::process::Command;
+
+fn judges_rightly(shape: &str) {
+    crate::needs::root();
+    let mut python = Command::new("python3");
+    python.env("QUORATE", env!("CARGO_BIN_EXE_quorate")).current_dir(super::root().join("tests/gate"));
+    assert!(python.args(["-B", "run.py", shape]).status().expect("Python runs").success());
+}
+
+cases!(judges_rightly {
+    etcd_new("etcd-new"),
+    etcd_tls("etcd-tls"),
+    etcd_five_by_one_address("etcd-five-by-one-address"),
+    etcd_balancer("etcd-balancer"),
+    etcd_login("etcd-login"),
+    etcd_aged("etcd-aged"),
+    etcd_restarted("etcd-restarted"),
+    etcd_tuned("etcd-tuned"),
+    zookeeper_default("zookeeper-default"),
+    zookeeper_all_words("zookeeper-all-words"),
+    zookeeper_monitored("zookeeper-monitored"),
+    zookeeper_tls("zookeeper-tls"),
+    zookeeper_balancer("zookeeper-balancer"),
+    zookeeper_restarted("zookeeper-restarted"),
+    consul_default("consul-default"),
+    consul_agent("consul-agent"),
+    consul_tls_and_acls("consul-tls-and-acls"),
+    consul_balancer("consul-balancer"),
+    consul_restarted("consul-restarted"),
+    consul_tuned("consul-tuned"),
+    vault_default("vault-default"),
+    vault_tls("vault-tls"),
+    vault_balancer("vault-balancer"),
+    vault_restarted("vault-restarted"),
+    vault_tuned("vault-tuned"),
+});
