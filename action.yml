@@ -1,5 +1,7 @@
 name: quorate check
-description: Fail the job if an etcd, ZooKeeper, Consul or Vault cluster has a problem
+description: >-
+  Fail the job if an etcd, ZooKeeper, Consul or Vault cluster has a problem.
+  To gate a deploy, give `only: serving` and `fail-on: warning`.
 
 inputs:
   target:
@@ -9,9 +11,9 @@ inputs:
   config:
     description: Path of the config file
   fail-on:
-    description: "Severity that fails the job: warning, critical or never. Default: that of `quorate check`."
+    description: "Severity that fails the job: warning, critical or never. Default: critical. A gate needs warning."
   only:
-    description: Run only these checks, separated by commas
+    description: Run only these checks or verdicts, separated by commas. A gate needs serving.
   skip:
     description: Do not run these checks, separated by commas
   timeout:
