@@ -4,6 +4,7 @@ pub mod client;
 mod contained;
 pub(crate) mod discovery;
 pub mod lab;
+mod validator;
 
 use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
@@ -66,6 +67,15 @@ impl Discovery for VaultSystem {
         deadline: Deadline,
     ) -> Result<(StartSettings, Option<PathBuf>), String> {
         Ok((discovery::read_start_settings(server, host, deadline).await?, None))
+    }
+
+    async fn find_validator(
+        &self,
+        server: &LaunchedServer,
+        _: &dyn Host,
+        _: Deadline,
+    ) -> Option<crate::discovery::validator::Validator> {
+        validator::find_validator(server)
     }
 
     fn guess_command(&self, _: bool) -> Option<&'static [&'static str]> {
