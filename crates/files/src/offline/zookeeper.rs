@@ -17,7 +17,7 @@ use crate::format::source::{Damage, Damages};
 use crate::format::zookeeper::{FileName, Zxid};
 pub use crate::start::zookeeper::StartRefusal;
 pub use crate::start::zookeeper::settings::{
-    find_old_election, find_several_addresses, find_start_refusals, is_observer,
+    find_invalid_value, find_old_election, find_several_addresses, find_start_refusals, is_observer,
 };
 pub use fuzzy::find_replay_risks;
 use layout::ZookeeperLayout;

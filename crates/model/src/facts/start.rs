@@ -35,7 +35,7 @@ pub struct StartSettings {
     /// Why the server rejects them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
-    /// The words with which its own program has rejected them. That holds for any data.
+    /// Why they allow no start, whatever its data is. If possible, in the words of its own program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejection: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -92,9 +92,14 @@ async fn read_settings(
     let discovery = find_system(place.backend).discovery();
     let (mut settings, log) = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;
     // The program of a container is not on its host.
-    if let (Validation::Wanted(declared), true) = (place.validation, server.paths == PathMap::default())
-        && let Some(validator) = discovery.find_validator(&server, host, deadline).await
+    let (Validation::Wanted(declared), true) = (place.validation, server.paths == PathMap::default()) else {
+        return Ok((settings, log));
+    };
+    if let Some(program) = server.command.argv.first().map(Path::new).filter(|program| program.is_absolute())
+        && matches!(host.stat(program, deadline).await, Ok(None))
     {
+        settings.rejection = Some(format!("the program {} does not exist", program.display()));
+    } else if let Some(validator) = discovery.find_validator(&server, host, deadline).await {
         settings.rejection = validator.ask(&server, declared, host, deadline).await;
     }
     Ok((settings, log))

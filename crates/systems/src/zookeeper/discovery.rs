@@ -10,7 +10,7 @@ use crate::format::zookeeper::settings::parse_start_settings;
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError};
-use crate::offline::zookeeper::find_start_refusals;
+use crate::offline::zookeeper::{find_invalid_value, find_start_refusals};
 use crate::target::{DeclaredMember, KnownPeers, TlsFiles};
 use crate::transport::Deadline;
 use std::collections::{BTreeMap, BTreeSet};
@@ -150,7 +150,7 @@ pub(super) async fn read_start_settings(
     // A key store has the key too, which stays on its machine.
     let is_here = host.is_local() && server.paths == PathMap::default();
     Ok(StartSettings {
-        rejection: None,
+        rejection: find_invalid_value(&files).map(|refusal| format!("{}: {}", refusal.at, refusal.what)),
         place: config.display().to_string(),
         serves_alone: lines.keys().filter(|key| key.starts_with("server.")).count() <= 1,
         bootstraps_alone: false,

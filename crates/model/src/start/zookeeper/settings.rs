@@ -51,6 +51,11 @@ pub fn find_start_refusals(files: &ZookeeperStartFiles) -> Vec<StartRefusal> {
     refusals.concat()
 }
 
+/// The first of those that holds whatever data and member list the server has.
+pub fn find_invalid_value(files: &ZookeeperStartFiles) -> Option<StartRefusal> {
+    StartSettings { files }.check_values().into_iter().next()
+}
+
 /// A value of `electionAlg` with which servers from 3.6 on do not start. Until 3.5 it was only deprecated.
 pub fn find_old_election(files: &ZookeeperStartFiles) -> Option<&str> {
     files.file.get("electionAlg").map(String::as_str).filter(|value| *value != "3")
