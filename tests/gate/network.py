@@ -41,12 +41,17 @@ def enter_namespaces():
         os.execvp("unshare", [*command, sys.executable, "-B", *sys.argv])
 
 
+def add_addresses():
+    sh("ip link set lo up")
+    for address in [*map(find_address, range(1, 8)), BALANCER]:
+        sh(f"ip address add {address}/32 dev lo")
+
+
 class Runner:
     def __init__(self, firewall):
         """`firewall`: what happens to a connection to a closed port, "drop" or "reject"."""
-        sh("mount -t tmpfs none /run; ip netns add runner; ip link set lo up")
-        for address in [*map(find_address, range(1, 8)), BALANCER]:
-            sh(f"ip address add {address}/32 dev lo")
+        add_addresses()
+        sh("mount -t tmpfs none /run; ip netns add runner")
         sh(f"""
             ip link add servers type veth peer runner netns runner
             ip address add 10.91.0.1/24 dev servers; ip link set servers up

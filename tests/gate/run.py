@@ -66,9 +66,8 @@ class Trial:
 
     def write_config(self, addresses):
         cluster = self.cluster
-        scheme = {"http": "zk", "https": "zk+tls"}[cluster.scheme] if cluster.name == "zookeeper" else cluster.scheme
         lines = ["[clusters.prod]", f'backend = "{cluster.name}"']
-        lines += [f"endpoints = {json.dumps([f'{scheme}://{address}:{cluster.port}' for address in addresses])}"]
+        lines += [f"endpoints = {json.dumps(list(map(cluster.make_url, addresses)))}"]
         lines += [f'auth.{key} = "{value}"' for key, value in cluster.login.items()]
         if self.shape.tls:
             lines += ['tls = { ca = "ca.crt", cert = "client.crt", key = "client.key" }']

@@ -70,10 +70,13 @@ class Cluster:
     def call(self, address, path, body=None, method=None):
         data = None if body is None else json.dumps(body).encode()
         headers = {self.token_header: self.token} if self.token else {}
-        request = urllib.request.Request(f"{self.scheme}://{address}:{self.port}/{path}", data, headers, method=method)
+        request = urllib.request.Request(f"{self.make_url(address)}/{path}", data, headers, method=method)
         handlers = urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.context)
         with urllib.request.build_opener(*handlers).open(request, timeout=15) as answer:
             return json.loads(answer.read() or "{}") or True
+
+    def make_url(self, address):
+        return f"{self.scheme}://{address}:{self.port}"
 
     def is_balanced(self, address):
         return self.processes[address].poll() is None
@@ -124,7 +127,10 @@ class Etcd(Cluster):
 
 
 class Zookeeper(Cluster):
-    name, port = "zookeeper", 2181
+    name, port, settings_file = "zookeeper", 2181, "zoo.cfg"
+
+    def make_url(self, address):
+        return f"{'zk+tls' if self.shape.tls else 'zk'}://{address}:{self.port}"
 
     def configure(self, address, home):
         (home / "data/myid").write_text(address[-1])
@@ -140,7 +146,7 @@ class Zookeeper(Cluster):
             lines += ["clientPort=2181", f"clientPortAddress={address}"]
         (home / "zoo.cfg").write_text("\n".join(lines) + "\n")
         java = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
-        return [*java, "-cp", f"{self.programs}/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg"]
+        return [*java, "-cp", f"{self.programs}/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain", home / "zoo.cfg"]
 
     def connect(self, address):
         plain = socket.create_connection((address, self.port), 15)
@@ -162,7 +168,7 @@ class Zookeeper(Cluster):
 
 
 class Consul(Cluster):
-    name, port, token_header = "consul", 8500, "X-Consul-Token"
+    name, port, token_header, settings_file = "consul", 8500, "X-Consul-Token", "consul.json"
 
     def configure(self, address, home):
         settings = {"node_name": f"n{address[-1]}", "data_dir": f"{home}/data", "disable_update_check": True}
@@ -179,7 +185,7 @@ class Consul(Cluster):
             tokens = {"initial_management": self.token, "agent": self.token}
             settings["acl"] = {"enabled": True, "default_policy": "deny", "tokens": tokens}
         (home / "consul.json").write_text(json.dumps(settings | dict(self.shape.settings)))
-        return [self.programs / "consul", "agent", "-config-file=consul.json"]
+        return [self.programs / "consul", "agent", f"-config-file={home}/consul.json"]
 
     def write(self, address):
         return self.call(address, f"v1/kv/app/{os.urandom(1)[0]}", os.urandom(100).hex(), "PUT")
@@ -204,7 +210,7 @@ class Consul(Cluster):
 
 
 class Vault(Cluster):
-    name, port, token_header = "vault", 8200, "X-Vault-Token"
+    name, port, token_header, settings_file = "vault", 8200, "X-Vault-Token", "vault.json"
 
     def configure(self, address, home):
         listener, join = {"address": f"{address}:8200", "tls_disable": not self.shape.tls}, {}
@@ -216,7 +222,7 @@ class Vault(Cluster):
         settings |= {"api_addr": f"{self.scheme}://{address}:8200", "cluster_addr": f"https://{address}:8201"}
         settings["storage"] = {"raft": {"path": f"{home}/data", "node_id": f"n{address[-1]}", "retry_join": joins}}
         (home / "vault.json").write_text(json.dumps(settings | dict(self.shape.settings)))
-        return [self.programs / "vault", "server", "-config=vault.json"]
+        return [self.programs / "vault", "server", f"-config={home}/vault.json"]
 
     def form(self):
         first, *others = self.addresses

@@ -1,12 +1,23 @@
-//! The gate of the manual on healthy clusters of many shapes, and then on their faults (`tests/gate/`).
+//! The gate of the manual on healthy clusters of many shapes, and then on their faults; the drill `readiness` on spoiled ones (`tests/gate/`).
 
 use std::process::Command;
 
 fn judges_rightly(shape: &str) {
+    run_script("run.py", shape);
+}
+
+/// `readiness.py` says which system and fault each number has.
+fn is_ready_where_a_recovery_works(numbers: std::ops::Range<u8>) {
+    numbers.for_each(|number| run_script("readiness.py", &number.to_string()));
+}
+
+cases!(is_ready_where_a_recovery_works { settings(0..8), certificates(8..12), others(12..20) });
+
+fn run_script(script: &str, argument: &str) {
     crate::needs::root();
     let mut python = Command::new("python3");
     python.env("QUORATE", env!("CARGO_BIN_EXE_quorate")).current_dir(super::root().join("tests/gate"));
-    assert!(python.args(["-B", "run.py", shape]).status().expect("Python runs").success());
+    assert!(python.args(["-B", script, argument]).status().expect("Python runs").success());
 }
 
 cases!(judges_rightly {
