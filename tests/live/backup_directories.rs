@@ -175,3 +175,41 @@ fn snappy_snapshots_of_zookeeper_count() {
     }
     home.run(&["snapshot", "verify", "c/nightly"]).exits(0);
 }
+
+#[test]
+fn a_damaged_newest_backup_and_its_failed_drill_are_findings() {
+    let cluster = Cluster::etcd(versions::etcd(), 1);
+    let config = crate::recover::helpers::config_with(
+        &cluster,
+        "kept.toml",
+        &[("\nendpoints =", "\nsnapshots = 'kept'\nendpoints =")],
+    );
+    let run = |words: &[&str]| crate::recover::helpers::with(&cluster, &config, words);
+    let gate = || run(&["check", "--only=backup", "--skip=snapshot-encryption", "--fail-on=warning"]);
+    shell(&cluster.home, "mkdir -m 700 kept");
+    run(&["backup"]).exits(0);
+    run(&["drill", "run", "restore", "etcd"]).exits(0);
+    gate().exits(0).prints(&["data safety ok"]);
+    shell(&cluster.home, "dd if=/dev/zero of=$(ls kept/*.db) bs=4096 seek=2 count=2 conv=notrunc");
+    gate().exits(2).prints(&["is damaged"]);
+    run(&["drill", "run", "restore", "etcd"]).exits(2);
+    shell(&cluster.home, "rm kept/*.db*");
+    run(&["backup"]).exits(0);
+    gate().exits(1).prints(&["the last drill that restored"]);
+    run(&["drill", "run", "restore", "etcd"]).exits(0);
+    gate().exits(0);
+}
+
+#[test]
+fn the_damage_of_another_programs_backup_is_found() {
+    let home = Home::new();
+    shell(
+        &home,
+        "mkdir b; cp $DATA/etcd/saved.db b/f.db; printf x | dd of=b/f.db bs=1 seek=9000 conv=notrunc",
+    );
+    let found = judge(&home, "etcd", "b");
+    assert!(
+        found["severity"] == "critical" && found["summary"].to_string().contains("is damaged"),
+        "{found:#}"
+    );
+}

@@ -189,37 +189,6 @@ fn the_rules_of_kubernetes_hold_for_a_resumed_run_and_a_second_one() {
 }
 
 #[test]
-fn an_owner_and_its_claims_arrive_in_one_revision() {
-    let scene = Scene::start("etcd", versions::etcd(), &[]);
-    let put = |path: String, metadata| {
-        scene.client.put(format!("/registry/{path}"), json!({ "metadata": metadata }).to_string())
-    };
-    for (namespace, claims) in [("small", 12), ("large", 128)] {
-        put(format!("namespaces/{namespace}"), json!({ "uid": namespace }));
-        put(format!("statefulsets/{namespace}/db"), json!({ "uid": "db" }));
-        (0..claims).for_each(|number| {
-            put(
-                format!("persistentvolumeclaims/{namespace}/data-db-{number}"),
-                json!({ "ownerReferences": [{ "uid": "db" }] }),
-            )
-        });
-    }
-    scene.save("backup");
-    scene.client.delete_tree("/registry");
-    scene
-        .run("snapshot restore backup --kubernetes-namespace large --yes")
-        .exits(4)
-        .says(&["does not fit into one request"]);
-    scene.run("snapshot restore backup --kubernetes-namespace small --yes --rate 50").exits(0);
-    scene.save("after");
-    let read =
-        scene.run("snapshot get after --prefix /registry/p --prefix /registry/s -o json").exits(0).json();
-    let revisions: Vec<_> =
-        read["keys"].as_array().expect("keys").iter().map(|key| &key["create_revision"]).collect();
-    assert_eq!(revisions, [revisions[0]; 13]);
-}
-
-#[test]
 fn the_option_key_can_still_be_the_private_key_of_a_certificate() {
     let cluster = Cluster::etcd_with(versions::etcd(), 1, &["--tls"]);
     let file = |name: &str| cluster.lab["tls"][name].as_str().expect("a path");

@@ -15,6 +15,7 @@ macro_rules! for_each_system {
 mod client;
 mod generated;
 mod guards;
+mod kubernetes;
 mod moments;
 mod zookeeper;
 

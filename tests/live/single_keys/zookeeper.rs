@@ -65,3 +65,38 @@ fn znodes_come_back_as_they_were(restarts: bool) {
     assert_eq!((read("/app/secret/a"), client.get("app/box")), (open, None));
     assert!(client.get("app/brief").is_some(), "a client has set its ACL");
 }
+
+cases!(no_sequential_number_is_given_out_twice { from_the_log(false), from_a_snapshot(true) });
+
+fn no_sequential_number_is_given_out_twice(restarts: bool) {
+    let scene = Scene::start("zookeeper", versions::zookeeper(), &[]);
+    let sequential = CreateMode::PersistentSequential.with_acls(Acls::anyone_all());
+    let take_number = || {
+        let number = scene.client.on_zookeeper(async |zk| zk.create("/app/ids/n-", b"", &sequential).await).1;
+        scene.client.delete(format!("app/ids/n-{number}"));
+        number.into_i64()
+    };
+    scene.client.put("app/ids", "");
+    let last = (0..7).map(|_| take_number()).max();
+    if restarts {
+        scene.cluster.lab("kill", &["n1"]);
+        scene.cluster.lab("start", &["n1"]);
+        scene.cluster.wait_for_quorum_state("healthy");
+    }
+    scene.save("backup");
+    scene.client.delete_tree("app");
+    scene.run("snapshot restore backup --prefix /app --yes").exits(0);
+    assert_eq!(Some(take_number() - 1), last);
+}
+
+#[test]
+fn requests_shrink_to_the_limit_of_the_server() {
+    let scene = Scene::start("zookeeper", versions::zookeeper(), &["--server-arg=-Djute.maxbuffer=65536"]);
+    let value = vec![b'x'; 10_000];
+    (0..40).for_each(|number| scene.client.put(format!("app/{number}"), &value));
+    scene.save("backup");
+    scene.client.delete_tree("app");
+    let report = scene.run("snapshot restore backup --prefix /app --yes -o json").exits(0).json();
+    assert_eq!((&report["written"], &report["skipped"]), (&41.into(), &0.into()));
+    assert!((0..40).all(|number| scene.client.get(format!("app/{number}")).as_ref() == Some(&value)));
+}
