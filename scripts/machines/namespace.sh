@@ -52,3 +52,63 @@ restore_namespace() {
     [ "$(list_servers)" = "$servers" ] || fail "etcd or an API server was restarted"
     ! grep -q 'the watch ended' "$logs/elsewhere.seen" || fail "a watch was interrupted"
 }
+
+# Each Cart owns a StatefulSet, which owns a claim, and a Deployment. Controllers add the revisions, ReplicaSets and EndpointSlices.
+create_owned() {
+    kubectl create namespace shop
+    python3 - "$machines/share/kubectl" "$logs/admin.conf" <<'END'
+import json, subprocess, sys
+
+def create(items):
+    command = [sys.argv[1], "--kubeconfig", sys.argv[2], "--namespace=shop", "create", "-f-", "-ojsonpath={.metadata.uid} "]
+    listed = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
+    for item, uid in zip(items, subprocess.run(command, input=listed, text=True, stdout=subprocess.PIPE, check=True).stdout.split()):
+        item["metadata"]["uid"] = uid
+    return items
+
+def build(version, kind, owner, **rest):
+    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "controller": True}
+    reference |= {key: owner["metadata"][key] for key in ("name", "uid")}
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": reference["name"], "ownerReferences": [reference]}, **rest}
+
+def build_workload(kind, owner):
+    labels = {"app": kind.lower() + owner["metadata"]["name"]}
+    pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "registry.test/pause:3.10.1"}]}}
+    return build("apps/v1", kind, owner, spec={"replicas": 0, "selector": {"matchLabels": labels}, "template": pod})
+
+carts = create([{"apiVersion": "example.test/v1", "kind": "Cart", "metadata": {"name": f"c{n}"}} for n in range(12)])
+sets = create([build_workload("StatefulSet", cart) for cart in carts])
+claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+create([build("v1", "PersistentVolumeClaim", one, spec=claim) for one in sets])
+create([build_workload("Deployment", cart) for cart in carts] + [build("v1", "Secret", cart) for cart in carts])
+service = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
+create([{"apiVersion": "v1", "kind": "Service", "metadata": {"name": f"s{n}"}, "spec": service} for n in range(200)])
+END
+    wait_for 300 "the controllers" has_all_slices
+}
+
+has_all_slices() { [ "$(shop get endpointslices -o name | wc -l)" = 200 ]; }
+
+list_owned() {
+    shop get carts,statefulsets,controllerrevisions,pvc,deployments,replicasets,secrets,services \
+        -o 'jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.metadata.ownerReferences[*].uid}{"\n"}{end}'
+}
+
+# After restore_namespace. ROUNDS says how often, and LATER how many seconds after each restore everything must be there.
+restore_owned() {
+    local round before
+    kubectl delete namespace shop --timeout=300s --request-timeout=300s
+    create_owned
+    before=$(list_owned)
+    for round in $(seq "${ROUNDS:-1}"); do
+        say "a chain of owners and 200 Services come back, round $round"
+        # The garbage collector then deletes what they own, and remembers them.
+        shop delete carts --all --wait=false >/dev/null
+        kubectl delete namespace shop --timeout=600s --request-timeout=600s
+        on cp1 quorate snapshot restore prod --config /etc/quorate/config.toml --identity /etc/quorate/key.txt \
+            --kubernetes-namespace shop --yes
+        sleep "${LATER:-30}"
+        wait_for 300 "an EndpointSlice for each Service" has_all_slices
+        diff <(echo "$before") <(list_owned) || fail "the objects or their owners are not those that were deleted"
+    done
+}
