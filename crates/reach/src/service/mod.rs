@@ -16,7 +16,7 @@ pub use container::MemberContainer;
 pub use history::run_script;
 pub use history::{LogSource, LogTail, ServiceHistory, read_log_file};
 pub use manager::{Declared, Launch, Manager, ServiceNeed, ServiceVerb};
-pub use static_pod::{Manifest, moved_manifest_path};
+pub use static_pod::{ApiServerState, Manifest, ask_api_server, moved_manifest_path};
 pub use systemd::{HOLD_LIBRARY, Unit};
 
 use crate::consent::Consent;

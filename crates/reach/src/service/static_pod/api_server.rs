@@ -5,13 +5,68 @@ use super::MANIFEST_LIMIT;
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
-use crate::host::{Process, Signal};
-use crate::service::{POLL, Service, ServiceError};
+use crate::host::launch::manifest::parse_manifest;
+use crate::host::{Host, HostError, Process, Signal};
+use crate::service::{POLL, Service, ServiceError, to_argv};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
 
 /// In this time, a kubelet that does not wait has started the pod.
 const START_TIME: Duration = Duration::from_secs(3);
+
+const MANIFEST_NAME: &str = "kube-apiserver.yaml";
+
+/// The exit codes of curl for a refused connection, and for no answer in time.
+const REFUSED: i32 = 7;
+const SILENT: i32 = 28;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ApiServerState {
+    Answers,
+    /// Its port is open, but it is starting or fails a check of its own.
+    NotReady,
+    /// Its port is closed. After several failed starts, the kubelet waits up to five minutes before the next one.
+    Stopped,
+    Unknown(String),
+}
+
+/// `None` if the host has no API server next to this manifest of etcd. It is asked on its host, where no balancer hides it.
+pub async fn ask_api_server(host: &dyn Host, manifest: &Path, deadline: Deadline) -> Option<ApiServerState> {
+    let text = match host.read_file(&manifest.with_file_name(MANIFEST_NAME), MANIFEST_LIMIT, deadline).await {
+        Ok(text) => text,
+        Err(HostError::NotFound(_)) => return None,
+        Err(error) => return Some(ApiServerState::Unknown(error.to_string())),
+    };
+    let Some(address) = find_address(&String::from_utf8_lossy(&text)) else {
+        return Some(ApiServerState::Unknown(format!("{MANIFEST_NAME} does not tell its address")));
+    };
+    // No secret is sent, so its certificate does not matter.
+    let url = format!("https://{address}/readyz");
+    let words = ["curl", "-q", "-gks", "--noproxy", "*", "-m2", "-o/dev/null", "-w%{http_code}", &url];
+    Some(match host.run_read_only(&to_argv(&words), deadline).await {
+        Ok(output) => judge_answer(output.code, &output.stdout),
+        Err(error) => ApiServerState::Unknown(error.to_string()),
+    })
+}
+
+fn find_address(manifest: &str) -> Option<SocketAddr> {
+    let containers = parse_manifest(manifest).ok()?;
+    let command = &containers.iter().find(|one| one.command.flag("etcd-servers").is_some())?.command;
+    let bound = command.flag("bind-address").map(str::parse::<IpAddr>).transpose().ok()?;
+    let address = bound.filter(|address| !address.is_unspecified()).unwrap_or(Ipv4Addr::LOCALHOST.into());
+    Some(SocketAddr::new(address, command.flag("secure-port").unwrap_or("6443").parse().ok()?))
+}
+
+fn judge_answer(curl_code: i32, http_status: &[u8]) -> ApiServerState {
+    match (curl_code, http_status) {
+        // Without anonymous access it tells no more than that it serves requests.
+        (0, b"200" | b"401") => ApiServerState::Answers,
+        (0 | SILENT, _) => ApiServerState::NotReady,
+        (REFUSED, _) => ApiServerState::Stopped,
+        (code, _) => ApiServerState::Unknown(format!("curl has exited with {code}")),
+    }
+}
 
 /// Ends the API server if the kubelet waits for it. Then its requests fail at once, and it starts both pods. `manifest` is
 /// that of etcd.
@@ -21,7 +76,7 @@ pub(super) async fn end_waiting_api_server(
     manifest: &Path,
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
-    let manifest = manifest.with_file_name("kube-apiserver.yaml");
+    let manifest = manifest.with_file_name(MANIFEST_NAME);
     let Ok(text) = service.host.read_file(&manifest, MANIFEST_LIMIT, deadline).await else { return Ok(()) };
     let text = String::from_utf8_lossy(&text);
     let patience = deadline.limited_to(START_TIME);
@@ -49,4 +104,35 @@ fn depends_on_one_etcd(process: &Process, manifest: &str) -> bool {
     program.rsplit('/').next() == Some("kube-apiserver")
         && etcd.is_some_and(|urls| !urls.contains(','))
         && arguments.iter().all(|word| manifest.contains(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_is_asked_where_it_listens() {
+        for (flags, expected) in [
+            ("--advertise-address=10.0.0.1", Some("127.0.0.1:6443")),
+            ("--bind-address=0.0.0.0, --secure-port=8443", Some("127.0.0.1:8443")),
+            ("'--bind-address=fd00::1'", Some("[fd00::1]:6443")),
+            ("--bind-address=$(ADDRESS)", None),
+        ] {
+            let manifest =
+                format!("spec: {{containers: [{{command: [kube-apiserver, --etcd-servers=e, {flags}]}}]}}");
+            assert_eq!(
+                find_address(&manifest).map(|found| found.to_string()).as_deref(),
+                expected,
+                "{flags}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_missing_curl_says_nothing_about_the_server() {
+        assert_eq!(judge_answer(0, b"200"), ApiServerState::Answers);
+        assert_eq!(judge_answer(0, b"500"), ApiServerState::NotReady);
+        assert_eq!(judge_answer(REFUSED, b"000"), ApiServerState::Stopped);
+        assert!(matches!(judge_answer(127, b""), ApiServerState::Unknown(_)));
+    }
 }
