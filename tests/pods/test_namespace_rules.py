@@ -89,6 +89,19 @@ class Admission(Rules):
         self.assertTrue(re.search(f"flowcontrol_rejected_requests_total.*{self.namespace}", self.kubectl("get --raw /metrics")))
 
 
+class LabelledClaims(Rules):
+    def test_no_second_pod_mounts_the_claim_of_a_member_under_selinux(self):
+        self.start("consul")
+        self.annotate("selinux=true")
+        end = self.write()
+        self.lose_two()
+        self.recover("plan")
+        self.assertNotIn("pod/quorate-", self.kubectl("get events"))
+        self.assertIn("quorate-", self.kubectl("get pod consul-server-0 -o 'jsonpath={.spec.ephemeralContainers[*].name}'"))
+        self.recover("run", "--yes")
+        self.assert_recovered(end())
+
+
 class ExclusiveClaims(Rules):
     def start(self, system):
         on("node1", "flock /run/volumes.lock /opt/share/prepare-container-host volumes ReadWriteOncePod 6")

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use session::{Call, Reply, Request, Session, Sink};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -31,6 +32,9 @@ pub const BEFORE_ADVICE: &str = ". Fix: ";
 
 /// It marks the pods and containers of helpers.
 pub const HELPER_LABEL: &str = "quorate.recovery/helper";
+
+/// The security context of the process that reads it.
+pub const CONTEXT_FILE: &str = "/proc/self/attr/current";
 
 /// A volume may have to be attached to a node first.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(180);
@@ -282,6 +286,22 @@ async fn keep_working(earlier: Option<(Session, Deadline)>) -> Option<Session> {
         Deadline::after(TRUSTED_FOR).run(asked).await?.ok()?.ok()?;
     }
     Some(session)
+}
+
+/// As the kernel shows it in [`CONTEXT_FILE`]; empty if it has no security module. The error is a phrase.
+pub async fn read_security_context(
+    stream: Box<dyn HelperStream>,
+    deadline: Deadline,
+) -> Result<String, String> {
+    let request = Request::new(Call::Read, vec![CONTEXT_FILE.as_bytes()]).with_numbers(0, 4096);
+    let asked = deadline.run(async { Session::begin(stream).await?.exchange(request).await }).await;
+    match asked.ok_or("its helper does not answer")?? {
+        Ok(reply) => Ok(String::from_utf8_lossy(&reply.bytes).into_owned()),
+        Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::NotFound) => {
+            Ok(String::new())
+        }
+        Err(error) => Err(format!("its helper cannot read {CONTEXT_FILE}: {error}")),
+    }
 }
 
 /// The error is a phrase.

@@ -216,6 +216,7 @@ impl PodSearch<'_> {
             pods: Mutex::default(),
             helpers: Mutex::default(),
             helper_fit: Default::default(),
+            labelling_nodes: Default::default(),
             fresh_until: Deadline::after(FRESH_FOR).into(),
         };
         let pods = Arc::new(platform.describe_pods(pods).map_err(|why| unusable(&why))?);

@@ -63,6 +63,8 @@ struct StatefulSetPods {
     /// By the name of their member's pod.
     helpers: Mutex<BTreeMap<String, helper::Helper>>,
     helper_fit: tokio::sync::OnceCell<helper::HelperFit>,
+    /// By the name of a node: whether it gives each pod an SELinux level of its own.
+    labelling_nodes: Mutex<BTreeMap<String, Arc<tokio::sync::OnceCell<bool>>>>,
 }
 
 /// The objects have secrets.

@@ -1,6 +1,6 @@
 //! What would stop the recovery of a StatefulSet halfway, or undo it. All of it is found before the first change.
 
-use super::helper::{is_exclusive, list_durable_mounts};
+use super::helper::{has_sub_path, is_exclusive};
 use super::hold::{MARK, is_held, make_hold_patch, read_mark};
 use super::pod::MemberPod;
 use super::template::{self, find_container};
@@ -191,10 +191,7 @@ impl StatefulSetPods {
     }
 
     fn check_sub_paths(&self, set: &Value) -> Option<HoldObstacle> {
-        let pod = template::make_pod(set, 0);
-        let has_sub_path = list_durable_mounts(&pod, &self.container)
-            .any(|(mount, _)| mount["subPath"].is_string() || mount["subPathExpr"].is_string());
-        (has_sub_path && self.has_exclusive_claims()).then(|| {
+        (has_sub_path(&template::make_pod(set, 0), &self.container) && self.has_exclusive_claims()).then(|| {
             obstacle(
                 "its claims are ReadWriteOncePod and mounted with a subPath: neither a second pod nor an ephemeral container can read them".into(),
                 "`quorate runbook show pods` says what is safe by hand.".into(),

@@ -53,6 +53,7 @@ pub(super) fn platform() -> StatefulSetPods {
     StatefulSetPods {
         helpers: Default::default(),
         helper_fit: Default::default(),
+        labelling_nodes: Default::default(),
         api: ApiServer::without_login("https://127.0.0.1:1").expect("a client"),
         backend: BackendKind::Etcd,
         set: etcd_set(),

@@ -1,8 +1,8 @@
-//! A helper as an ephemeral container in its member's pod: while that pod has a `ReadWriteOncePod` claim, no other pod can mount it.
+//! A helper as an ephemeral container in its member's pod: for claims that no other pod can use while that one has them.
 //! An ephemeral container can get no ConfigMap, so a shell receives the program.
 
-use super::spec::{choose_pull_policy, list_durable_mounts};
-use super::{Helper, POLL, checksum_programs, explain_waiting};
+use super::spec::{choose_pull_policy, has_sub_path, list_durable_mounts};
+use super::{Exclusion, Helper, POLL, checksum_programs, explain_waiting};
 use crate::containers::pods::exec::PodCommand;
 use crate::containers::pods::pod::MemberPod;
 use crate::containers::pods::template::find_container;
@@ -28,8 +28,24 @@ impl StatefulSetPods {
     pub(super) async fn start_in_pod(
         &self,
         member: &MemberPod,
+        reason: Exclusion,
         deadline: Deadline,
     ) -> Result<Option<Helper>, String> {
+        let (reason, otherwise) = match reason {
+            Exclusion::AccessMode => ("its claim is ReadWriteOncePod", String::new()),
+            Exclusion::Selinux => (
+                "under SELinux a second pod would lock it out of its claim",
+                format!(
+                    " If SELinux is permissive on the nodes, allow that pod: `{}`.",
+                    self.format_annotation("selinux=false")
+                ),
+            ),
+        };
+        if has_sub_path(&member.object, &self.container) {
+            return Err(format!(
+                "{reason}, and an ephemeral container cannot mount a subPath{BEFORE_ADVICE}Set securityContext.seLinuxOptions.level in the StatefulSet, and delete the pods.{otherwise}"
+            ));
+        }
         let own = find_container(&member.object, &self.container);
         let mounts: Vec<Value> = list_durable_mounts(&member.object, &self.container)
             .map(|(mount, _)| json!({ "name": mount["name"], "mountPath": mount["mountPath"] }))
@@ -63,9 +79,7 @@ impl StatefulSetPods {
             ),
         };
         let advise = |why: String| {
-            format!(
-                "its claim is ReadWriteOncePod, and no helper starts in its pod: {why}{BEFORE_ADVICE}{advice}"
-            )
+            format!("{reason}, and no helper starts in its pod: {why}{BEFORE_ADVICE}{advice}{otherwise}")
         };
         let Some(mut container) = self.add_container(member, with_shell, deadline).await.map_err(advise)?
         else {

@@ -4,13 +4,14 @@ mod admission;
 mod in_pod;
 mod labels;
 mod own_pod;
+mod selinux;
 mod settings;
 mod size;
 mod spec;
 mod stream;
 
 pub(super) use admission::HelperFit;
-pub(super) use spec::list_durable_mounts;
+pub(super) use spec::has_sub_path;
 
 use super::hold::{POLL, is_gated, is_held};
 use super::pod::MemberPod;
@@ -32,6 +33,13 @@ const SCHEDULE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How long a `ReadWriteOncePod` claim may take to go from one pod to the next.
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// Why no second pod can use the claims of a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Exclusion {
+    AccessMode,
+    Selinux,
+}
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Helper {
@@ -117,6 +125,10 @@ impl StatefulSetPods {
             None => self.start_helper(member, deadline).await?,
         };
         self.lock_helpers().insert(member.to_owned(), helper.clone());
+        self.connect(helper, deadline).await
+    }
+
+    async fn connect(&self, helper: Helper, deadline: Deadline) -> Result<Box<dyn HelperStream>, String> {
         let request = format!(
             "exec?container={}&stdin=true&stdout=true&command={}&command=serve",
             encode(&helper.container),
@@ -151,12 +163,23 @@ impl StatefulSetPods {
                 return Err(format!("the node {} does not report", member.find_node().unwrap_or_default()));
             }
             let claims = self.read_claims(&member, deadline).await?;
-            let is_exclusive = claims.values().any(is_exclusive);
+            let reason = match member.find_node() {
+                _ if claims.values().any(is_exclusive) => Some(Exclusion::AccessMode),
+                Some(node) => self
+                    .are_claims_labelled(&member, node, None, deadline)
+                    .await?
+                    .then_some(Exclusion::Selinux),
+                None => None,
+            };
             let waits_for_node =
                 is_held && member.exists && !is_gated(&member) && member.find_node().is_none();
-            let is_late = if is_exclusive { handover } else { scheduling }.remaining().is_zero();
-            if is_exclusive && member.find_node().is_some() {
-                match self.start_in_pod(&member, deadline).await? {
+            let is_late = if reason.is_some() { handover } else { scheduling }.remaining().is_zero();
+            if let Some(reason) = reason.filter(|_| member.find_node().is_some()) {
+                if reason == Exclusion::Selinux && !is_held {
+                    // The run needs such pods only after its first change.
+                    self.try_own_pod(deadline).await?;
+                }
+                match self.start_in_pod(&member, reason, deadline).await? {
                     Some(helper) => return Ok(helper),
                     None if is_late => {
                         return Err(format!("the pod {name} does not end, and keeps its claim"));
@@ -188,7 +211,12 @@ impl StatefulSetPods {
         deadline: Deadline,
     ) -> Result<Option<String>, String> {
         let own = self.lock_helpers().get(&member.name).cloned().unwrap_or_default();
-        if self.read_claims(member, deadline).await?.values().any(is_exclusive) {
+        let is_labelled = match &own.node {
+            // A helper that does not answer is of no use either.
+            Some(node) => self.are_claims_labelled(member, node, Some(&own), deadline).await.unwrap_or(true),
+            None => false,
+        };
+        if is_labelled || self.read_claims(member, deadline).await?.values().any(is_exclusive) {
             self.end_helpers(|other| other.runs_in(&own.pod), deadline).await;
             return self
                 .remove_listed_helpers(|pod| is_for_member(pod, &member.name), deadline)

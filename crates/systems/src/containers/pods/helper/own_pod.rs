@@ -59,6 +59,17 @@ impl StatefulSetPods {
         };
         let unbound: Vec<String> =
             claims.iter().filter(|(_, claim)| is_unbound(claim)).map(|(name, _)| name.clone()).collect();
+        self.create_own_pod(member, &purpose, &unbound, deadline).await
+    }
+
+    /// It has empty directories in place of the claims `unbound`.
+    pub(super) async fn create_own_pod(
+        &self,
+        member: &MemberPod,
+        purpose: &str,
+        unbound: &[String],
+        deadline: Deadline,
+    ) -> Result<Helper, String> {
         // The node may be unknown before the pod is placed, and its label may not be readable: then the other program is tried too.
         let expected = self.guess_architecture(member);
         let mut programs = HELPER_PROGRAMS;
@@ -68,7 +79,7 @@ impl StatefulSetPods {
         // While a member has no node, the request could take its room.
         let mut wants_cpu = self.read_pods(deadline).await?.iter().all(|pod| pod.find_node().is_some());
         while let Some((_, program)) = programs.peek() {
-            let pod = self.make_own_pod(member, &purpose, &unbound)?;
+            let pod = self.make_own_pod(member, purpose, unbound)?;
             // So that it is removed even if this is interrupted.
             self.lock_helpers().insert(member.name.clone(), Helper { node: None, ..describe_pod(&pod) });
             let pod = self.run_pod(&pod, program, wants_cpu, deadline).await?;

@@ -5,7 +5,7 @@ use crate::containers::pods::quantity::parse_quantity;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// With `cpu`, `memory`, `labels` or `image` after it.
+/// With `cpu`, `memory`, `labels`, `image` or `selinux` after it.
 pub(super) const ANNOTATION: &str = "quorate.recovery/helper-";
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -15,6 +15,8 @@ pub(super) struct HelperSettings {
     pub(super) labels: BTreeMap<String, String>,
     /// An image with a shell, which brings the program into a pod that runs.
     pub(super) image: Option<String>,
+    /// Whether the nodes label claims for one pod. They are asked otherwise.
+    pub(super) selinux: Option<bool>,
 }
 
 impl HelperSettings {
@@ -42,9 +44,10 @@ impl HelperSettings {
                 }
                 "image" if text.is_empty() => return Err(explain("the name of an image")),
                 "image" => settings.image = Some(text.to_owned()),
+                "selinux" => settings.selinux = Some(text.parse().map_err(|_| explain("true or false"))?),
                 _ => {
                     return Err(format!(
-                        "the annotation {name} is unknown: its name must end with cpu, memory, labels or image"
+                        "the annotation {name} is unknown: its name must end with cpu, memory, labels, image or selinux"
                     ));
                 }
             }
@@ -80,6 +83,7 @@ mod tests {
             ("cpu", "-1"),
             ("labels", "team"),
             ("image", ""),
+            ("selinux", "no"),
             ("mem", "1Gi"),
         ] {
             assert!(read(key, value).is_err_and(|why| why.contains(key)), "{key}={value}");

@@ -98,13 +98,18 @@ impl HelperSpec<'_> {
 }
 
 /// Each mount that can have data, with its volume.
-pub(in crate::containers::pods) fn list_durable_mounts<'a>(
+pub(super) fn list_durable_mounts<'a>(
     pod: &'a Value,
     container: &str,
 ) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a> {
     list_mounts(pod, container).filter(|(mount, volume)| {
         mount["readOnly"] != true && DURABLE.iter().any(|kind| volume[*kind].is_object())
     })
+}
+
+pub(in crate::containers::pods) fn has_sub_path(pod: &Value, container: &str) -> bool {
+    list_durable_mounts(pod, container)
+        .any(|(mount, _)| mount["subPath"].is_string() || mount["subPathExpr"].is_string())
 }
 
 pub(super) fn choose_pull_policy(container: &Value) -> &'static str {
