@@ -80,6 +80,9 @@ pub struct StatefulSet {
     pub deletes_claims_with_itself: bool,
     pub liveness: Observed<QuorumNeed>,
     pub readiness: Observed<QuorumNeed>,
+    /// Seconds after a start in which no pod is ready, because its probes wait.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub probe_delay_s: Option<u64>,
     /// Whether its preStop hook removes the member from the cluster.
     pub removes_on_stop: Observed<bool>,
     /// Those that select its pods.

@@ -27,7 +27,10 @@ impl Situation {
         };
         let remote_s = steps.iter().filter(is_remote).count() as u64 * REMOTE_STEP_MS / 1000;
         let copied = self.find_data_bytes(steps).saturating_mul(starts.len() as u64 + SNAPSHOTS);
-        starts.iter().sum::<u64>() + election_s + remote_s + copied / BYTES_PER_SECOND
+        // Clients reach a pod through its Service only when it is ready.
+        let set = self.facts.common.workload.as_ref().and_then(|workload| workload.stateful_set.as_ref());
+        let probe_s = set.and_then(|set| set.probe_delay_s).unwrap_or(0).min(u32::MAX.into());
+        starts.iter().sum::<u64>() + election_s + probe_s + remote_s + copied / BYTES_PER_SECOND
     }
 
     /// The size of a backup shows in the room that is required for it.
@@ -49,5 +52,20 @@ pub fn format_estimate(seconds: u64) -> String {
     match seconds {
         0..=50 => format!("{} s", seconds.div_ceil(10).max(1) * 10),
         _ => format!("{} min", seconds.div_ceil(60)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::facts::{StatefulSet, Workload};
+    use crate::recover::testing::sample_situation;
+
+    #[test]
+    fn the_delay_of_a_probe_counts() {
+        let mut situation = sample_situation();
+        let without = situation.estimate_seconds(&[]);
+        let stateful_set = Some(StatefulSet { probe_delay_s: Some(60), ..StatefulSet::default() });
+        situation.facts.common.workload = Some(Workload { stateful_set, ..Workload::default() });
+        assert_eq!(situation.estimate_seconds(&[]), without + 60);
     }
 }

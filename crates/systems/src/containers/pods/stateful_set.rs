@@ -81,6 +81,10 @@ impl StatefulSetPods {
             deletes_claims_with_itself: retention["whenDeleted"] == "Delete",
             liveness: judge(&container["livenessProbe"]),
             readiness: judge(&container["readinessProbe"]),
+            probe_delay_s: ["startupProbe", "readinessProbe"]
+                .iter()
+                .filter_map(|probe| container[probe]["initialDelaySeconds"].as_u64())
+                .max(),
             removes_on_stop: self.judge_hooks(),
             budgets: Observed::from_result(self.budgets.as_ref().map(describe_budgets)),
             chart: recognise_chart(&self.set["metadata"]["labels"], &files),
