@@ -56,7 +56,7 @@ restore_namespace() {
 # Each Cart owns a StatefulSet, which owns a claim, and a Deployment. Controllers add the revisions, ReplicaSets and EndpointSlices.
 create_owned() {
     kubectl create namespace shop
-    python3 - "$machines/share/kubectl" "$logs/admin.conf" <<'END'
+    python3 - "$machines/share/kubectl" "$logs/admin.conf" "$(kubectl --namespace kube-system get pod etcd-cp1 -o 'jsonpath={.spec.containers[0].image}')" <<'END'
 import json, subprocess, sys
 
 def create(items):
@@ -81,13 +81,24 @@ sets = create([build_workload("StatefulSet", cart) for cart in carts])
 claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 create([build("v1", "PersistentVolumeClaim", one, spec=claim) for one in sets])
 create([build_workload("Deployment", cart) for cart in carts] + [build("v1", "Secret", cart) for cart in carts])
-service = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
+# Of the images that the nodes have, that of etcd can answer HTTP.
+flags = ["--listen-client-urls=http://0.0.0.0:8379", "--advertise-client-urls=http://web:8379", "--listen-peer-urls=http://localhost:8380"]
+container = {"name": "c", "image": sys.argv[3], "command": ["/usr/local/bin/etcd", "--data-dir=/data", *flags]}
+pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"hostNetwork": True, "tolerations": [{"operator": "Exists"}], "containers": [container]}}
+web = {"selector": {"matchLabels": {"app": "web"}}, "template": pod}
+create([{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": web}])
+service = {"selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8379}]}
 create([{"apiVersion": "v1", "kind": "Service", "metadata": {"name": f"s{n}"}, "spec": service} for n in range(200)])
 END
-    wait_for 300 "the controllers" has_all_slices
+    wait_for 300 "the controllers" do_services_answer
 }
 
-has_all_slices() { [ "$(shop get endpointslices -o name | wc -l)" = 200 ]; }
+# The nodes have no kube-proxy, so the API server passes each request on. It needs a ready endpoint for that.
+do_services_answer() {
+    [ "$(shop get endpointslices -o 'jsonpath={.items[*].endpoints[*].conditions.ready}' | grep -o true | wc -l)" = 200 ] &&
+        [ "$(on cp1 curl -s -m 10 --cacert "$pki/ca.crt" --cert "$pki/apiserver-kubelet-client.crt" --key "$pki/apiserver-kubelet-client.key" \
+            'https://10.78.0.11:6443/api/v1/namespaces/shop/services/s[0-199]/proxy/version' | grep -o etcdserver | wc -l)" = 200 ]
+}
 
 list_owned() {
     shop get carts,statefulsets,controllerrevisions,pvc,deployments,replicasets,secrets,services \
@@ -108,7 +119,7 @@ restore_owned() {
         on cp1 quorate snapshot restore prod --config /etc/quorate/config.toml --identity /etc/quorate/key.txt \
             --kubernetes-namespace shop --yes
         sleep "${LATER:-30}"
-        wait_for 300 "an EndpointSlice for each Service" has_all_slices
+        wait_for 60 "an answer from each Service" do_services_answer
         diff <(echo "$before") <(list_owned) || fail "the objects or their owners are not those that were deleted"
     done
 }
