@@ -60,6 +60,29 @@ async fn commands_start_and_stop_what_goes_on_without_them() {
     }
 }
 
+/// As a large process that exits: it is no longer listed, and still has its files.
+#[tokio::test]
+async fn a_stop_waits_for_the_lock_on_the_data() {
+    for (host, dir) in Hosts::start().each() {
+        let (declared, trace) = (declared(dir.path(), false), trace(dir.path()));
+        let database = &trace.data.databases[0];
+        fs::create_dir_all(database.parent().expect("a directory")).expect("made");
+        let file = fs::File::create(database).expect("made");
+        file.lock().expect("locked");
+        let service = Service::new(host, &declared, Some(&trace));
+        service.start(&consent(), soon()).await.expect("started");
+        let stop = async {
+            service.stop(&consent(), soon()).await.expect("stopped");
+            host.is_locked(database, soon()).await.expect("asked")
+        };
+        let release = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            drop(file);
+        };
+        assert!(!tokio::join!(stop, release).0, "{}", host.name());
+    }
+}
+
 #[tokio::test]
 async fn what_does_not_stop_is_named() {
     crate::needs::whole_machine();

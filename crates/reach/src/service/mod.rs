@@ -16,7 +16,7 @@ pub use container::MemberContainer;
 pub use history::run_script;
 pub use history::{LogSource, LogTail, ServiceHistory, read_log_file};
 pub use manager::{Declared, Launch, Manager, ServiceNeed, ServiceVerb};
-pub use static_pod::{ApiServerState, Manifest, ask_api_server, moved_manifest_path};
+pub use static_pod::{ApiServerState, Manifest, ask_api_server, end_back_off, moved_manifest_path};
 pub use systemd::{HOLD_LIBRARY, Unit};
 
 use crate::consent::Consent;
@@ -30,6 +30,9 @@ use std::time::Duration;
 
 /// Time between two checks while waiting.
 const POLL: Duration = Duration::from_millis(200);
+
+/// The kernel frees some GiB of memory in this time.
+const EXIT_TIME: Duration = Duration::from_secs(5);
 
 manager::service_kinds! {
     /// A systemd unit.
@@ -208,7 +211,9 @@ impl<'a> Service<'a> {
     /// Stops it and waits until it has stopped: by its service manager and, with a process matcher, by its processes.
     pub async fn stop(&self, consent: &Consent, deadline: Deadline) -> Result<(), ServiceError> {
         self.manager.stop(self, consent, deadline).await?;
-        self.wait_until_stopped(deadline).await
+        self.wait_until_stopped(deadline).await?;
+        self.wait_until_unlocked(deadline).await;
+        Ok(())
     }
 
     /// The state that [`Service::enable`] restores. Read and store it before [`Service::disable`].
@@ -265,6 +270,19 @@ impl<'a> Service<'a> {
                 return Err(ServiceError::StillRunning { service: self.to_string(), status: last, after });
             }
             diagnostic::pause(POLL).await;
+        }
+    }
+
+    /// A process that exits loses its command line first, and its locks only after its memory. A lock that stays is that of another
+    /// process: the steps that need the data refuse it.
+    async fn wait_until_unlocked(&self, deadline: Deadline) {
+        let patience = deadline.limited_to(EXIT_TIME);
+        for database in self.processes.iter().flat_map(|matcher| &matcher.data.databases) {
+            while matches!(self.host.is_locked(database, deadline).await, Ok(true))
+                && !patience.remaining().is_zero()
+            {
+                diagnostic::pause(POLL).await;
+            }
         }
     }
 

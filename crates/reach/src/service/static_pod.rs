@@ -23,7 +23,7 @@ use crate::host::launch::manifest::parse_manifest;
 use crate::host::trusted::ServerData;
 use crate::host::{Host, HostError, HostOperation, Signal};
 use api_server::end_waiting_api_server;
-pub use api_server::{ApiServerState, ask_api_server};
+pub use api_server::{ApiServerState, ask_api_server, end_back_off};
 use async_trait::async_trait;
 use boot_link::BootLink;
 use manifest::check_manifest;

@@ -17,6 +17,9 @@ const START_TIME: Duration = Duration::from_secs(3);
 
 const MANIFEST_NAME: &str = "kube-apiserver.yaml";
 
+/// A kubelet whose certificate has expired keeps running, but does not start again.
+const KUBELET_CERTIFICATE: &str = "/var/lib/kubelet/pki/kubelet-client-current.pem";
+
 /// The exit codes of curl for a refused connection, and for no answer in time.
 const REFUSED: i32 = 7;
 const SILENT: i32 = 28;
@@ -48,6 +51,33 @@ pub async fn ask_api_server(host: &dyn Host, manifest: &Path, deadline: Deadline
         Ok(output) => judge_answer(output.code, &output.stdout),
         Err(error) => ApiServerState::Unknown(error.to_string()),
     })
+}
+
+/// Restarts the kubelet, which then starts the API server at once: it keeps its back-off only in memory. Containers keep running.
+/// False if it is left alone, because the API server runs or the kubelet is not known to come back.
+pub async fn end_back_off(host: &dyn Host, consent: &Consent, deadline: Deadline) -> Result<bool, HostError> {
+    let processes = host.list_processes(&[], deadline).await?;
+    let is_api_server = |process: &Process| {
+        process.argv.first().is_some_and(|program| Path::new(program).ends_with("kube-apiserver"))
+    };
+    if processes.iter().any(is_api_server) {
+        return Ok(false);
+    }
+    let check = ["openssl", "x509", "-noout", "-checkend", "600", "-in", KUBELET_CERTIFICATE];
+    let state = ["systemctl", "show", "--property=ActiveState,NeedDaemonReload", "kubelet"];
+    let is_valid = host.run_read_only(&to_argv(&check), deadline).await?.code == 0;
+    if !is_valid || !is_unchanged_and_active(&host.run_read_only(&to_argv(&state), deadline).await?.stdout) {
+        return Ok(false);
+    }
+    let restart = to_argv(&["systemctl", "try-restart", "kubelet"]);
+    Ok(host.run(consent, &restart, None, deadline).await?.code == 0)
+}
+
+fn is_unchanged_and_active(properties: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(properties);
+    ["ActiveState=active", "NeedDaemonReload=no"]
+        .iter()
+        .all(|wanted| text.lines().any(|line| line == *wanted))
 }
 
 fn find_address(manifest: &str) -> Option<SocketAddr> {
