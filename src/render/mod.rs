@@ -1,5 +1,6 @@
 //! Reports to text. A renderer only renders: no decision, no I/O but the writer it is given.
 
+mod api_servers;
 mod diagnosis;
 mod github;
 mod grid;
@@ -34,6 +35,7 @@ mod consul_files;
 mod vault_files;
 mod zookeeper_files;
 
+pub use api_servers::describe_api_servers;
 pub use consul_files::{write_consul_log_header, write_consul_log_line};
 pub use etcd_files::{write_log_header, write_log_line};
 pub use files::{FilesDetail, write_files};

@@ -11,7 +11,6 @@ use crate::plan::journal::{self, Journal};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::render;
-use crate::service::ApiServerState;
 use crate::suggest::suggest_command;
 
 impl RunSession<'_> {
@@ -25,9 +24,12 @@ impl RunSession<'_> {
         let lost = journal::list_lost_members(journal.lines());
         let finish = async {
             let is_recovered = self.plan.purpose.is_recovery() && self.way != RunMode::Rollback;
-            let api_servers =
-                if is_recovered { self.driver.ask_api_servers(self.plan, &lost).await } else { Vec::new() };
-            self.describe_end().await + &describe_api_servers(&api_servers)
+            let api_servers = if is_recovered {
+                self.driver.await_api_servers(self.plan, &lost, consent).await
+            } else {
+                Vec::new()
+            };
+            self.describe_end().await + &render::describe_api_servers(&api_servers)
         };
         let mut text = self.execute(journal, consent, context, finish)?;
         text.push_str(&self.write_report(journal, run_dirs)?);
@@ -156,22 +158,4 @@ impl RunSession<'_> {
             steps.iter().zip(1..).map(|(step, number)| format!("  {number}. {step}\n")).collect();
         format!("Next:\n{}", lines.concat())
     }
-}
-
-fn describe_api_servers(states: &[(String, ApiServerState)]) -> String {
-    if !states.is_empty() && states.iter().all(|(_, state)| *state == ApiServerState::Answers) {
-        return "The API server answers on the host of each member.\n".to_owned();
-    }
-    let describe = |(name, state): &(String, ApiServerState)| {
-        let words = match state {
-            ApiServerState::Answers => "answers.".to_owned(),
-            ApiServerState::Stopped => "does not run.\n  The kubelet can wait 5 minutes before it starts it. To end that, run there:\n  \
-                 systemctl restart kubelet".to_owned(),
-            ApiServerState::NotReady => "is not ready. To see why, run there:\n  \
-                 tail /var/log/containers/kube-apiserver-*".to_owned(),
-            ApiServerState::Unknown(why) => format!("could not be asked: {why}"),
-        };
-        format!("The API server on the host of {name} {words}\n")
-    };
-    states.iter().map(describe).collect()
 }

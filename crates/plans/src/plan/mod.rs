@@ -5,7 +5,7 @@
 
 pub(crate) mod access;
 pub(crate) mod advice;
-mod api_servers;
+pub mod api_servers;
 mod client_writes;
 pub(crate) mod own_keys;
 pub(crate) mod condition;

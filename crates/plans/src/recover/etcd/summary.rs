@@ -197,7 +197,8 @@ self.bump
             notes.push(
                 "The kubelet waits for the API server before it starts etcd again, and the API server waits for etcd: \
                  so quorate ends the process of the API server on that machine. The kubelet starts it again. In bad \
-                 cases it takes 5 minutes."
+                 cases it takes 5 minutes. Where an API server does not run at the end, `recover run` restarts the kubelet, \
+                 which ends that wait."
                     .into(),
             );
         }
