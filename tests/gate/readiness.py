@@ -31,14 +31,21 @@ SPOILED = [
     (Zookeeper, "backup-damaged"),
     (Consul, "backup-in-data"),
     (Etcd, "program"),
+    (Etcd, "key"),
+    (Consul, "key"),
+    (Vault, "key"),
+    (Zookeeper, "class-path"),
+    (Etcd, "retention"),
+    (Etcd, "flag-and-variable"),
 ]
 TOKEN_SECONDS = 25
+VARIABLES = {"retention": "ETCD_AUTO_COMPACTION_RETENTION=1d ", "flag-and-variable": "ETCD_DATA_DIR=/var/lib/etcd "}
 
 
 class SetUp:
     def __init__(self, number, directory):
         dice, (system, fault) = random.Random(number), SPOILED[number // 2 % len(SPOILED)]
-        has_tls = fault == "certificate" or dice.random() < 0.5
+        has_tls = fault in ("certificate", "key") or dice.random() < 0.5
         size = 3 if fault == "certificate" or system is Zookeeper else dice.choice([1, 3])
         settings = (ALL_WORDS,) if system is Zookeeper else ()
         self.cluster = system(Shape(system, size=size, tls=has_tls, settings=settings), directory)
@@ -88,6 +95,13 @@ class SetUp:
             sh(f"""cd {self.dir}; openssl req -x509 -key server.key -out server.crt -subj /CN=server -days 9""")
         elif self.fault == "backup-damaged":
             sh(f"for file in {self.backups}/*/version-2/*; do printf spoiled | dd of=$file bs=1 seek=40 conv=notrunc status=none; done")
+        elif self.fault == "key":
+            (self.dir / "server.key").unlink()
+        elif self.fault == "class-path":
+            for command in self.commands:
+                command[command.index("-cp") + 1] = "/opt/removed/*"
+        elif self.fault in VARIABLES:
+            self.variables = VARIABLES[self.fault]
         elif self.fault == "program":
             self.commands = [["/opt/removed/etcd", *command[1:]] for command in self.commands]
         self.write_config()

@@ -92,6 +92,7 @@ class Guards(VaultTest):
         self.start_cluster(transit=True, retry_join=True)
         self.quorate("check", "--before-restart", "n3")
         self.transit.kill()
+        self.quorate("check", "--before-restart", "n3", codes=[4], says=["its seal service"])
         self.quorate("backup", codes=[2], says=["seal"])
         self.quorate("check", "--only", "seal", codes=[2], says=["a server that restarts stays sealed"])
         self.quorate("check", "--before-restart", "n3", codes=[4], says=["seal"])

@@ -11,7 +11,7 @@ fn is_ready_where_a_recovery_works(numbers: std::ops::Range<u8>) {
     numbers.for_each(|number| run_script("readiness.py", &number.to_string()));
 }
 
-cases!(is_ready_where_a_recovery_works { settings(0..8), certificates(8..12), others(12..20) });
+cases!(is_ready_where_a_recovery_works { settings(0..8), certificates(8..12), others(12..20), files(20..26), late_errors(26..32) });
 
 fn run_script(script: &str, argument: &str) {
     crate::needs::root();

@@ -38,6 +38,9 @@ pub struct StartSettings {
     /// Why they allow no start, whatever its data is. If possible, in the words of its own program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejection: Option<String>,
+    /// What they name and a start would not find: a program, a file or a service. A clause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lack: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer_files: Option<PeerFiles>,
 }

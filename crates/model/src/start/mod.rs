@@ -248,6 +248,10 @@ fn judge_service(service: &str, obstacle: &StartObstacle) -> StartProblem {
 
 /// A plan that replaces the data also writes `myid`.
 fn judge_settings(starter: &Starter<'_>, settings: &StartSettings) -> Option<StartProblem> {
+    if let Some(lack) = &settings.lack {
+        let instead = format!("Repair that, or correct {}.", settings.place);
+        return Some(problem(StartFault::SettingsRejected, format!("it would not start: {lack}"), instead));
+    }
     let has_files = starter.data != ExpectedData::Replaced && starter.facts.has_data.known() == Some(&true);
     let refusal = settings.rejection.as_ref().or(settings.refusal.as_ref().filter(|_| has_files))?;
     let why = format!("it would reject its settings: {refusal}");

@@ -3,6 +3,7 @@
 use crate::address::Address;
 use crate::discovery::InstalledServer;
 use crate::discovery::launched::LaunchedServer;
+use crate::discovery::needs::find_missing_file;
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::parse_settings;
 use crate::format::process::SocketTable;
@@ -235,7 +236,15 @@ pub(super) async fn read_start_settings(
     let verifies = ["verify_incoming", "verify_outgoing", "verify_server_hostname"].map(find);
     let is_verified = verifies.into_iter().flatten().any(|value| value == "true");
     let tls = ["cert_file", "ca_file"].map(|key| find(key).filter(|_| is_verified));
+    let mut needed = Vec::new();
+    for listener in ["internal_rpc", "https", "grpc"] {
+        let [cert, key, ca] =
+            ["cert_file", "key_file", "ca_file"].map(|key| find_tls_setting(&settings, listener, key));
+        // Half a pair is not loaded.
+        needed.extend(cert.zip(key).into_iter().flat_map(<[String; 2]>::from).chain(ca));
+    }
     Ok(StartSettings {
+        lack: find_missing_file(server, needed, host, deadline).await,
         place: server.name_start(),
         serves_alone: server.command.has_switch("dev"),
         bootstraps_alone: bootstraps_alone(&server.command, &settings),

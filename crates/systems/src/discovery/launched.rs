@@ -26,6 +26,18 @@ pub(crate) struct LaunchedServer {
 }
 
 impl LaunchedServer {
+    #[cfg(test)]
+    pub(crate) fn sample(backend: BackendKind) -> LaunchedServer {
+        LaunchedServer {
+            backend,
+            command: LaunchCommand::default(),
+            paths: PathMap::default(),
+            service: None,
+            pid: None,
+            user: None,
+        }
+    }
+
     pub(super) async fn from_process(
         host: &dyn Host,
         backend: BackendKind,

@@ -16,6 +16,7 @@ mod origin;
 mod pods;
 pub(crate) mod rancher;
 mod running;
+pub(crate) mod needs;
 pub mod start;
 pub(crate) mod units;
 pub(crate) mod validator;

@@ -95,11 +95,11 @@ async fn read_settings(
     let (Validation::Wanted(declared), true) = (place.validation, server.paths == PathMap::default()) else {
         return Ok((settings, log));
     };
-    if let Some(program) = server.command.argv.first().map(Path::new).filter(|program| program.is_absolute())
-        && matches!(host.stat(program, deadline).await, Ok(None))
+    settings.lack = super::needs::find_missing_program(&server, host, deadline).await.or(settings.lack);
+    if settings.lack.is_none()
+        && settings.rejection.is_none()
+        && let Some(validator) = discovery.find_validator(&server, host, deadline).await
     {
-        settings.rejection = Some(format!("the program {} does not exist", program.display()));
-    } else if let Some(validator) = discovery.find_validator(&server, host, deadline).await {
         settings.rejection = validator.ask(&server, declared, host, deadline).await;
     }
     Ok((settings, log))
@@ -111,9 +111,12 @@ async fn find_command(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Result<(LaunchCommand, PathMap), String> {
+    let mut unexported = Vec::new();
     let launched = match service {
         ServiceManager::Commands(lines) => {
-            vec![(read_shell_line(&lines.start, host, deadline).await?, PathMap::default())]
+            let command;
+            (command, unexported) = read_shell_line(&lines.start, host, deadline).await?;
+            vec![(command, PathMap::default())]
         }
         other => match other.kind().read_launch(host, deadline).await? {
             Launch::Command(command) => vec![(command, PathMap::default())],
@@ -128,7 +131,12 @@ async fn find_command(
         Some(((_, command), _)) if command.argv.iter().any(|word| word.contains(['$', '`'])) => {
             Err(format!("a shell completes the arguments in {name}"))
         }
-        Some(((_, command), paths)) => Ok((command, paths)),
+        Some(((_, mut command), paths)) => {
+            command
+                .env
+                .retain(|name, value| !unexported.iter().any(|own| (&own.0, &own.1) == (name, &*value)));
+            Ok((command, paths))
+        }
     }
 }
 
@@ -148,8 +156,13 @@ async fn guess_command(place: StartPlace<'_>, host: &dyn Host, deadline: Deadlin
     Some(LaunchCommand { argv, ..LaunchCommand::default() })
 }
 
-/// With the variables of the files that it reads first.
-async fn read_shell_line(line: &str, host: &dyn Host, deadline: Deadline) -> Result<LaunchCommand, String> {
+/// With the variables of the files that it reads first. Also returns those of them that only the shell has.
+async fn read_shell_line(
+    line: &str,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<(LaunchCommand, Vec<(String, String)>), String> {
+    let (mut unexported, mut exports_all) = (Vec::new(), false);
     let mut command =
         LaunchCommand { argv: ["sh", "-c", line].map(str::to_owned).into(), ..LaunchCommand::default() };
     for part in command.started_commands() {
@@ -159,17 +172,22 @@ async fn read_shell_line(line: &str, host: &dyn Host, deadline: Deadline) -> Res
                     .read_file(Path::new(file), FILE_LIMIT, deadline)
                     .await
                     .map_err(|error| error.to_string())?;
-                let lines = String::from_utf8_lossy(&text).replace("export ", "");
+                let text = String::from_utf8_lossy(&text);
                 let read = UnitLaunch { command: LaunchCommand::default(), variable_files: Vec::new() };
-                command.env.extend(read.with_variables(std::iter::once(lines.as_str())).env);
+                let variables =
+                    read.with_variables(std::iter::once(text.replace("export ", "").as_str())).env;
+                let may_export = exports_all || ["export", "set -"].iter().any(|word| text.contains(word));
+                unexported.extend(variables.clone().into_iter().filter(|_| !may_export));
+                command.env.extend(variables);
             }
+            ["set", ..] => exports_all = true,
             ["." | "source" | "eval" | "export", ..] => {
                 return Err("a shell sets the variables of its server".to_owned());
             }
             _ => {}
         }
     }
-    Ok(command)
+    Ok((command, unexported))
 }
 
 /// No key leaves its machine. A relative path is left out: the directory of a start command is not known.

@@ -3,8 +3,10 @@
 
 use crate::address::Address;
 use crate::backend::DECLARED_PREFIX;
+use crate::backend::hashicorp::parse_duration_ms;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::launched::LaunchedServer;
+use crate::discovery::needs::find_missing_file;
 use crate::discovery::rancher::find_data_dir;
 use crate::discovery::units::read_unit_command;
 use crate::discovery::{InstalledServer, find_server_command};
@@ -79,7 +81,7 @@ impl<'a> Settings<'a> {
         let Some(file) = &self.file else { return self.command.etcd_setting(flag).map(str::to_owned) };
         let value = match flag {
             "cert-file" | "key-file" | "trusted-ca-file" => &file["client-transport-security"][flag],
-            "peer-cert-file" | "peer-trusted-ca-file" => {
+            "peer-cert-file" | "peer-key-file" | "peer-trusted-ca-file" => {
                 &file["peer-transport-security"][&flag["peer-".len()..]]
             }
             _ => &file[flag],
@@ -169,6 +171,14 @@ pub(super) async fn describe_server(
     })
 }
 
+/// etcd reads it only after it has opened its ports, so no validator gets so far (embed/etcd.go).
+fn judge_retention(text: &str) -> Option<String> {
+    let is_valid = text.is_empty() || text.parse::<f64>().is_ok() || parse_duration_ms(text).is_some();
+    (!is_valid).then(|| {
+        format!("auto-compaction-retention is `{text}`, but must be a number, or a duration such as 24h")
+    })
+}
+
 /// With the directory of its log.
 pub(super) async fn read_start_settings(
     server: &LaunchedServer,
@@ -187,12 +197,23 @@ pub(super) async fn read_start_settings(
         Some(dir) => server.on_host(&dir).ok(),
         None => Some(data_dir.join("member/wal")),
     };
+    let mut needed = Vec::new();
+    for (side, prefix) in [("listen-client-urls", ""), ("listen-peer-urls", "peer-")] {
+        if settings.urls(side).iter().any(|url| url.starts_with("https")) {
+            needed.extend(
+                ["cert-file", "key-file", "trusted-ca-file"]
+                    .iter()
+                    .filter_map(|file| settings.get(&format!("{prefix}{file}"))),
+            );
+        }
+    }
     let found = StartSettings {
+        lack: find_missing_file(server, needed, host, deadline).await,
         place: server.command.etcd_setting("config-file").map_or_else(|| server.name_start(), str::to_owned),
         serves_alone: settings.is_on("force-new-cluster"),
         bootstraps_alone: is_new && !finds_others && names.len() <= 1,
         refusal: None,
-        rejection: None,
+        rejection: settings.get("auto-compaction-retention").and_then(|text| judge_retention(&text)),
         peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
     };
     Ok((found, log))

@@ -3,11 +3,12 @@
 use crate::discovery::validator::Validator;
 use crate::host::launch::LaunchCommand;
 
-const OWN_FLAGS: [&str; 2] = ["--data-dir=/dev/null/quorate", "--log-outputs=stderr"];
+const IMPOSSIBLE: &str = "/dev/null/quorate";
 
-/// With them it would write files, or start for real.
-const REPLACED: [&str; 6] =
-    ["data-dir", "wal-dir", "log-output", "log-outputs", "enable-log-rotation", "log-rotation-config-json"];
+/// With other values of these it would write files, or start for real.
+const OWN_VALUES: [(&str, &str); 2] = [("data-dir", IMPOSSIBLE), ("log-outputs", "stderr")];
+
+const LEFT_OUT: [&str; 4] = ["wal-dir", "log-output", "enable-log-rotation", "log-rotation-config-json"];
 
 /// `None` with a config file, since etcd then ignores all flags, and would use its real data.
 pub(super) fn find_validator(command: &LaunchCommand) -> Option<Validator> {
@@ -17,36 +18,47 @@ pub(super) fn find_validator(command: &LaunchCommand) -> Option<Validator> {
         return None;
     }
     let to_flag = |name: &str| Some(name.strip_prefix("ETCD_")?.to_lowercase().replace('_', "-"));
-    let variables =
-        command.env.iter().filter(|(name, _)| to_flag(name).is_some_and(|flag| !is_left_out(&flag)));
-    let mut arguments = OWN_FLAGS.map(Into::into).to_vec();
+    let mut variables = Vec::new();
+    let mut arguments: Vec<String> =
+        OWN_VALUES.iter().map(|(flag, value)| format!("--{flag}={value}")).collect();
+    for (name, value) in command.env.iter().filter(|(_, value)| !value.is_empty()) {
+        let Some(flag) = to_flag(name).filter(|flag| !LEFT_OUT.contains(&flag.as_str())) else { continue };
+        variables.push(format!("{name}={}", find_stand_in(&flag).unwrap_or(value)));
+        // etcd rejects a setting that is both a variable and a flag.
+        arguments.retain(|own| !own.starts_with(&format!("--{flag}=")));
+    }
     let mut words = command.argv.iter().skip(1).peekable();
     // A subcommand, such as `gateway`, is no server.
     words.peek().is_none_or(|word| word.starts_with('-')).then_some(())?;
     while let Some(word) = words.next() {
         let flag = word.trim_start_matches('-').split('=').next().unwrap_or_default();
-        if !word.starts_with('-') || !is_left_out(flag) {
-            arguments.push(word.into());
-        } else if !word.contains('=') {
-            words.next_if(|value| !value.starts_with('-'));
+        if !word.starts_with('-') || !LEFT_OUT.contains(&flag) && find_stand_in(flag).is_none() {
+            arguments.push(word.clone());
+            continue;
         }
+        let has_value = match word.split_once('=') {
+            Some((_, value)) => !value.is_empty(),
+            None => words.next_if(|value| !value.starts_with('-')).is_some(),
+        };
+        arguments.extend(find_stand_in(flag).filter(|_| has_value).map(|value| format!("--{flag}={value}")));
     }
-    Some(Validator {
-        variables: variables.map(|(name, value)| format!("{name}={value}")).collect(),
-        arguments,
-        find_rejection,
-    })
+    Some(Validator { variables, arguments: arguments.into_iter().map(Into::into).collect(), find_rejection })
 }
 
 /// Other users could see a secret among the arguments of `env`.
-fn is_left_out(flag: &str) -> bool {
-    REPLACED.contains(&flag)
-        || flag == "discovery"
-        || ["token", "password", "secret"].iter().any(|word| flag.contains(word))
+fn find_stand_in(flag: &str) -> Option<&'static str> {
+    let is_secret =
+        flag == "discovery" || ["token", "password", "secret"].iter().any(|word| flag.ends_with(word));
+    let own = OWN_VALUES.iter().find(|(own, _)| *own == flag).map(|(_, value)| *value);
+    own.or(is_secret.then_some("hidden"))
 }
 
 /// By etcdmain/etcd.go, pkg/flags and Go's package flag.
 fn find_rejection(output: &str) -> Option<String> {
+    // systemd shows an argument with a blank as two.
+    if output.contains("is not a valid flag") {
+        return None;
+    }
     output.lines().find_map(|line| {
         let Ok(logged) = serde_json::from_str::<serde_json::Value>(line) else {
             let is_of_flag =
@@ -59,7 +71,7 @@ fn find_rejection(output: &str) -> Option<String> {
         match logged["msg"].as_str()? {
             "failed to verify flags" => logged["error"].as_str().map(str::to_owned),
             message if message.starts_with("conflicting environment variable") => {
-                Some(format!("{} is also given as a flag", logged["variable-name"].as_str()?))
+                Some(format!("{} is also given as a flag", logged["environment-variable"].as_str()?))
             }
             _ => None,
         }
@@ -91,8 +103,11 @@ mod tests {
             ("LD_PRELOAD", "/x"),
         ];
         let line = "etcd --data-dir /d -wal-dir=/w --initial-cluster-token t --enable-log-rotation --snapshot-count 5";
-        let expected = "ETCD_NAME=a --data-dir=/dev/null/quorate --log-outputs=stderr --snapshot-count 5";
+        let expected = "ETCD_DATA_DIR=/dev/null/quorate ETCD_DISCOVERY_PASSWORD=hidden ETCD_NAME=a --log-outputs=stderr \
+                        --data-dir=/dev/null/quorate --initial-cluster-token=hidden --snapshot-count 5";
         assert_eq!(build(line, &variables).as_deref(), Some(expected));
+        let own = "--data-dir=/dev/null/quorate --log-outputs=stderr";
+        assert_eq!(build("etcd --data-dir=", &[("ETCD_DATA_DIR", "")]).as_deref(), Some(own));
         for line in ["etcd --config-file /f", "etcd -config-file=/f", "etcd gateway start"] {
             assert_eq!(build(line, &[]), None, "{line}");
         }
@@ -110,6 +125,12 @@ mod tests {
         {
             assert_eq!(find_rejection(&output).as_deref(), Some(why));
         }
+        let conflict = r#"{"msg":"conflicting environment variable is shadowed by corresponding command-line flag","environment-variable":"ETCD_NAME"}"#;
+        assert_eq!(find_rejection(conflict).as_deref(), Some("ETCD_NAME is also given as a flag"));
+        assert_eq!(
+            find_rejection(r#"{"msg":"failed to verify flags","error":"'peer' is not a valid flag"}"#),
+            None
+        );
         assert!(find_rejection("flag provided but not defined: -log-levle\nUsage:").is_some());
         assert_eq!(
             find_rejection(

@@ -6,6 +6,7 @@ use crate::discovery::InstalledServer;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::contained::keep_literal;
 use crate::discovery::launched::LaunchedServer;
+use crate::discovery::needs::find_missing_file;
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::vault::{TcpListener, VaultSettings};
 use crate::host::Host;
@@ -184,7 +185,15 @@ pub(super) async fn read_start_settings(
     deadline: Deadline,
 ) -> Result<StartSettings, String> {
     let settings = read_settings(server, host, deadline).await?;
+    let listeners = settings.listeners.iter().filter(|listener| listener.uses_tls);
+    let needed =
+        listeners.flat_map(|one| [&one.cert_file, &one.key_file, &one.client_ca_file]).flatten().cloned();
+    let lack = match find_missing_file(server, needed.collect(), host, deadline).await {
+        None => super::seal_service::find_silent_service(server, &settings, host, deadline).await,
+        missing => missing,
+    };
     Ok(StartSettings {
+        lack,
         place: server.name_start(),
         serves_alone: ["dev", "recovery"].iter().any(|flag| server.command.has_switch(flag)),
         refusal: require_raft(&server.command, &settings).err(),

@@ -4,6 +4,7 @@ pub mod client;
 mod contained;
 pub(crate) mod discovery;
 pub mod lab;
+mod seal_service;
 mod validator;
 
 use crate::backend::{Backend, OpenError};

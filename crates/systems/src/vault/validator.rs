@@ -14,7 +14,10 @@ pub(super) fn find_validator(server: &LaunchedServer) -> Option<Validator> {
         .collect::<Option<Vec<_>>>()?;
     let files = files.iter().map(|path| path.display().to_string()).chain([IMPOSSIBLE.to_owned()]);
     let arguments = ["server".into()].into_iter().chain(files.map(|path| format!("-config={path}").into()));
-    Some(Validator { variables: Vec::new(), arguments: arguments.collect(), find_rejection })
+    // These change what its parser accepts. Others can be secret.
+    let switches = server.command.env.iter().filter(|(name, _)| name.starts_with("VAULT_ALLOW_"));
+    let variables = switches.map(|(name, value)| format!("{name}={value}")).collect();
+    Some(Validator { variables, arguments: arguments.collect(), find_rejection })
 }
 
 /// The server may be allowed to read what this user may not.

@@ -5,6 +5,7 @@ use super::client::read_quorum_stores;
 use crate::address::Address;
 use crate::discovery::InstalledServer;
 use crate::discovery::launched::LaunchedServer;
+use crate::discovery::needs::find_missing_file;
 use crate::facts::{BackendKind, StartSettings, ZookeeperConfig, ZookeeperServer, ZookeeperStartFiles};
 use crate::format::zookeeper::settings::parse_start_settings;
 use crate::host::launch::LaunchCommand;
@@ -149,7 +150,12 @@ pub(super) async fn read_start_settings(
     let lines = files.dynamic.as_ref().unwrap_or(&files.file);
     // A key store has the key too, which stays on its machine.
     let is_here = host.is_local() && server.paths == PathMap::default();
+    let has_tls = files.file.get("sslQuorum").is_some_and(|is_on| is_on.eq_ignore_ascii_case("true"));
+    let stores = ["keyStore", "trustStore"]
+        .iter()
+        .filter_map(|store| files.file.get(&format!("ssl.quorum.{store}.location")));
     Ok(StartSettings {
+        lack: find_missing_file(server, stores.filter(|_| has_tls).cloned().collect(), host, deadline).await,
         rejection: find_invalid_value(&files).map(|refusal| format!("{}: {}", refusal.at, refusal.what)),
         place: config.display().to_string(),
         serves_alone: lines.keys().filter(|key| key.starts_with("server.")).count() <= 1,

@@ -43,7 +43,8 @@ const MIGRATE: &str = "If the seal is meant to change, each key holder runs `{un
 const REPAIR_SEAL: &str = "Its log says why its {seal} seal fails: `quorate inspect LOGFILE`. Recovery keys are no substitute \
                     for that service. If it was sealed by hand, restart it.";
 const REPAIR_SERVICE: &str = "Stop no server. The log of the active one says why: the network, an expired token or role, or a key \
-                    that was disabled. If the repair needs other settings, start with one standby, and go on only after it is unsealed.";
+                    that was disabled. If the repair needs other settings, start with one standby, and go on only after it is unsealed. \
+                    After the repair, `quorate backup` makes Vault test the seal again.";
 const REPLACE: &str = "Never run `vault operator init` on it: that makes a second cluster. If its disk is only not mounted, \
                     mount it. Otherwise give it the data of the others: `quorate runbook show vault-replace-member`.";
 const INITIALIZE: &str = "If this cluster has had data, do not initialize it again: find its disks or its other servers, or \

@@ -19,6 +19,8 @@ pub struct VaultSettings {
     pub joins: Vec<JoinTarget>,
     /// The service that unseals it, such as `transit`.
     pub seal: Option<String>,
+    /// One for each such service; `None` unless it is another Vault.
+    pub seal_addresses: Vec<Option<String>>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -124,7 +126,10 @@ impl VaultSettings {
                 client_ca_file: text("tls_client_ca_file")
                     .filter(|_| is_on("tls_require_and_verify_client_cert")),
             }),
-            ["seal", kind] if kind != "shamir" && !is_on("disabled") => self.seal = Some(kind.to_owned()),
+            ["seal", kind] if kind != "shamir" && !is_on("disabled") => {
+                self.seal = Some(kind.to_owned());
+                self.seal_addresses.push(text("address").filter(|_| kind == "transit"));
+            }
             _ => {}
         }
     }
