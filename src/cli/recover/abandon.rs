@@ -46,8 +46,14 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         .advise(Advice::offer("if the host of a member is lost: ", without)));
     }
     let takeover = found.announce_takeover(args.yes, context);
+    let unfinished = match plan.purpose == Purpose::Keys && plan.steps.len() > 1 {
+        true => {
+            "The keys that it has written may lack their owners or ACLs, which no new run sets. Only `recover resume` does.\n"
+        }
+        false => "",
+    };
     let what = format!(
-        "{takeover}This ends the {} {run} of {}. Nothing is undone.",
+        "{takeover}{unfinished}This ends the {} {run} of {}. Nothing is undone.",
         plan.purpose.noun(),
         plan.cluster
     );
@@ -59,6 +65,9 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         copies.record_end((plan, &journal), shared, &run_dirs, &consent, context)?;
     }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
+    if !unfinished.is_empty() {
+        text.push_str("The keys that it has written may lack their owners or ACLs.\n");
+    }
     for name in list_held_members(plan, journal.lines()) {
         text.push_str(&format!("{name} stays stopped, unless something else has started it.\n"));
         if plan.purpose == Purpose::Restart {

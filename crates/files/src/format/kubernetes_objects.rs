@@ -45,9 +45,8 @@ pub fn build_object_key(resource: &str, name: &str) -> Vec<u8> {
     format!("{REGISTRY}{resource}/{name}").into_bytes()
 }
 
-pub(super) fn is_terminating(key: &[u8], value: &[u8]) -> bool {
-    ObjectKey::parse(key).is_some()
-        && decode_object::<AnyObject>(value).is_some_and(|object| object.metadata.is_being_deleted())
+pub(super) fn read_metadata(key: &[u8], value: &[u8]) -> Option<Metadata> {
+    ObjectKey::parse(key).and_then(|_| decode_object::<AnyObject>(value)).map(|object| object.metadata)
 }
 
 /// `None` if it is encrypted, or in another encoding.
@@ -95,6 +94,9 @@ objects! {
         #[prost(btree_map = "string, string", tag = "11")]
         #[serde(deserialize_with = "read_nullable")]
         pub labels: std::collections::BTreeMap<String, String>,
+        #[prost(btree_map = "string, string", tag = "12")]
+        #[serde(deserialize_with = "read_nullable")]
+        pub annotations: std::collections::BTreeMap<String, String>,
         #[prost(message, repeated, tag = "13")]
         pub owner_references: Vec<Reference>,
     }

@@ -77,6 +77,8 @@ pub struct KeyState {
     pub children_made: i64,
     /// Whether it is an object of Kubernetes whose deletion has begun. A [`KeyTable`] sets it.
     pub is_terminating: bool,
+    /// Whether it is an object of Kubernetes without an owner. A [`KeyTable`] sets it.
+    pub is_standalone: bool,
 }
 
 impl KeyState {

@@ -10,17 +10,11 @@ const MAX_PAUSE_MS: i64 = 10_000;
 /// The same where changes have no times: so many writes to other namespaces.
 const MAX_PAUSE_POSITIONS: i64 = 16;
 
-/// Controllers create and delete these all the time.
-const CHURNING: [&str; 8] = [
-    "pods",
-    "events",
-    "leases",
-    "endpointslices",
-    "services/endpoints",
-    "replicasets",
-    "controllerrevisions",
-    "jobs",
-];
+/// Controllers create and delete these all the time, and none of them is restored.
+const TRANSIENT: [&str; 3] = ["pods", "events", "leases"];
+/// The same, but users also write them. Their creation ends no burst: a hook of Helm is a Job.
+const CHURNING: [&str; 5] =
+    ["endpointslices", "services/endpoints", "replicasets", "controllerrevisions", "jobs"];
 
 /// Deletions of objects that follow each other closely.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,8 +35,11 @@ pub fn find_last_burst(table: &KeyTable, namespace: &str, end: usize) -> Option<
         let Some(object) = ObjectKey::parse(&event.key).filter(|object| object.belongs_to(namespace)) else {
             continue;
         };
+        let is_of_user =
+            event.is_standalone && matches!(event.kind, KeyEventKind::Deleted | KeyEventKind::Terminating);
         match event.kind {
-            _ if CHURNING.contains(&object.resource) || event.lifetime.has_owner() => own_writes += 1,
+            _ if TRANSIENT.contains(&object.resource) || event.lifetime.has_owner() => own_writes += 1,
+            _ if CHURNING.contains(&object.resource) && !is_of_user => own_writes += 1,
             KeyEventKind::Changed => own_writes += 1,
             // What was deleted before is of another life of the namespace, or was replaced on purpose.
             KeyEventKind::Created | KeyEventKind::Present
@@ -93,10 +90,12 @@ mod tests {
             let key = match &word[1..] {
                 "ns" => "/registry/namespaces/shop".to_owned(),
                 "pod" => "/registry/pods/shop/a".to_owned(),
+                name @ ("job" | "owned") => format!("/registry/jobs/shop/{name}"),
                 name => format!("/registry/secrets/shop/{name}"),
             };
             match &word[..1] {
-                "+" => table.put(key.as_bytes(), KeyState::default()),
+                "+" => table
+                    .put(key.as_bytes(), KeyState { is_standalone: word != "+owned", ..KeyState::default() }),
                 "-" => table.delete(key.as_bytes()),
                 _ => {}
             }
@@ -119,7 +118,9 @@ mod tests {
             ("-a +d -b -ns", Some(("b", true))),
             ("-a -b", Some(("ab", false))),
             ("-a -ns +ns -ns", None),
-            ("+pod -pod -ns", None),
+            ("+pod -pod +owned -owned -ns", None),
+            ("+job 99 -job -ns", Some(("jobs/job", true))),
+            ("-a +job -ns", Some(("a", true))),
         ] {
             let expected = expected.map(|(names, is_part)| (names.to_owned(), is_part));
             assert_eq!(find(&format!("+ns +a +b +c {history}")), expected, "{history}");

@@ -2,7 +2,7 @@
 
 use super::{AclEntry, KeyQuery, KeyState, Lifetime, Selector};
 use crate::facts::BackendKind;
-use crate::format::kubernetes_objects::is_terminating;
+use crate::format::kubernetes_objects::read_metadata;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +47,7 @@ pub struct KeyEvent {
     /// Bytes of the value that was written or deleted.
     pub size: u64,
     pub lifetime: Lifetime,
+    pub is_standalone: bool,
 }
 
 impl KeyEvent {
@@ -144,6 +145,7 @@ impl KeyTable {
             after: None,
             size: state.size,
             lifetime: state.content.lifetime,
+            is_standalone: state.is_standalone,
         };
         self.events = self.keys.iter().map(describe).collect();
         self.events.sort_by_key(|event| event.at.position);
@@ -154,7 +156,10 @@ impl KeyTable {
         if self.is_full() {
             return;
         }
-        state.is_terminating |= is_terminating(key, &state.content.value);
+        if let Some(metadata) = read_metadata(key, &state.content.value) {
+            state.is_terminating |= metadata.is_being_deleted();
+            state.is_standalone = metadata.owner_references.is_empty();
+        }
         if !self.query.with_values {
             state.content.value = Vec::new();
         }
@@ -241,6 +246,7 @@ impl KeyTable {
                 after: self.compared_with,
                 size: state.size,
                 lifetime: state.content.lifetime,
+                is_standalone: state.is_standalone,
             });
         }
     }

@@ -2,6 +2,7 @@
 //! controllers act on each one at once.
 
 mod observe;
+mod histories;
 mod read_back;
 mod recheck;
 #[cfg(test)]
@@ -274,7 +275,7 @@ fn explain_lost_definition(object: &[u8], definition: Option<&Vec<u8>>) -> Optio
     (!is_defined).then(|| format!("its CustomResourceDefinition no longer has the version {version}"))
 }
 
-/// Puts each object before its owners, whose controllers would otherwise make it again, a claim with an empty volume. The garbage
+/// Puts each object, except the history of a workload, before its owners, whose controllers would otherwise make it again, a claim with an empty volume. The garbage
 /// collector deletes an object whose owners are all missing, so that is not written.
 fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Option<String> {
     let by_uid: HashMap<&str, usize> =
@@ -316,7 +317,13 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
         }
     }
     order.sort_by_cached_key(|at| {
-        (rank_object(&keys[*at].key, metadata[*at].is_some()), std::cmp::Reverse(depths[*at]))
+        let history = metadata[*at].as_ref().and_then(|own| {
+            let workload = by_uid.get(histories::find_workload(&keys[*at].key, own)?)?;
+            Some((*workload, histories::rank_by_age(own, keys[*at].saved.modified)))
+        });
+        let lead = history.map_or(*at, |(workload, _)| workload);
+        let rank = rank_object(&keys[lead].key, metadata[lead].is_some());
+        (rank, std::cmp::Reverse(depths[lead]), lead, history.map(|(_, age)| age))
     });
     let mut unordered: Vec<Option<ChosenKey>> = keys.drain(..).map(Some).collect();
     keys.extend(order.into_iter().filter_map(|at| unordered[at].take()));
@@ -326,20 +333,24 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
     )
 }
 
-/// Takes the owners out of the objects: see `plan::keys::owners`. The account `default` shares the request of its namespace, because
+/// Takes the owners out of the objects: see `plan::keys::owners`, and `histories` for the exception.
+/// The account `default` shares the request of its namespace, because
 /// a controller creates one at once.
 pub(super) fn prepare_writes(keys: &mut [PlannedKey]) {
-    let mut last_namespace = None;
+    let (mut last_namespace, mut last_uid) = (None, None);
     for key in keys {
-        let object = ObjectKey::parse(&key.key);
+        let (object, metadata) = (ObjectKey::parse(&key.key), read_metadata(&key.new.value));
+        let workload = metadata.as_ref().and_then(|own| histories::find_workload(&key.key, own));
         key.joins_previous = object.is_some_and(|object| {
             is_default_account(object)
                 && object.namespace.is_some()
                 && object.namespace == last_namespace.as_deref()
         });
+        key.joins_previous |= workload.is_some() && workload == last_uid.as_deref();
+        last_uid = metadata.as_ref().map(|own| own.uid.clone());
         last_namespace =
             object.filter(|object| object.resource == NAMESPACES).map(|object| object.name.to_owned());
-        let has_owner = read_metadata(&key.new.value).is_some_and(|own| !own.owner_references.is_empty());
+        let has_owner = workload.is_none() && metadata.is_some_and(|own| !own.owner_references.is_empty());
         if let Some(parts) = has_owner.then(|| replace_owners(&key.new.value, &[])).flatten() {
             (key.new.value, key.owners) = parts;
         }

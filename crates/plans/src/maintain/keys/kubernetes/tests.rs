@@ -71,6 +71,44 @@ fn dependents_come_first_and_orphans_stay_out() {
 }
 
 #[test]
+fn the_history_of_a_workload_follows_it_and_keeps_its_owner() {
+    let set = |name: &str, owner: &str, revision: &str| {
+        let (owners, notes) = (
+            json!([{ "kind": "Deployment", "uid": owner }]),
+            json!({ "deployment.kubernetes.io/revision": revision }),
+        );
+        let saved = to_state(
+            &json!({ "metadata": { "uid": name, "ownerReferences": owners, "annotations": notes } }),
+        );
+        ChosenKey { saved, ..missing(&format!("replicasets/shop/{name}"), None, json!({})) }
+    };
+    let deployment = |name: &str| missing(&format!("deployments/shop/{name}"), None, json!({}));
+    let keys = vec![
+        set("a", "api", "9"),
+        set("b", "api", "10"),
+        set("c", "worker", "1"),
+        deployment("api"),
+        deployment("worker"),
+    ];
+    assert_eq!(decide(keys, &Surroundings::default()), "shop api b a worker c");
+
+    let plan = |chosen: ChosenKey| PlannedKey {
+        key: chosen.key,
+        new: chosen.saved.content,
+        old: None,
+        grants_access: false,
+        joins_previous: false,
+        owners: Vec::new(),
+    };
+    let mut planned = [deployment("api"), set("b", "api", "10"), set("a", "api", "9")].map(plan);
+    prepare_writes(&mut planned);
+    assert_eq!(
+        planned.map(|key| (key.joins_previous, key.owners.is_empty())),
+        [(false, true), (true, true), (false, true)]
+    );
+}
+
+#[test]
 fn only_the_slices_of_kubernetes_are_made_again() {
     let mut managed = missing("endpointslices/shop/managed", None, json!({}));
     let labels = json!({ "endpointslice.kubernetes.io/managed-by": SLICE_CONTROLLERS[0] });
