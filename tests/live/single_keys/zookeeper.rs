@@ -87,6 +87,11 @@ fn no_sequential_number_is_given_out_twice(restarts: bool) {
     scene.client.delete_tree("app");
     scene.run("snapshot restore backup --prefix /app --yes").exits(0);
     assert_eq!(Some(take_number() - 1), last);
+
+    scene.client.delete_tree("app");
+    scene.client.put("app/ids", "");
+    scene.run("snapshot restore backup --prefix /app --yes").exits(0);
+    assert_eq!(Some(take_number() - 1), last, "the application had made its path again");
 }
 
 #[test]

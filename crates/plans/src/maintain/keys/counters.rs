@@ -32,8 +32,8 @@ pub(super) fn plan_counters(keys: &[ChosenKey]) -> (BTreeMap<String, i64>, Vec<S
     }
     let raised = (!raised.is_empty()).then(|| {
         format!(
-            "The run raises the counter of sequential children of {}. Until it ends, they can give out a number twice. Recursive \
-             watches see children named quorate-count-N come and go.",
+            "The run raises the counter of sequential children of {} to that of the backup. Numbers that were given out after the \
+             backup are given out again, and older ones until the run ends. Recursive watches see children named quorate-count-N come and go.",
             list_some_keys(raised)
         )
     });

@@ -15,7 +15,7 @@ use super::{Upkeep, state_skipped};
 use crate::backend::key_store::LiveKey;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
-use crate::format::keys::{KeyState, Selector, find_parent, name_key};
+use crate::format::keys::{KeyState, Selector, decode_text, find_parent, name_key};
 use crate::format::kubernetes_objects::find_resource;
 use crate::plan::keys::{KeyFile, PlannedKey, ReplacedKey, check_quota};
 use crate::plan::own_keys::is_own_key;
@@ -220,8 +220,7 @@ impl<'a> KeyRestore<'a> {
             );
         }
         self.check_keys(&keys)?;
-        let has_writes = keys.iter().any(ChosenKey::is_written);
-        let (counters, notes) = if has_writes { counters::plan_counters(&keys) } else { Default::default() };
+        let (counters, notes) = counters::plan_counters(&keys);
         self.notes.extend(notes);
         let planned = keys.iter_mut().filter(|chosen| chosen.is_written()).map(|chosen| {
             let new = std::mem::take(&mut chosen.saved.content);
@@ -231,7 +230,9 @@ impl<'a> KeyRestore<'a> {
                 }
                 LiveKey::Absent | LiveKey::Hidden => None,
             };
-            let grants_access = old.is_none() && new.restricts_children() && parents.contains(&chosen.key);
+            let gets_children =
+                parents.contains(&chosen.key) || counters.contains_key(&decode_text(&chosen.key));
+            let grants_access = old.is_none() && new.restricts_children() && gets_children;
             PlannedKey {
                 key: chosen.key.clone(),
                 new,
@@ -317,9 +318,12 @@ impl<'a> KeyRestore<'a> {
             checks_quota,
         };
         let mut steps = StepList::default();
-        if !file.keys.is_empty() {
+        if !file.keys.is_empty() || !file.counters.is_empty() {
             steps.add("write-keys", Phase::Restore, LOCAL_HOST, write.clone(), |step| {
-                step.what = format!("Write {}", format_count(file.keys.len(), "key"));
+                step.what = match file.keys.len() {
+                    0 => format!("Raise the counters of {}", format_count(file.counters.len(), "znode")),
+                    count => format!("Write {}", format_count(count, "key")),
+                };
                 step.why = "A key is written only if it is still as the plan saw it.".to_owned();
                 let undone = PathExists { host: LOCAL_HOST.to_owned(), path: write.undo_record() };
                 step.undo = match self.namespaces.is_empty() {
