@@ -14,6 +14,7 @@ use crate::plan::journal;
 use crate::plan::list_held_members;
 use crate::plan::runs::RunDirs;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
+use crate::recover::readiness::find_enclosing_member;
 use crate::repository::{Access, Recipients, observe_backups};
 use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, find_runs_of_new_members, list_silent_machines,
@@ -63,10 +64,12 @@ impl FileSurvey {
             if let (Some(Observed::Known(backups)), Some(dir)) =
                 (&mut facts.common.backups, &target.snapshots)
             {
+                backups.lost_with = find_enclosing_member(dir, target).map(|(name, _)| name.clone());
                 let newest =
                     backups.newest.as_ref().filter(|newest| newest.bytes <= self.most_verified_bytes);
-                backups.damage =
-                    newest.and_then(|newest| find_backup_damage(dir, &newest.file, now)).map(str::to_owned);
+                backups.damage = newest
+                    .and_then(|newest| find_backup_damage(dir, &newest.file, self.most_verified_bytes, now))
+                    .map(str::to_owned);
             }
         }
     }

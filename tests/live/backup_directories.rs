@@ -202,14 +202,16 @@ fn a_damaged_newest_backup_and_its_failed_drill_are_findings() {
 
 #[test]
 fn the_damage_of_another_programs_backup_is_found() {
-    let home = Home::new();
-    shell(
-        &home,
-        "mkdir b; cp $DATA/etcd/saved.db b/f.db; printf x | dd of=b/f.db bs=1 seek=9000 conv=notrunc",
-    );
-    let found = judge(&home, "etcd", "b");
-    assert!(
-        found["severity"] == "critical" && found["summary"].to_string().contains("is damaged"),
-        "{found:#}"
-    );
+    for damage in [
+        "cp $DATA/etcd/saved.db b/f.db; printf x | dd of=b/f.db bs=1 seek=9000 conv=notrunc",
+        "gzip <$DATA/etcd/saved.db >b/f.db.gz; truncate -s -20 b/f.db.gz",
+    ] {
+        let home = Home::new();
+        shell(&home, &format!("mkdir b; {damage}"));
+        let found = judge(&home, "etcd", "b");
+        assert!(
+            found["severity"] == "critical" && found["summary"].to_string().contains("is damaged"),
+            "{found:#}"
+        );
+    }
 }

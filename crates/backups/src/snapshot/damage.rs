@@ -1,6 +1,7 @@
-//! Whether a backup in a directory is damaged, for `check`. Nothing is unpacked or decrypted.
+//! Whether a backup in a directory is damaged, for `check`. Nothing is written or decrypted.
 
 use super::packed::is_packed;
+use super::packed::walk::{Budget, Walk, WalkError};
 use crate::facts::FilesVerdict;
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
@@ -21,8 +22,8 @@ type Stamp = (u64, u64, i64, i64);
 /// For a process that checks again and again. By directory, since only its newest backup is asked about.
 static KNOWN: Mutex<BTreeMap<PathBuf, (Stamp, Option<&str>)>> = Mutex::new(BTreeMap::new());
 
-/// As a phrase. `None` also if this user cannot read it.
-pub fn find_backup_damage(dir: &Path, file: &str, now: Timestamp) -> Option<&'static str> {
+/// As a phrase. `None` also if this user cannot read it, or it unpacks to more than `most_bytes`.
+pub fn find_backup_damage(dir: &Path, file: &str, most_bytes: u64, now: Timestamp) -> Option<&'static str> {
     let path = dir.join(file);
     let read_stamp =
         || path.metadata().ok().map(|about| (about.ino(), about.len(), about.ctime(), about.ctime_nsec()));
@@ -36,7 +37,7 @@ pub fn find_backup_damage(dir: &Path, file: &str, now: Timestamp) -> Option<&'st
             let (_, sha256) = read_digest(&FileSource::open(&path).ok()?).ok()?;
             (sha256 != manifest.describe_file().1).then_some("it has changed since it was saved")
         }
-        None if is_packed(&path) => None,
+        None if is_packed(&path) => fails_to_unpack(&path, most_bytes)?.then_some("it cannot be unpacked"),
         None => {
             let files = read_files(&path, ReadOptions { log_dir: None, now }).ok()?;
             (files.verdict() == FilesVerdict::Damaged).then_some("it does not pass `quorate snapshot verify`")
@@ -47,4 +48,13 @@ pub fn find_backup_damage(dir: &Path, file: &str, now: Timestamp) -> Option<&'st
     }
     (read_stamp()? == stamp).then(|| lock().insert(dir.to_owned(), (stamp, damage)))?;
     damage
+}
+
+/// By the checksums of its wrappings.
+fn fails_to_unpack(path: &Path, most_bytes: u64) -> Option<bool> {
+    let walked = Walk::new(&Budget::new(most_bytes))
+        .visit_file(crate::trust::open_regular(path).ok()?, &mut |entry| {
+            std::io::copy(entry.content, &mut std::io::sink()).map(drop).map_err(WalkError::Input)
+        });
+    Some(matches!(walked, Err(WalkError::Input(error)) if error.raw_os_error().is_none()))
 }

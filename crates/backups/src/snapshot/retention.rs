@@ -100,7 +100,7 @@ fn apply_rule(
         }
         let of_periods = reason_by_periods(rule, candidate.manifest, &mut periods);
         let why = reason_by_rule(rule, newer, candidate.manifest, now)
-            .or_else(|| reason_by_changes(rule, &cluster.newest_first, place, now))
+            .or_else(|| reason_by_changes(rule, &cluster.newest_first, place, damaged, now))
             .or_else(|| reason_by_history(&cluster.newest_first, place))
             .or_else(|| reason_not_replaced(candidate, &staying, is_intact));
         newer += 1;
@@ -218,11 +218,14 @@ fn reason_by_changes(
     rule: RetentionRule,
     newest_first: &[Candidate<'_>],
     place: usize,
+    damaged: &BTreeSet<usize>,
     now: Timestamp,
 ) -> Option<String> {
     let by_age = RetentionRule { keep_days: Some(rule.keep_days?), ..RetentionRule::default() };
     let is_base = |one: &Candidate<'_>| {
-        one.manifest.history.is_some() && reason_by_rule(by_age, 0, one.manifest, now).is_none()
+        one.manifest.history.is_some()
+            && !damaged.contains(&one.at)
+            && reason_by_rule(by_age, 0, one.manifest, now).is_none()
     };
     let is_needed = place > 0 && newest_first.iter().position(is_base) == Some(place);
     is_needed.then(|| {

@@ -33,6 +33,9 @@ pub struct Backups {
     /// What is wrong with the newest one, as a phrase. `None` also if it was not read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub damage: Option<String>,
+    /// The member in whose data directory they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_with: Option<String>,
     /// The public keys of `encrypt_to` in the config file; `None` without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configured_keys: Option<Observed<Vec<String>>>,

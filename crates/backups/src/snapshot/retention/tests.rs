@@ -74,6 +74,20 @@ fn a_damaged_snapshot_takes_no_place_in_a_rule() {
 }
 
 #[test]
+fn the_kept_days_begin_with_a_sound_snapshot() {
+    let deleted = |damaged: &str| {
+        let at = |day: &str| {
+            let (taken_at, history) = (format!("2026-11-{day}T00:00:00Z"), Some("h".to_owned()));
+            with_manifest(day, SnapshotManifest { taken_at, history, ..sample_manifest(5, 1) })
+        };
+        let rule = RetentionRule { keep_days: Some(2), ..Default::default() };
+        deleted_files(["24", "20", "19", "18"].map(at).into(), rule, |file| file != damaged)
+    };
+    assert_eq!(deleted(""), ["19", "18"]);
+    assert_eq!(deleted("20"), ["18"]);
+}
+
+#[test]
 fn only_a_few_of_the_kept_snapshots_are_read() {
     let kept = (0..100).map(|days| stored_snapshot(&days.to_string(), "a", days, now())).collect();
     let store = SnapshotStore { kept, ..SnapshotStore::default() };

@@ -111,6 +111,14 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             problem.with_value("file", newest.file.as_str()).with_value("dir", backups.dir.as_str());
         tally.add_problem(problem.with_value("damage", damage).with_remedy(SAVE_ANOTHER));
     }
+    if let Some(member) = &backups.lost_with {
+        let problem =
+            Problem::new(Severity::Warning, "the snapshots in {dir} are lost with the data of {owner}");
+        let problem = problem.with_value("dir", backups.dir.as_str()).with_value("owner", member.as_str());
+        tally.add_problem(
+            problem.with_remedy("Keep them on another machine or in a bucket, and name that in `snapshots`."),
+        );
+    }
     if !backups.broken.is_empty() {
         let message = "files in {dir} are named like snapshots, but are not valid snapshots: {files}";
         let problem = Problem::new(Severity::Warning, message).with_value("dir", backups.dir.as_str());

@@ -7,6 +7,8 @@ mod survey;
 #[cfg(test)]
 mod tests;
 
+pub use backup_place::find_enclosing_member;
+
 use super::given_backup::ReadBackup;
 use super::planning::{QUERY_TIMEOUT, Surroundings, check_credentials, refuse_distribution};
 use super::situation::Situation;
