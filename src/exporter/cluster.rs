@@ -88,7 +88,7 @@ impl WatchedCluster {
             let running = self.running.borrow_mut().get_or_insert_with(start).clone();
             // The probe of another request can have a later deadline.
             let Some(result) = deadline.extended_by(GRACE * 2).run(running).await else {
-                if exporter.load.is_overloaded() {
+                if exporter.load.is_overloaded() && !self.doubts.have_lasted() {
                     return report_overload(&exporter);
                 }
                 return draw_metrics(self.report_failure(&exporter, &describe_timeout()), began, deadline).1;

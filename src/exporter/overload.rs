@@ -19,8 +19,9 @@ const MOST_DELAY: f64 = 0.1;
 /// An overload lasts so long after its last sign: about one scrape timeout.
 const AFTERMATH: Duration = Duration::from_secs(10);
 
-/// Trouble that so many probes in a row have seen is reported also under load.
+/// Trouble that so many probes in a row have seen, or all probes of this time, is reported also under load.
 const MOST_DOUBTS: u32 = 10;
+const LONGEST_DOUBT: Duration = Duration::from_secs(180);
 
 #[derive(Default)]
 pub(super) struct LoadMeter {
@@ -66,27 +67,38 @@ fn read_waited_ms() -> Option<f64> {
 
 /// Of one cluster: how many results in a row a lack of time could explain.
 #[derive(Default)]
-pub(super) struct Doubts(Cell<u32>);
+pub(super) struct Doubts {
+    count: Cell<u32>,
+    until: Cell<Option<Deadline>>,
+}
 
 impl Doubts {
     /// Whether this result is withheld.
     pub(super) fn withholds(&self, report: &ClusterReport, is_overloaded: bool) -> bool {
-        self.0.update(|count| match may_be_late(report) {
+        self.count.update(|count| match may_be_late(report) {
             false => 0,
             true if is_overloaded => count.saturating_add(1),
             true => MOST_DOUBTS,
         });
-        (1..MOST_DOUBTS).contains(&self.0.get())
+        if self.count.get() <= 1 {
+            self.until.set((self.count.get() == 1).then(|| Deadline::after(LONGEST_DOUBT)));
+        }
+        self.count.get() > 0 && !self.have_lasted()
+    }
+
+    pub(super) fn have_lasted(&self) -> bool {
+        self.count.get() >= MOST_DOUBTS || self.until.get().is_some_and(|until| until.remaining().is_zero())
     }
 }
 
-/// A refused connection or a bad certificate is not the work of a busy machine.
+/// A refused connection, a bad certificate or a member that says that it has no leader is not the work of a busy machine.
 fn may_be_late(report: &ClusterReport) -> bool {
     let is_slow = report
         .findings
         .iter()
         .any(|finding| finding.check == "linearizable-read" && finding.status == Status::Fail);
     (report.quorum.state != QuorumState::Healthy || report.worst == ClusterVerdict::Unknown || is_slow)
+        && report.members.iter().all(|member| member.role != "leaderless")
         && report
             .unreachable
             .iter()
@@ -117,6 +129,10 @@ mod tests {
         let (doubts, silent) = (Doubts::default(), build_report("no-answer"));
         let withheld: Vec<bool> = (0..12).map(|_| doubts.withholds(&silent, true)).collect();
         assert_eq!(withheld, [&[true; 9][..], &[false; 3]].concat());
+        let doubts = Doubts::default();
+        assert!(doubts.withholds(&silent, true));
+        doubts.until.set(Some(Deadline::after(Duration::ZERO)));
+        assert!(!doubts.withholds(&silent, true), "it is probed rarely");
         assert!(!Doubts::default().withholds(&build_report("connection-refused"), true));
         let doubts = Doubts::default();
         assert!(
