@@ -19,14 +19,26 @@ const HARMLESS_NAMES: &str = "level caller msg message error err logger module r
 const PATH_NAMES: &str = "path file filename dir home location socket url";
 
 /// Not even a number is kept of these.
-const SECRET_WORDS: [&str; 9] =
-    ["token", "passw", "secret", "digest", "credential", "encrypt", "value", "pin", "apikey"];
+const SECRET_WORDS: [&str; 8] =
+    ["token", "passw", "secret", "digest", "credential", "encrypt", "value", "apikey"];
+
+/// The same at the end of a name: they are also parts of harmless words.
+const SECRET_ENDS: &str = "pin pwd pass login";
+
+/// A URL among these can have a secret in its path.
+const ADDRESS_NAMES: &str = "address addresses addr target";
+
+/// How the paths of the servers' own APIs and manuals begin. That of a webhook is its secret.
+const KNOWN_PATHS: &str =
+    "v1 v2 v3 raft version health readyz livez members metrics downgrade leases commands docs consul vault";
 
 struct Patterns {
     /// The name, what follows it, and the value: in JSON, in hclog and in Java's messages.
     field: Regex,
     /// A number with a unit, a time, a switch, an id of etcd, or `HOST:PORT` with or without a scheme; and lists of these.
     plain: Regex,
+    /// A URL up to its path, and its path.
+    url: Regex,
     /// Such lines have requests and credentials in any form.
     verbose: Regex,
 }
@@ -43,6 +55,7 @@ static PATTERNS: LazyLock<Result<Patterns, BuiltInError>> = LazyLock::new(|| {
             r#"(?P<json>"[^"\\\s]{{1,80}}": ?)(?P<a>{quoted}|{nested})|(?P<variable>\b[A-Z][A-Z0-9]*_[A-Z0-9_]+=)(?P<b>.*)|(?P<name>\b[A-Za-z][\w.-]*=)(?P<c>\\"(?:[^"\\]|\\[^"])*(?:\\")?|{quoted}|{nested}|[^\s"\\]+)"#
         ))?,
         plain: compile(&format!(r#"^[\[\\"]*(?:(?:{one})[,;\s\\")\]}}]*)*$"#))?,
+        url: compile(r#"(https?://[^/\s"\\]+/)([^\s"\\?,)\]]+)"#)?,
         verbose: compile(r#"^.{0,60}(?:\b(?:DEBUG|TRACE)\b|"@?level": ?"(?:debug|trace)"| [DT] \| )"#)?,
     })
 });
@@ -67,11 +80,11 @@ pub fn is_harmless(name: &str, value: &str) -> Result<bool, BuiltInError> {
     let lower = name.to_lowercase();
     Ok(match () {
         () if matches!(text, "" | "true" | "false" | REDACTED | "(set)") || is_path => true,
-        () if SECRET_WORDS
-            .iter()
-            .any(|word| lower.contains(word) && (*word != "pin" || ends_with_any(name, word))) =>
-        {
+        () if SECRET_WORDS.iter().any(|word| lower.contains(word)) || ends_with_any(name, SECRET_ENDS) => {
             false
+        }
+        () if text.contains("://") && ends_with_any(name, ADDRESS_NAMES) => {
+            PATTERNS.as_ref()?.plain.is_match(value.as_bytes())
         }
         () => ends_with_any(name, HARMLESS_NAMES) || PATTERNS.as_ref()?.plain.is_match(value.as_bytes()),
     })
@@ -81,8 +94,17 @@ pub fn is_harmless(name: &str, value: &str) -> Result<bool, BuiltInError> {
 pub fn keep_harmless_fields(line: &str) -> Result<Option<String>, BuiltInError> {
     match PATTERNS.as_ref()?.verbose.is_match(line.as_bytes()) {
         true => Ok(None),
-        false => hide_other_fields(line, 0).map(Some),
+        false => hide_other_paths(&hide_other_fields(line, 0)?).map(Some),
     }
+}
+
+fn hide_other_paths(text: &str) -> Result<String, BuiltInError> {
+    let kept = PATTERNS.as_ref()?.url.replace_all(text.as_bytes(), |found: &Captures<'_>| {
+        let first = found[2].split(|byte| !byte.is_ascii_alphanumeric()).next();
+        let is_known = KNOWN_PATHS.split(' ').any(|known| Some(known.as_bytes()) == first);
+        [&found[1], if is_known { &found[2] } else { REDACTED.as_bytes() }].concat()
+    });
+    Ok(String::from_utf8_lossy(&kept).into_owned())
 }
 
 fn hide_other_fields(text: &str, depth: usize) -> Result<String, BuiltInError> {
@@ -131,6 +153,7 @@ mod tests {
             "INFO Server environment:plugin.login=hunter2",
             "[myid:1] - DEBUG [main] Processing ACL: 31,s{'auth,'me:hunter2}",
             "door.pin=2222",
+            r#"[ERROR] agent: failed to invoke http watch handler: error="Post \"http://a:1/hook/hunter2\": EOF""#,
         ] {
             let kept = keep_harmless_fields(line).expect("a line").unwrap_or_default();
             assert!(!kept.contains("hunter2") && !kept.contains("2222"), "{kept}");
@@ -148,6 +171,7 @@ mod tests {
             r#"{"level":"warn","ts":"2027-01-04T13:44:16.46Z","caller":"wal/wal.go:805","msg":"slow fdatasync","took":"1.2s","expected-duration":"1s"}"#,
             r#"{"msg":"lost","remote-peer-id":"8e9e05c52164694d","listen-peer-urls":["https://10.0.0.1:2380"],"data-dir":"/var/lib/etcd"}"#,
             r#"[WARN]  agent.server.raft: failed to contact: server-id=0b7d1f6e-5c1a time=2.5s error="dial tcp 10.0.0.1:8300: i/o timeout""#,
+            r#"{"msg":"failed to reach the peer URL","error":"Get \"https://10.0.0.2:2380/version\": EOF"}"#,
             "[myid:1] - INFO  Created server with tickTime=2000 dataDir=/var/lib/zookeeper maxCommittedLog=0x100000004",
         ] {
             assert_eq!(keep_harmless_fields(line).expect("a line").as_deref(), Some(line));
@@ -164,6 +188,10 @@ mod tests {
             ("plugin.apiKey", "abc", false),
             ("plugin.hook", "https://a:1/abc", false),
             ("my.password", "123456", false),
+            ("plugin.pwd", "123456", false),
+            ("plugin.login", "admin:4455", false),
+            ("plugin.hook.address", "https://h/hook/abc", false),
+            ("leader.address", "https://h:8200", true),
         ] {
             assert_eq!(is_harmless(name, value).expect("judged"), expected, "{name}");
         }
