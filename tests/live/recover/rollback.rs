@@ -73,7 +73,10 @@ fn writes_that_clients_made_are_counted_whether_the_server_runs_or_not(version: 
     kill_server(&cluster, "-KILL");
     wait("it is dead", || !pid(&cluster).is_some_and(alive));
     cluster.run(&back).exits(4).says(&lost);
-    cluster.run(&["recover", "resume", "--yes"]).exits(75).says(&["was done, but its effect is gone"]);
+    cluster
+        .run(&["recover", "resume", "--yes"])
+        .exits(75)
+        .says(&["was done, but its effect is gone", "start it with"]);
     cluster.lab("start", &["n1"]);
     cluster.run(&["recover", "resume", "--yes"]).exits(0);
     cluster.wait_for_quorum_state("healthy");

@@ -5,6 +5,8 @@ use super::journal::{self, Journal, JournalError, JournalLine, JournalRecord, St
 use super::{AnyOperation, Phase, Plan, Step, Undo, list_held_members};
 use crate::advice::{ASSUME_DEAD, Advice, HostCommand, QuorateCommand, Repeat};
 use crate::failure::{Failure, FailureKind};
+use crate::quote::shell_join;
+use crate::service::ServiceVerb;
 use jiff::Timestamp;
 
 const WAIT_FOR_HOLDER: &str = "try again when that run has ended, or ask its operator to stop it";
@@ -103,6 +105,20 @@ impl StoppedRun<'_> {
         let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
         let line = self.plan.format_commands(step).into_iter().next()?;
         Some(HostCommand { host: step.host.clone(), as_root: false, line })
+    }
+
+    /// That of a step that starts a server. The first voter must not lose its hold: a resumed run starts it by itself.
+    fn find_start_command(&self, id: &str) -> Option<HostCommand> {
+        let step = self.plan.find_step(id).filter(|step| !step.starts_until_reboot())?;
+        let AnyOperation::StartService(start) = &step.action else { return None };
+        let lines: Vec<String> =
+            start.service.commands(ServiceVerb::Start).iter().map(|argv| shell_join(argv)).collect();
+        let as_root = self.plan.uses_sudo_on(&step.host);
+        (!lines.is_empty()).then(|| HostCommand {
+            host: step.host.clone(),
+            as_root,
+            line: lines.join(" && "),
+        })
     }
 
     /// That of a step that stops a server.
@@ -208,7 +224,18 @@ impl StoppedRun<'_> {
                 if self.way == RunMode::Rollback {
                     return failure.advise(offer(next, "rollback"));
                 }
-                let failure = failure.advise(offer(next, "resume"));
+                let start = match &other {
+                    ExecutionError::Regressed { step, .. } => self.find_start_command(step),
+                    _ => None,
+                };
+                let failure = failure.advise(match start {
+                    Some(command) => {
+                        Advice::offer("if that server has ended, repair it, start it with ", command)
+                            .say(",")
+                            .and(offer("and continue: ", "resume"))
+                    }
+                    None => offer(next, "resume"),
+                });
                 let is_final = self.plan.steps.iter().any(|step| {
                     matches!(step.undo, Undo::Impossible(_))
                         && journal.step_progress(&step.id) == StepProgress::Done
