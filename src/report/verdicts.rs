@@ -62,33 +62,50 @@ fn judge_findings(
     least: Severity,
     counts: impl Fn(Concern) -> bool,
 ) -> Option<ClusterVerdict> {
+    Some(combine_results(&list_results(findings, counts)?, least))
+}
+
+fn list_results(
+    findings: &[FindingReport],
+    counts: impl Fn(Concern) -> bool,
+) -> Option<Vec<(Status, Option<Severity>)>> {
     let mut counted = findings.iter().filter(|finding| counts(finding.find_concern())).peekable();
     counted.peek()?;
     let deciding = counted.filter(|finding| !finding.out_of_sight);
-    Some(combine_results(
-        &deciding.map(|finding| (finding.status, finding.severity)).collect::<Vec<_>>(),
-        least,
-    ))
+    Some(deciding.map(|finding| (finding.status, finding.severity)).collect())
 }
 
 impl ClusterReport {
     /// Sets the verdicts, whose words do not depend on `fail_on`, and the outcome of the gate.
     pub(super) fn judge(self, fail_on: FailOn) -> ClusterReport {
         let verdicts = Verdicts::from_fn(|concern| {
-            let found = judge_findings(&self.findings, Severity::Warning, |own| own == concern)?;
-            Some(match (concern, found) {
-                (Concern::Availability, _) => found.max(self.judge_unselected_quorum()),
+            let results = list_results(&self.findings, |own| own == concern)?;
+            Some(match (concern, combine_results(&results, Severity::Warning)) {
+                (Concern::Availability, _) => self.judge_with_quorum(results),
                 (Concern::Data, ClusterVerdict::Ok) if self.find_missing_evidence().is_some() => {
                     ClusterVerdict::Unknown
                 }
-                _ => found,
+                (_, found) => found,
             })
         });
         let judge_all = |least| judge_findings(&self.findings, least, |_| true).unwrap_or_default();
-        let of_quorum = verdicts.get(Concern::Availability).map(|_| self.judge_unselected_quorum());
-        let worst = judge_all(Severity::Warning).max(of_quorum.unwrap_or(ClusterVerdict::Ok));
+        let worst = match list_results(&self.findings, |_| true) {
+            Some(results) if verdicts.get(Concern::Availability).is_some() => self.judge_with_quorum(results),
+            _ => judge_all(Severity::Warning),
+        };
         let outcome = judge_all(fail_on.severity());
         ClusterReport { verdicts, worst, outcome, verdict: worst.name(), fail_on: fail_on.name(), ..self }
+    }
+
+    /// As if the checks of the quorum had run too.
+    fn judge_with_quorum(&self, mut results: Vec<(Status, Option<Severity>)>) -> ClusterVerdict {
+        results.extend(match self.judge_unselected_quorum() {
+            ClusterVerdict::Ok => None,
+            ClusterVerdict::Warning => Some((Status::Fail, Some(Severity::Warning))),
+            ClusterVerdict::Critical => Some((Status::Fail, Some(Severity::Critical))),
+            ClusterVerdict::Unknown => Some((Status::Unknown, Some(Severity::Critical))),
+        });
+        combine_results(&results, Severity::Warning)
     }
 
     fn is_of_file(&self) -> bool {

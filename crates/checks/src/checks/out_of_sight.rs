@@ -6,7 +6,8 @@ use crate::finding::{Family, Finding, Status};
 use crate::quorum::Quorum;
 
 /// How a cluster was set up, or how young a server is. No fault gives these.
-const REASONS: [Reason; 9] = [
+const REASONS: [Reason; 10] = [
+    Reason::CredentialsWithheld,
     Reason::SharedEndpoint,
     Reason::LeaderNotReached,
     Reason::NotWhitelisted,
@@ -39,19 +40,22 @@ pub(super) fn mark_findings(
     if !quorum.state.is_serving() || quorum.failures_until_stuck.is_none() {
         return;
     }
+    let is_relayed = is_relayed(facts)
+        || findings.iter().any(|finding| Reason::CredentialsWithheld.is_in(finding.summary.as_str()));
     for finding in findings.iter_mut().filter(|finding| finding.status == Status::Unknown) {
-        finding.is_out_of_sight = !selection.names(finding.check) && is_out_of_sight(finding, facts);
+        finding.is_out_of_sight =
+            !selection.names(finding.check) && is_out_of_sight(finding, facts, is_relayed);
     }
 }
 
-fn is_out_of_sight(finding: &Finding, facts: &CommonFacts) -> bool {
+fn is_out_of_sight(finding: &Finding, facts: &CommonFacts, is_relayed: bool) -> bool {
     let text = finding.summary.as_str();
     let is_its_own = |member: &&Member| finding.member.as_ref().is_none_or(|label| *label == member.label());
     let members = || facts.members.iter().filter(is_its_own);
     let names_closed_port =
         |listener: &Listener| find_closed_port(listener, facts).is_some_and(|why| text.contains(why));
     REASONS.iter().any(|reason| reason.is_in(text))
-        || is_relayed(facts) && NOBODY.iter().any(|words| text.contains(words))
+        || is_relayed && NOBODY.iter().any(|words| text.contains(words))
         || finding.member.is_some() && members().any(|member| member.is_vouched_for)
         || finding.check.family == Family::Transport
             && members()

@@ -45,6 +45,7 @@ pub enum Reason {
     KeptChanging,
     /// The C library's words for `EACCES`.
     FileAccessDenied,
+    CredentialsWithheld,
 }
 
 impl Reason {
@@ -73,6 +74,7 @@ impl Reason {
             Reason::TooFewSamples => "at least 100 samples are needed for a result",
             Reason::KeptChanging => "a server went on writing to it during each of 5 attempts",
             Reason::FileAccessDenied => "Permission denied",
+            Reason::CredentialsWithheld => "no credentials are sent to this address",
         }
     }
 

@@ -9,6 +9,7 @@ use crate::target::{Auth, Secret, Target};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+/// It begins with the words of `Reason::CredentialsWithheld`.
 const WITHHELD: &str = "no credentials are sent to this address, because only a member reports it: add it to the \
                         endpoints or to its member in the config file, or use https with a CA file (tls.ca, --cacert)";
 

@@ -1,6 +1,6 @@
 use super::window::WindowText;
 use crate::checks::consul_helpers::judge_leader_metrics;
-use crate::facts::{CommonFacts, ConsulFacts, EtcdCounters, EtcdFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdCounters, EtcdFacts, Window};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -45,6 +45,9 @@ pub(super) const CHECK: Check = Check {
     ],
 };
 
+/// etcd counts a read that has waited for a leader as slow, also those with which quorate has watched the outage.
+const READS_OF_ELECTION: f64 = 30.0;
+
 type CounterOf = fn(&EtcdCounters) -> Option<f64>;
 
 /// The sentence of the finding, and the counter that it reports.
@@ -59,8 +62,13 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let limit = policy.value(&RATE_WARN);
     let tally = each_member(etcd.members_with_status(facts), Severity::Warning, |(_, native, _), tally| {
         let Some(counted) = tally.need("its counters", &native.window, Severity::Warning) else { return };
+        let has_election =
+            !matches!(counted.window, Window::SinceStart { .. }) && counted.grown.leader_changes > Some(0.0);
         for (message, pick) in EVENTS {
             let events = pick(&counted.grown).unwrap_or(0.0);
+            if has_election && events <= READS_OF_ELECTION {
+                continue;
+            }
             let rate = counted.window.rate_of(events);
             if rate > limit {
                 tally.add_problem(
@@ -119,7 +127,7 @@ mod tests {
     use crate::checks::testing::{
         assert_problems, assert_unknown, consul_cluster, etcd_cluster, metric_sample,
     };
-    use crate::facts::{Observed, Window};
+    use crate::facts::Observed;
 
     #[test]
     fn a_high_rate_is_reported_and_a_few_events_are_not() {
@@ -142,6 +150,12 @@ mod tests {
             &cluster_with_counters(hour, |grown| grown.slow_applies = Some(361.0)),
             &[Severity::Warning],
         );
+        for (elections, expected) in [(0.0, &[Severity::Warning][..]), (1.0, &[])] {
+            let after_outage = cluster_with_counters(Window::SinceLastRun { seconds: 17.0 }, |grown| {
+                (grown.slow_applies, grown.leader_changes) = (Some(7.0), Some(elections));
+            });
+            assert_problems(&CHECK, &after_outage, expected);
+        }
         let both = cluster_with_counters(hour, |grown| {
             grown.slow_reads = Some(1000.0);
             grown.failed_reads = Some(1000.0);
