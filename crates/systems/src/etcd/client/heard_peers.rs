@@ -19,10 +19,10 @@ const READINGS: u32 = 4;
 /// Beyond the deadline, which a silent member may have used up.
 const EXTRA_TIME: Duration = Duration::from_secs(1);
 
-/// In each round. After all rounds, a balancer that chooses at random has missed one of three members in 1 of 5,000 runs.
-const PAGES_PER_MEMBER: usize = 2;
-const ROUNDS: usize = 4;
-const MOST_PAGES: usize = 14;
+/// Each asks for one page for each member. After all, a balancer that chooses at random has missed one of three members in 1 of 5,000
+/// runs.
+const ROUNDS: usize = 8;
+const MOST_PAGES: usize = 7;
 
 /// By id, whether the members that gave no status have a leader. Those of which nothing is known are left out.
 pub(super) async fn ask_unseen_members(
@@ -92,10 +92,11 @@ async fn read_through_balancer(
             && members.values().all(|member| !status.is_listed_address(member));
         (has_other_ids || is_unlisted).then_some((&details.url, members, answer.leader.as_ref()))
     })?;
-    let deadline = deadline.extended_by(EXTRA_TIME).limited_to(deadline.remaining().max(EXTRA_TIME));
+    // A firewall that drops the connections to the members has used up the time.
+    let deadline = deadline.extended_by(options.timeout).limited_to(options.timeout);
     let (mut pages, mut serving) = (BTreeMap::<String, EtcdMetrics>::new(), BTreeMap::new());
     for _ in 0..ROUNDS {
-        let round = (0..MOST_PAGES.min(members.len() * PAGES_PER_MEMBER)).map(|_| async {
+        let round = (0..MOST_PAGES.min(members.len())).map(|_| async {
             // A client of its own has a connection of its own.
             let http = HttpClient::for_one_observation(&etcd.connection.credentials).ok()?;
             let page = http_pages::fetch_metrics(url, &http, options, deadline).await.known()?.clone();
