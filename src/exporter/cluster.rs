@@ -115,7 +115,7 @@ impl WatchedCluster {
         exporter.counters.count_probe(deadline.elapsed_ms());
         self.state.replace(Some(state));
         self.running.take();
-        if self.doubts.withholds(&report, exporter.load.is_overloaded()) {
+        if self.doubts.withholds(&report, &exporter.load) {
             return ProbeResult { metrics: report_overload(&exporter), cut_short_by: None };
         }
         let (report, metrics) = draw_metrics(report, began, deadline);

@@ -23,8 +23,13 @@ const AFTERMATH: Duration = Duration::from_secs(10);
 const MOST_DOUBTS: u32 = 10;
 const LONGEST_DOUBT: Duration = Duration::from_secs(180);
 
+/// If a greater share of the recent results of all clusters is in doubt, a healthy cluster can be so for any time.
+const MOST_DOUBTED_SHARE: f64 = 0.25;
+const RECENT_RESULTS: f64 = 50.0;
+
 #[derive(Default)]
 pub(super) struct LoadMeter {
+    doubted_share: Cell<f64>,
     probes: Cell<usize>,
     overloaded_until: Cell<Option<Deadline>>,
 }
@@ -74,11 +79,15 @@ pub(super) struct Doubts {
 
 impl Doubts {
     /// Whether this result is withheld.
-    pub(super) fn withholds(&self, report: &ClusterReport, is_overloaded: bool) -> bool {
-        self.count.update(|count| match may_be_late(report) {
-            false => 0,
-            true if is_overloaded => count.saturating_add(1),
-            true => MOST_DOUBTS,
+    pub(super) fn withholds(&self, report: &ClusterReport, load: &LoadMeter) -> bool {
+        let is_doubted = may_be_late(report);
+        load.doubted_share.update(|share| share + (f64::from(is_doubted) - share) / RECENT_RESULTS);
+        let is_one_of_many = load.doubted_share.get() > MOST_DOUBTED_SHARE && !self.have_lasted();
+        self.count.update(|count| match (is_doubted, load.is_overloaded()) {
+            (false, _) => 0,
+            (true, true) if is_one_of_many => 1,
+            (true, true) => count.saturating_add(1),
+            (true, false) => MOST_DOUBTS,
         });
         if self.count.get() <= 1 {
             self.until.set((self.count.get() == 1).then(|| Deadline::after(LONGEST_DOUBT)));
@@ -124,20 +133,31 @@ mod tests {
         }
     }
 
+    fn build_overload() -> LoadMeter {
+        LoadMeter { overloaded_until: Some(Deadline::after(LONGEST_DOUBT)).into(), ..LoadMeter::default() }
+    }
+
     #[test]
     fn under_load_silence_is_reported_only_when_it_lasts() {
-        let (doubts, silent) = (Doubts::default(), build_report("no-answer"));
-        let withheld: Vec<bool> = (0..12).map(|_| doubts.withholds(&silent, true)).collect();
+        let (doubts, silent, load) = (Doubts::default(), build_report("no-answer"), build_overload());
+        let withheld: Vec<bool> = (0..12).map(|_| doubts.withholds(&silent, &load)).collect();
         assert_eq!(withheld, [&[true; 9][..], &[false; 3]].concat());
-        let doubts = Doubts::default();
-        assert!(doubts.withholds(&silent, true));
+        let (doubts, load) = (Doubts::default(), build_overload());
+        assert!(doubts.withholds(&silent, &load));
         doubts.until.set(Some(Deadline::after(Duration::ZERO)));
-        assert!(!doubts.withholds(&silent, true), "it is probed rarely");
-        assert!(!Doubts::default().withholds(&build_report("connection-refused"), true));
+        assert!(!doubts.withholds(&silent, &load), "it is probed rarely");
+        assert!(!Doubts::default().withholds(&build_report("connection-refused"), &load));
         let doubts = Doubts::default();
         assert!(
-            !doubts.withholds(&silent, false) && !doubts.withholds(&silent, true),
+            !doubts.withholds(&silent, &LoadMeter::default()) && !doubts.withholds(&silent, &load),
             "it was seen without load"
         );
+    }
+
+    #[test]
+    fn silence_of_many_clusters_under_load_is_the_exporters_own() {
+        let (silent, load) = (build_report("no-answer"), build_overload());
+        let clusters: [Doubts; 20] = Default::default();
+        assert!((0..30).all(|_| clusters.iter().all(|doubts| doubts.withholds(&silent, &load))));
     }
 }
