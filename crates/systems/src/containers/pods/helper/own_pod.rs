@@ -18,7 +18,7 @@ const ARCHITECTURE: &str = "kubernetes.io/arch";
 /// Until the kubelet reports that a container has ended.
 const STATUS_DELAY: Duration = Duration::from_secs(15);
 
-fn describe_pod(pod: &Value) -> Helper {
+pub(super) fn describe_pod(pod: &Value) -> Helper {
     Helper {
         pod: read_name(pod).to_owned(),
         container: CONTAINER.to_owned(),

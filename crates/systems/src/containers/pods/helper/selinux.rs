@@ -2,6 +2,7 @@
 //! last (KEP-1710). Such a claim serves one pod at a time, like one that is `ReadWriteOncePod`: a helper pod would lock the member out.
 
 use super::Helper;
+use super::own_pod::describe_pod;
 use crate::containers::pods::exec::PodCommand;
 use crate::containers::pods::pod::MemberPod;
 use crate::containers::pods::template::find_container;
@@ -54,9 +55,7 @@ impl StatefulSetPods {
             .clone();
         let ask = async || {
             let context = match helper {
-                Some(helper) => {
-                    read_security_context(self.connect(helper.clone(), deadline).await?, deadline).await?
-                }
+                Some(helper) => self.read_helper_context(helper, deadline).await?,
                 None => self.read_member_context(member, deadline).await?,
             };
             Ok(has_own_level(&context))
@@ -80,13 +79,24 @@ impl StatefulSetPods {
             }
             _ => {}
         }
+        // Those of a run that is resumed may leave no room in the quota for another one.
+        let is_near = |pod: &Value| {
+            pod["spec"]["nodeName"].as_str() == member.find_node() && describe_pod(pod).is_running(pod)
+        };
+        for earlier in self.list_helpers(is_near, deadline).await? {
+            if let Ok(context) = self.read_helper_context(&describe_pod(&earlier), deadline).await {
+                return Ok(context);
+            }
+        }
         let claims: Vec<String> = member.list_claims().map(str::to_owned).collect();
         let probe = self.create_own_pod(member, "", &claims, deadline).await?;
-        let context =
-            async { read_security_context(self.connect(probe.clone(), deadline).await?, deadline).await }
-                .await;
+        let context = self.read_helper_context(&probe, deadline).await;
         self.end_helpers(|other| other.runs_in(&probe.pod), deadline).await;
         context
+    }
+
+    async fn read_helper_context(&self, helper: &Helper, deadline: Deadline) -> Result<String, String> {
+        read_security_context(self.connect(helper.clone(), deadline).await?, deadline).await
     }
 }
 
