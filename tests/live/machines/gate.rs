@@ -2,16 +2,16 @@
 
 use std::process::Command;
 
-fn judges_rightly(shape: &str) {
+fn judges_rightly_as_root(shape: &str) {
     run_script("run.py", shape);
 }
 
 /// `readiness.py` says which system and fault each number has.
-fn is_ready_where_a_recovery_works(numbers: std::ops::Range<u8>) {
+fn is_ready_where_a_recovery_works_as_root(numbers: std::ops::Range<u8>) {
     numbers.for_each(|number| run_script("readiness.py", &number.to_string()));
 }
 
-cases!(is_ready_where_a_recovery_works { settings(0..8), certificates(8..12), others(12..20), files(20..26), late_errors(26..32) });
+cases!(is_ready_where_a_recovery_works_as_root { settings(0..8), certificates(8..12), others(12..20), files(20..26), late_errors(26..32) });
 
 fn run_script(script: &str, argument: &str) {
     crate::needs::root();
@@ -20,7 +20,7 @@ fn run_script(script: &str, argument: &str) {
     assert!(python.args(["-B", script, argument]).status().expect("Python runs").success());
 }
 
-cases!(judges_rightly {
+cases!(judges_rightly_as_root {
     etcd_new("etcd-new"),
     etcd_tls("etcd-tls"),
     etcd_five_by_one_address("etcd-five-by-one-address"),
