@@ -80,7 +80,11 @@ fn other_user(cluster: &Cluster, name: &str) {
         || cluster.home.run(&["check", "-o", "json", "--fail-on", "never", "--config", &config]).json();
     let report = check();
     assert_eq!(found(&report, "data-dir-permissions"), ["warning"], "{report:#}");
-    assert_eq!(found(&report, "snapshot-age"), [""; 0], "{report:#}");
+    let about_backups: Vec<_> = findings(&report, "fail").filter(|f| f["check"] == "snapshot-age").collect();
+    assert!(
+        matches!(about_backups[..], [only] if only["summary"].to_string().contains("lost with the data of n1")),
+        "{report:#}"
+    );
     std::fs::remove_file(open.path().join("old.snap")).expect("is removed");
-    assert_eq!(found(&check(), "snapshot-age"), ["critical"]);
+    assert_eq!(found(&check(), "snapshot-age"), ["critical", "warning"]);
 }

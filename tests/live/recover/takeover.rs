@@ -8,6 +8,7 @@ use super::reseed::LONG_SESSIONS;
 use super::ssh::Ssh;
 use crate::cluster::Cluster;
 use crate::common::CommandResult;
+use crate::common::wait;
 use crate::upkeep::clients::Clients;
 use crate::versions;
 use serde_json::Value;
@@ -61,7 +62,8 @@ fn a_colleague_resumes(system: &str, version: &str, last_words: &str) {
     elsewhere(&cluster, &["recover", "resume", "--yes"]).exits(0).says(&[&format!("begun by {first}")]);
     verify_recovered(&cluster, clients);
     cluster.run(&["recover", "resume", "--yes"]).exits(4).says(&["colleague@", "it is finished"]);
-    cluster.run(&["restart", "--dry-run"]).exits(0);
+    // The last server to join can still be behind.
+    wait("a restart is allowed", || cluster.run(&["restart", "--dry-run"]).code == 0);
 }
 cases!(a_colleague_resumes {
     etcd("etcd", versions::etcd(), "aside-data-n1: done"),

@@ -229,8 +229,9 @@ fn members_are_told_apart_where_their_names_cannot_be_resolved() {
         rows = asker.rows();
         rows.iter().filter(|(role, _)| role == "follower").count() == 2
     });
-    // Undecided: the names of the peer ports cannot be resolved either.
-    let report = asker.run(&["check"], &["-o", "json"]).exits(3).json();
+    // The names of the peer ports cannot be resolved either, which decides only for a check that is named.
+    asker.run(&["check"], &["--only", "certificate-expiry"]).exits(3);
+    let report = asker.run(&["check"], &["-o", "json"]).exits(0).json();
     assert_eq!(quorum(&report)["state"], "healthy", "{report:#}");
     assert_eq!(failing(&report, "critical"), [""; 0]);
     let members = report["clusters"][0]["members"].as_array().expect("members").clone();
