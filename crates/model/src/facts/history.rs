@@ -1,5 +1,6 @@
 //! What happened in a cluster, by the text logs of its members. The types are part of the JSON of `inspect` and `diagnose`.
 
+pub use super::signs::{Sign, SignKind};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,6 +27,9 @@ pub struct History {
     /// The longest waits that the members logged, over time; only from `diagnose`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waits: Vec<LoggedWait>,
+    /// The lines whose meaning is known, in the order of time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub signs: Vec<Sign>,
 }
 
 impl History {
@@ -223,6 +227,10 @@ pub enum EventKind {
     SnapshotReceived,
     /// A leader of ZooKeeper has used up the zxids of its epoch.
     Rollover,
+    /// A leader of Consul or Vault reports how long a follower has been silent.
+    LeaseCheck,
+    /// Such a leader steps down, and has not reported that silence when it was due: it did not run then.
+    Overslept,
 }
 
 impl EventKind {
@@ -236,6 +244,8 @@ impl EventKind {
                 | EventKind::Handover
                 | EventKind::Rollover
                 | EventKind::Deposed
+                | EventKind::LeaseCheck
+                | EventKind::Overslept
         )
     }
 }

@@ -15,6 +15,7 @@ mod etcd;
 mod files;
 mod forming;
 pub mod history;
+mod signs;
 mod latency;
 mod machine;
 mod open_run;

@@ -1,9 +1,11 @@
 //! What `diagnose` adds to the facts: who uses the cluster, its processes, and its recent past. The types are part of its JSON.
 //! No value of a key is in them.
 
+mod stages;
 mod usage;
 
-pub use usage::{Counter, Gauge, Reading, RequestKind, RequestTotals, Sample, Usage};
+pub use stages::{Stage, StageTime, TimerTotals};
+pub use usage::{Counter, Gauge, RatePart, Reading, RequestKind, RequestTotals, Sample, Usage};
 
 use super::history::History;
 use jiff::Timestamp;
@@ -31,8 +33,43 @@ pub struct Activity {
     pub stored: Option<StoredKeys>,
     /// What the logs show.
     pub history: Option<History>,
+    /// Consul's agents and health checks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub catalog: Option<Catalog>,
+    /// The runs of quorate on this machine that have changed the cluster since `since`, and have finished.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub upkeep: Vec<Upkeep>,
     /// What could not be read.
     pub unread: Vec<Unread>,
+}
+
+/// The nodes and services of a datacenter.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Catalog {
+    /// Client agents that have not left.
+    pub agents: u64,
+    /// How many of them gossip reports as failed.
+    pub failed_agents: u64,
+    /// Instances of services that have a critical check of their own.
+    pub critical_instances: u64,
+    /// The service with the most of them.
+    pub most_critical_service: Option<String>,
+    /// How many it has.
+    pub most_critical_instances: u64,
+}
+
+/// A restart, a defragmentation, a change of members or a recovery.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Upkeep {
+    /// Such as `restart`.
+    pub purpose: String,
+    /// When its first step began.
+    #[schemars(with = "String")]
+    pub began_at: Timestamp,
+    /// When it finished.
+    #[schemars(with = "String")]
+    pub ended_at: Timestamp,
 }
 
 /// One member.
@@ -49,6 +86,9 @@ pub struct MemberActivity {
     pub clients: Option<Clients>,
     /// Connections that were tried from its machine to the peer ports of the others.
     pub links: Vec<PeerLink>,
+    /// What its kernel has measured on the connections between it and its peers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub peer_traffic: Option<PeerTraffic>,
     /// Settings that only `diagnose` asks for, without texts that can be secrets.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,
@@ -96,6 +136,51 @@ pub struct ProcessUse {
     pub was_out_of_memory: bool,
     /// During the window.
     pub machine: Option<MachineLoad>,
+    /// How long its threads waited for a CPU.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cpu_wait: Option<CpuWait>,
+    /// Of the JVM.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub collections: Option<Collections>,
+    /// The size of the file system of its data directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk_total_bytes: Option<u64>,
+    /// The device of that file system.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk_device: Option<String>,
+}
+
+/// The time in which the threads of a process were ready to run, and had no CPU.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CpuWait {
+    /// Of the time in which they ran or were ready to.
+    pub percent: f64,
+    /// Before each turn on a CPU.
+    pub mean_ms: f64,
+}
+
+/// The garbage collections of a JVM during the window.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Collections {
+    /// The part of the window in which they stopped the server.
+    pub paused_percent: f64,
+    /// Collections of the whole heap.
+    pub full_count: u64,
+    /// What has survived several collections.
+    pub old_bytes: Option<u64>,
+    /// The most that the heap has for it.
+    pub old_limit_bytes: Option<u64>,
+}
+
+/// The TCP connections between a member and its peers during the window.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct PeerTraffic {
+    /// Of the connection that sent the most segments.
+    pub round_trip_ms: f64,
+    /// Segments with data that the member sent.
+    pub segments: u64,
+    /// How many of them it had to send again.
+    pub resent_segments: u64,
 }
 
 /// Files whose names differ only in numbers.
@@ -155,6 +240,12 @@ pub struct Client {
     pub requests_per_second: Option<f64>,
     /// Only ZooKeeper lists them by client, and only those on data.
     pub watches: Option<u64>,
+    /// From the client, by the kernel.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub received_bytes_per_second: Option<f64>,
+    /// To the client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sent_bytes_per_second: Option<f64>,
 }
 
 impl Client {
@@ -262,9 +353,19 @@ impl Writes {
 pub struct StoredKeys {
     /// False if some keys were not read: the amounts are then lower bounds.
     pub is_complete: bool,
+    /// True if the amounts cover all keys, but by samples, or by a snapshot that is not of this moment.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_estimate: bool,
     /// By prefix.
     #[serde(flatten)]
     pub keys: KeyUse,
+}
+
+impl StoredKeys {
+    /// Whether its shares are those of all data.
+    pub fn covers_all(&self) -> bool {
+        self.is_complete || self.is_estimate
+    }
 }
 
 /// A part that could not be read.
@@ -300,6 +401,12 @@ pub enum Topic {
     Writes,
     /// Data by prefix.
     Stored,
+    /// The bytes, round trips and retransmissions of its connections.
+    Traffic,
+    /// The garbage collections of its JVM.
+    Collections,
+    /// Consul's agents and health checks.
+    Catalog,
 }
 
 impl Topic {
@@ -314,11 +421,22 @@ impl Topic {
             Topic::Settings => "settings",
             Topic::Writes => "writes by prefix",
             Topic::Stored => "data by prefix",
+            Topic::Traffic => "network figures",
+            Topic::Collections => "garbage collections",
+            Topic::Catalog => "agents and health checks",
         }
     }
 }
 
 impl Activity {
+    /// Whether quorate itself was changing the cluster then.
+    pub fn is_during_upkeep(&self, time: Timestamp) -> bool {
+        /// For the clocks of other machines.
+        const MARGIN_SECONDS: i64 = 3;
+        let is_before = |early: Timestamp, late| early.duration_since(late).as_secs() < MARGIN_SECONDS;
+        self.upkeep.iter().any(|run| is_before(run.began_at, time) && is_before(time, run.ended_at))
+    }
+
     /// The members whose metrics were read.
     pub fn list_usages(&self) -> impl Iterator<Item = (&MemberActivity, &Usage)> {
         self.members.iter().filter_map(|member| Some((member, member.usage.as_ref()?)))

@@ -1,5 +1,6 @@
 //! The metrics of all systems in the same terms, and what several readings of them add up to.
 
+use super::stages::{Stage, StageTime, TimerTotals, list_stage_times};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -40,6 +41,8 @@ pub enum Gauge {
     OpenFiles,
     /// Their limit.
     OpenFilesLimit,
+    /// Leases that Vault has given up revoking.
+    IrrevocableLeases,
 }
 
 /// An amount that only grows.
@@ -66,6 +69,16 @@ pub enum Counter {
     SyncSeconds,
     /// Of the process.
     CpuSeconds,
+    /// Entries that etcd has applied since its start. Its count of commits goes on after a restart.
+    AppliedEntries,
+    /// Requests that took etcd more than 100 ms.
+    SlowRequests,
+    /// Reads that a server has answered from its own data.
+    Queries,
+    /// Tokens and leases that Vault has issued.
+    Grants,
+    /// Logins that ZooKeeper has refused.
+    FailedLogins,
 }
 
 /// What a server has counted of one kind of request.
@@ -90,6 +103,10 @@ pub struct Reading {
     pub requests: BTreeMap<String, RequestTotals>,
     pub gauges: BTreeMap<Gauge, f64>,
     pub counters: BTreeMap<Counter, f64>,
+    /// Parts of the counters, by the mount or the limit that they are about.
+    pub counter_parts: BTreeMap<(Counter, String), f64>,
+    /// With the peer, for a stage that is timed for each.
+    pub timers: BTreeMap<(Stage, Option<String>), TimerTotals>,
     /// What this server does not publish, and why.
     pub lacks: Option<(super::Topic, &'static str)>,
 }
@@ -112,6 +129,21 @@ pub struct Usage {
     pub totals: BTreeMap<Counter, f64>,
     /// The parts of the window.
     pub samples: Vec<Sample>,
+    /// Where its requests have spent their time.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stages: Vec<StageTime>,
+    /// Of each rate that the server counts by mount or by limit, the largest part.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub largest_parts: BTreeMap<Counter, RatePart>,
+}
+
+/// A part of a rate.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RatePart {
+    /// The mount or the limit.
+    pub name: String,
+    /// Its own rate.
+    pub per_second: f64,
 }
 
 /// One kind of request, in the system's own words.
@@ -179,12 +211,33 @@ impl RequestTotals {
 }
 
 impl Reading {
+    pub fn add_time(&mut self, stage: Stage, peer: Option<String>, count: f64, seconds: f64) {
+        let totals = self.timers.entry((stage, peer)).or_default();
+        totals.count += count;
+        totals.seconds += seconds;
+    }
+
+    fn find_largest_parts(&self, seconds: f64) -> BTreeMap<Counter, RatePart> {
+        let mut parts = Vec::from_iter(&self.counter_parts);
+        parts.sort_by(|a, b| a.1.total_cmp(b.1));
+        let describe = |((counter, name), amount): (&(Counter, String), &f64)| {
+            (*counter, RatePart { name: name.clone(), per_second: amount / seconds })
+        };
+        parts.into_iter().map(describe).collect()
+    }
+
     fn add(&mut self, other: &Reading, sign: f64) {
         for (kind, totals) in &other.requests {
             self.requests.entry(kind.clone()).or_default().add(totals, sign);
         }
         for (counter, amount) in &other.counters {
             *self.counters.entry(*counter).or_default() += sign * amount;
+        }
+        for (part, amount) in &other.counter_parts {
+            *self.counter_parts.entry(part.clone()).or_default() += sign * amount;
+        }
+        for ((stage, peer), totals) in &other.timers {
+            self.add_time(*stage, peer.clone(), sign * totals.count, sign * totals.seconds);
         }
     }
 
@@ -241,6 +294,8 @@ impl Usage {
             rates: sum.counters.iter().map(|(counter, amount)| (*counter, amount / seconds)).collect(),
             totals: if last.interval.is_some() { BTreeMap::new() } else { last.counters.clone() },
             samples: parts.iter().map(|(part, seconds)| part.to_sample(*seconds)).collect(),
+            stages: list_stage_times(&sum, seconds, Some(first).filter(|first| first.interval.is_none())),
+            largest_parts: sum.find_largest_parts(seconds),
         })
     }
 
@@ -254,6 +309,11 @@ impl Usage {
 
     pub fn rate(&self, counter: Counter) -> Option<f64> {
         self.rates.get(&counter).copied()
+    }
+
+    /// Of a stage that is not timed for each peer.
+    pub fn find_stage(&self, stage: Stage) -> Option<&StageTime> {
+        self.stages.iter().find(|own| own.stage == stage)
     }
 
     pub fn count_requests_per_second(&self) -> f64 {
@@ -294,12 +354,11 @@ mod tests {
     fn read(second: i64, count: f64, seconds: f64) -> Reading {
         let totals = RequestTotals { count, timed: count, seconds, ..RequestTotals::default() };
         Reading {
-            lacks: None,
             at: Timestamp::from_second(second).expect("valid"),
             requests: [("Range".to_owned(), totals)].into(),
             gauges: [(Gauge::Keys, count)].into(),
             counters: [(Counter::Commits, count)].into(),
-            interval: None,
+            ..Reading::default()
         }
     }
 
@@ -314,6 +373,18 @@ mod tests {
             usage.samples.iter().map(|sample| sample.requests_per_second).collect::<Vec<_>>(),
             [20.0, 60.0]
         );
+    }
+
+    #[test]
+    fn a_stage_is_compared_with_the_time_before_the_window() {
+        let timed = |second, count, seconds| {
+            let mut reading = read(second, 0.0, 0.0);
+            reading.add_time(Stage::Sync, None, count, seconds);
+            reading
+        };
+        let usage = Usage::from_readings(&[timed(0, 1000.0, 2.0), timed(10, 1020.0, 7.0)]).expect("valid");
+        let sync = usage.find_stage(Stage::Sync).expect("it is timed");
+        assert_eq!((sync.per_second, sync.mean_ms, sync.usual_ms), (2.0, 250.0, Some(2.0)));
     }
 
     #[test]
