@@ -13,6 +13,7 @@ pub mod kubernetes_objects;
 pub mod kubernetes_owners;
 pub mod landmarks;
 pub mod prefixes;
+pub mod key_sampler;
 pub mod probes;
 pub mod shell;
 pub mod process;

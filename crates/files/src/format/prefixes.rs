@@ -133,7 +133,7 @@ fn find_share(part: &KeyTotals, whole: &KeyTotals) -> f64 {
 }
 
 /// Each part ends with its slash. The first part of a Kubernetes object is its resource.
-fn split_key(key: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub(super) fn split_key(key: &[u8]) -> impl Iterator<Item = &[u8]> {
     let find_resource =
         |prefix: &str| Some(prefix.len() + resource_path(key.strip_prefix(prefix.as_bytes())?)?.len());
     let first_slash = || Some(key.iter().skip(1).position(|byte| *byte == b'/')? + 1);

@@ -14,6 +14,7 @@ mod seed;
 mod settings;
 mod state;
 mod tokens;
+mod usage;
 
 pub use super::raft::archive::NotASnapshot;
 pub(crate) use super::raft::archive::is_snapshot_file;
@@ -37,3 +38,4 @@ pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
 pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write};
 pub use settings::parse_settings;
 pub use tokens::StoredTokens;
+pub use usage::count_by_prefix;

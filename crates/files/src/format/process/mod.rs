@@ -1,11 +1,14 @@
 //! What Linux shows of a process, from the output of `head` on several files: `==> PATH <==` precedes each.
 
 mod disk_usage;
+mod jvm;
 mod sockets;
+mod traffic;
 
 pub use sockets::{Socket, SocketTable};
+pub use traffic::{SocketTraffic, measure_traffic};
 
-use crate::facts::activity::{MachineLoad, ProcessUse};
+use crate::facts::activity::{CpuWait, MachineLoad, ProcessUse};
 use std::collections::BTreeMap;
 
 /// `USER_HZ`.
@@ -57,7 +60,7 @@ impl<'a> ProcessFiles<'a> {
     }
 
     fn find_memory_limit(&self) -> Option<u64> {
-        let limits = ["/memory.max", "/memory.limit_in_bytes"].into_iter().flat_map(|file| {
+        let limits = ["/memory.max", "/memory.high", "/memory.limit_in_bytes"].into_iter().flat_map(|file| {
             self.list_groups(file).filter_map(move |group| self.find_number(&format!("{group}{file}"), ""))
         });
         limits
@@ -84,9 +87,42 @@ impl<'a> ProcessFiles<'a> {
             .filter(|count| *count > 0)
     }
 
-    /// By `df -Pk`.
+    /// A column of `df -Pk`.
+    fn find_disk_column(&self, column: usize) -> Option<&'a str> {
+        self.text("df").lines().nth(1)?.split_whitespace().nth(column)
+    }
+
+    fn find_disk_bytes(&self, column: usize) -> Option<u64> {
+        self.find_disk_column(column)?.parse::<u64>().ok()?.checked_mul(1024)
+    }
+
     fn find_free_bytes(&self) -> Option<u64> {
-        self.text("df").lines().nth(1)?.split_whitespace().nth(3)?.parse::<u64>().ok()?.checked_mul(1024)
+        self.find_disk_bytes(3)
+    }
+
+    /// For each thread: nanoseconds on a CPU, nanoseconds of waiting for one, and its turns.
+    fn list_threads(&self) -> BTreeMap<&'a str, [u64; 3]> {
+        let parse = |line: &'a str| {
+            let (thread, numbers) = line.split_once(':')?;
+            let numbers: Vec<u64> = numbers.split(' ').filter_map(|number| number.parse().ok()).collect();
+            Some((thread, numbers.try_into().ok()?))
+        };
+        self.text("schedstat").lines().filter_map(parse).collect()
+    }
+
+    fn measure_cpu_wait(&self, earlier: &ProcessFiles<'_>) -> Option<CpuWait> {
+        let (now, before) = (self.list_threads(), earlier.list_threads());
+        let grown = |at: usize| -> f64 {
+            now.iter()
+                .filter_map(|(thread, now)| now[at].checked_sub(before.get(thread)?[at]))
+                .map(|amount| amount as f64)
+                .sum()
+        };
+        let (ran, waited, turns) = (grown(0), grown(1), grown(2));
+        (turns > 0.0).then(|| CpuWait {
+            percent: (waited / (ran + waited).max(1.0) * 100.0).round(),
+            mean_ms: waited / turns / 1e6,
+        })
     }
 
     fn list_cpu_ticks(&self) -> Vec<f64> {
@@ -134,6 +170,14 @@ impl<'a> ProcessFiles<'a> {
             files: disk_usage::group_files(self.text("du")),
             is_suspended: [self.find_stat(3), earlier.find_stat(3)] == [Some("T"); 2],
             machine: self.describe_machine(earlier),
+            cpu_wait: seconds.and_then(|_| self.measure_cpu_wait(earlier)),
+            collections: seconds
+                .and_then(|seconds| jvm::measure_collections(self.text("jvm"), earlier.text("jvm"), seconds)),
+            disk_total_bytes: self.find_disk_bytes(1),
+            disk_device: self
+                .find_disk_column(0)
+                .filter(|device| device.starts_with("/dev/"))
+                .map(str::to_owned),
             ..ProcessUse::default()
         })
     }
@@ -178,7 +222,9 @@ mod tests {
              ==> limits <==\nMax open files            400                  800                  files\n\n\
              ==> /proc/uptime <==\n{uptime}.00 1.00\n\n==> /proc/meminfo <==\nMemTotal: 8388608 kB\n\n\
              ==> /proc/stat <==\ncpu  {ticks} 0 0 {ticks} {ticks} 0 0 {ticks} 0 0\ncpu0 1\n\n\
-             ==> heap <==\n-Xmx1000m\n-Xmx2G\n\n{group}"
+             ==> schedstat <==\ntask/7/schedstat:{uptime}000000 {}000000 {uptime}\ntask/{uptime}/schedstat:9 9 9\n\n\
+             ==> heap <==\n-Xmx1000m\n-Xmx2G\n\n{group}",
+            3 * uptime
         )
     }
 
@@ -212,6 +258,7 @@ mod tests {
                 (used.cpu_cores, used.cpu_limit_cores, used.throttled_percent),
                 (Some(0.5), Some(0.5), Some(25.0))
             );
+            assert_eq!(used.cpu_wait, Some(CpuWait { percent: 75.0, mean_ms: 3.0 }));
             assert_eq!((used.open_files, used.open_files_limit), (None, Some(400)));
             assert_eq!(
                 used.machine,

@@ -82,6 +82,10 @@ impl SocketTable {
         self.sockets.iter().filter(move |socket| listeners.iter().any(|at| is_to(socket, at)))
     }
 
+    pub fn list_own(&self) -> impl Iterator<Item = &Socket> {
+        self.sockets.iter().filter(|socket| self.is_own(socket))
+    }
+
     /// Whether the process itself has it open.
     pub fn is_own(&self, socket: &Socket) -> bool {
         self.own.contains(&socket.inode)

@@ -36,9 +36,11 @@ pub fn is_housekeeping(path: &str) -> bool {
     HOUSEKEEPING.iter().any(is_listed) || path.rsplit('/').next() == Some(PROBE_KEY)
 }
 
-/// Further parts of a path can be the name of a secret.
+/// Further parts of a path can be the name of a secret, except for the directories of a PKI engine.
 pub(super) fn shorten_path(path: &str) -> &str {
-    path.match_indices('/').nth(1).map_or(path, |(at, _)| &path[..=at])
+    let Some((at, _)) = path.match_indices('/').nth(1) else { return path };
+    let kept = ["certs/", "revoked/"].iter().find(|directory| path[at + 1..].starts_with(**directory));
+    &path[..=at + kept.map_or(0, |directory| directory.len())]
 }
 
 #[derive(Default)]

@@ -3,6 +3,7 @@
 
 pub mod settings;
 mod unpack;
+mod usage;
 mod fuzzy;
 mod jute;
 mod key_replay;
@@ -30,3 +31,4 @@ pub use stored_lists::StoredLists;
 pub use summary::{TreeSummary, summarize_snapshot};
 pub(super) use txn::decode_txn;
 pub use txn::{Txn, TxnAcl, TxnDigest, TxnHeader, TxnKind, TxnOperation};
+pub use usage::count_by_prefix;
