@@ -1,6 +1,6 @@
 //! Who uses a cluster, as far as its client ports tell. Nothing here writes, and no value is kept.
 
-use crate::facts::activity::{Reading, StoredKeys, Writes};
+use crate::facts::activity::{Catalog, Reading, StoredKeys, Writes};
 use crate::facts::{Facts, Member};
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -9,6 +9,16 @@ use std::time::Duration;
 
 /// Why the data was not read without `--deep`.
 pub(crate) const TOO_MUCH_DATA: &str = "it is too much to read by default: pass --deep";
+
+/// How much a server may be asked for the sizes of its data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ScanDepth {
+    /// Only a small store is read.
+    Quick,
+    /// A large one is estimated, where the server can count keys without reading them.
+    Sample,
+    All,
+}
 
 /// A member that has answered.
 #[derive(Clone, Copy)]
@@ -75,11 +85,15 @@ pub trait UsageSource {
         None
     }
 
-    /// Without `deep`, only a small store is read.
+    /// `None` if the system has no catalog.
+    async fn read_catalog(&self, _: AskedMember<'_>, _: Deadline) -> Option<Result<Catalog, String>> {
+        None
+    }
+
     async fn measure_keys(
         &self,
         at: AskedMember<'_>,
-        deep: bool,
+        depth: ScanDepth,
         deadline: Deadline,
     ) -> Result<StoredKeys, String>;
 }

@@ -1,8 +1,10 @@
 //! Consul's `agent/metrics` and Vault's `sys/metrics`: one complete interval of ten seconds. Names carry a prefix and, unless `disable_hostname` is set,
 //! the host's name in gauges: `consul.myhost.autopilot.healthy`. They are known by their ends.
 
-use crate::facts::activity::{self, Counter, Reading};
-use crate::facts::{ConsulMetrics, MetricSample, SyncLatency, Trouble, TroubleKind, Window};
+use crate::facts::activity::{self, Counter, Reading, Stage};
+use crate::facts::{
+    CommonFacts, ConsulMetrics, Member, MetricSample, SyncLatency, Trouble, TroubleKind, Window,
+};
 use serde::Deserialize;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -59,6 +61,16 @@ const SAMPLES: &[&str] = &[
 const SYNCS: &[&str] = &["raft.leader.dispatchLog", "raft.rpc.appendEntries.storeLogs"];
 /// Told once for each peer, by a label.
 const HEARTBEAT: &str = "raft.replication.heartbeat";
+/// Of the Raft library.
+const TIMERS: [(Stage, &str); 7] = [
+    (Stage::Quorum, "raft.commitTime"),
+    (Stage::Sync, SYNCS[0]),
+    (Stage::Sync, SYNCS[1]),
+    (Stage::Heartbeat, HEARTBEAT),
+    (Stage::Append, "raft.replication.appendEntries.rpc"),
+    (Stage::Apply, "raft.fsm.apply"),
+    (Stage::Apply, "raft.fsm.applyBatch"),
+];
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -101,7 +113,33 @@ pub(crate) struct Sample<'a> {
     pub(crate) labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
 }
 
+impl Sample<'_> {
+    /// In that mode, Consul counts the requests above a limit, and serves them.
+    fn is_permissive(&self) -> bool {
+        self.labels.get("mode").is_some_and(|mode| mode == "permissive")
+    }
+}
+
 impl MetricsPage<'_> {
+    /// Those of Raft, and the system's own.
+    pub(crate) fn add_timers(
+        &self,
+        timers: &[(Stage, &'static str)],
+        facts: &CommonFacts,
+        reading: &mut Reading,
+    ) {
+        for sample in &self.samples {
+            let is_known =
+                |(_, name): &&(Stage, &'static str)| find_known_name(&sample.name, &[name]).is_some();
+            let Some((stage, _)) = TIMERS.iter().chain(timers).find(is_known) else { continue };
+            let peer = sample
+                .labels
+                .get("peer_id")
+                .map(|id| facts.find_member(id).map_or_else(|| id.to_string(), Member::label));
+            reading.add_time(*stage, peer, sample.count as f64, sample.sum.unwrap_or_default() / 1000.0);
+        }
+    }
+
     /// Without requests, which each system names in its own way.
     pub(crate) fn start_reading(
         &self,
@@ -117,8 +155,17 @@ impl MetricsPage<'_> {
         for sample in self.counters.iter().chain(&self.samples) {
             let is = |names: &[&'static str]| find_known_name(&sample.name, names).is_some();
             let sum = sample.sum.unwrap_or_default();
+            let counter = counters
+                .iter()
+                .find(|(_, name)| is(&[name]) && !sample.is_permissive())
+                .map(|(counter, _)| *counter);
+            let part =
+                ["mount_point", "name", "limit_type"].iter().find_map(|label| sample.labels.get(*label));
+            if let Some((counter, part)) = counter.zip(part) {
+                *reading.counter_parts.entry((counter, part.to_string())).or_default() += sum;
+            }
             let mut count = |counter, amount: f64| *reading.counters.entry(counter).or_default() += amount;
-            counters.iter().filter(|(_, name)| is(&[name])).for_each(|(counter, _)| count(*counter, sum));
+            counter.into_iter().for_each(|counter| count(counter, sum));
             if is(SYNCS) {
                 count(Counter::Syncs, sample.count as f64);
                 count(Counter::SyncSeconds, sum / 1000.0);
@@ -139,7 +186,7 @@ pub(crate) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
             metrics.gauges.insert(name.to_owned(), value);
         }
     }
-    for counter in page.counters {
+    for counter in page.counters.iter().filter(|counter| !counter.is_permissive()) {
         if let (Some(name), Some(sum)) = (find_known_name(&counter.name, COUNTERS), counter.sum) {
             *metrics.counters.entry(name.to_owned()).or_default() += sum;
         }

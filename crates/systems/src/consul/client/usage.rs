@@ -6,15 +6,16 @@ use super::metrics::{MetricsPage, Sample, find_known_name};
 use super::parse::{parse_duration_ms, parse_json};
 use crate::backend::hashicorp::fetch_unnamed_snapshot;
 use crate::backend::snapshots::SnapshotSource;
-use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};
-use crate::facts::activity::{Counter, Gauge, KeyTotals, Reading, StoredKeys};
-use crate::facts::{ConsulSnapshot, Trouble};
-use crate::format::prefixes::PrefixTally;
+use crate::backend::usage::{AskedMember, FurtherSettings, ScanDepth, UsageSource};
+use crate::facts::activity::{Catalog, Counter, Gauge, Reading, Stage, StoredKeys};
+use crate::facts::{CommonFacts, Trouble};
+use crate::format::consul::count_by_prefix;
 use crate::offline::consul::verify_archive;
 use crate::transport::Deadline;
 use async_trait::async_trait;
+use serde::Deserialize;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const GAUGES: [(Gauge, &str); 6] = [
     (Gauge::Sessions, "session_ttl.active"),
@@ -24,7 +25,17 @@ const GAUGES: [(Gauge, &str); 6] = [
     (Gauge::HeapBytes, "runtime.alloc_bytes"),
     (Gauge::Goroutines, "runtime.num_goroutines"),
 ];
-const COUNTERS: [(Counter, &str); 6] = [
+const TIMERS: [(Stage, &str); 7] = [
+    (Stage::Write, "kvs.apply"),
+    (Stage::Write, "txn.apply"),
+    (Stage::Write, "catalog.register"),
+    (Stage::Write, "session.apply"),
+    (Stage::Read, "rpc.consistentRead"),
+    (Stage::Token, "acl.ResolveToken"),
+    (Stage::Dns, "dns.domain_query"),
+];
+const COUNTERS: [(Counter, &str); 7] = [
+    (Counter::Queries, "rpc.query"),
     (Counter::Commits, "raft.apply"),
     (Counter::WrittenBytes, "raft.boltdb.logBatchSize"),
     (Counter::WrittenBytes, "raft.wal.log_entry_bytes_written"),
@@ -50,6 +61,9 @@ const TIMED_REQUESTS: &[&str] = &[
     "prepared-query.execute",
 ];
 const SERVICE_QUERIES: &[&str] = &["health.service.query", "catalog.service.query"];
+/// quorate asks these itself, and so does other monitoring.
+const OWN_PATHS: [&str; 6] =
+    ["v1_agent_m", "v1_agent_self", "v1_agent_host", "v1_status_", "v1_operator_", "v1_health_state"];
 const MAX_SETTINGS: usize = 1000;
 
 impl Consul {
@@ -66,7 +80,7 @@ impl UsageSource for Consul {
             .await
             .map_err(|trouble| super::query::explain_missing_metrics(&trouble))?;
         parse_json(&body, "the page of metrics")
-            .map(|page| to_reading(&page))
+            .map(|page| to_reading(&page, &at.facts.common))
             .map_err(|trouble| trouble.to_string())
     }
 
@@ -90,33 +104,79 @@ impl UsageSource for Consul {
         })
     }
 
+    async fn read_catalog(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<Result<Catalog, String>> {
+        let read = async {
+            let (agents, checks) = tokio::try_join!(
+                self.fetch_page(at.endpoint, "agent/members", deadline),
+                self.fetch_page(at.endpoint, "health/state/critical?stale", deadline)
+            )?;
+            Ok(count_catalog(
+                &parse_json::<Vec<_>>(&agents, "agent/members")?,
+                &parse_json::<Vec<_>>(&checks, "health/state")?,
+            ))
+        };
+        Some(read.await.map_err(|trouble: Trouble| trouble.to_string()))
+    }
+
     async fn measure_keys(
         &self,
         at: AskedMember<'_>,
-        deep: bool,
+        depth: ScanDepth,
         deadline: Deadline,
     ) -> Result<StoredKeys, String> {
-        let source =
-            fetch_unnamed_snapshot(self, at.endpoint, SnapshotSource::Member, deep, deadline).await?;
+        let source = fetch_unnamed_snapshot(
+            self,
+            at.endpoint,
+            SnapshotSource::Member,
+            depth == ScanDepth::All,
+            deadline,
+        )
+        .await?;
         let read = tokio::task::spawn_blocking(move || verify_archive(&source)).await;
-        Ok(count_records(&read.map_err(|error| error.to_string())??))
+        let keys = count_by_prefix(&read.map_err(|error| error.to_string())??);
+        Ok(StoredKeys { is_complete: true, is_estimate: false, keys })
     }
 }
 
-fn count_records(snapshot: &ConsulSnapshot) -> StoredKeys {
-    let mut tally = PrefixTally::default();
-    let keys = snapshot.keys.prefixes.iter().map(|(prefix, keys)| (prefix.clone(), keys.count, keys.bytes));
-    let others = snapshot.records.iter().filter(|(kind, _)| !matches!(kind.as_str(), "KVS" | "Index"));
-    let others =
-        others.map(|(kind, records)| (format!("({})", kind.to_lowercase()), records.count, records.bytes));
-    for (prefix, count, bytes) in keys.chain(others) {
-        tally.add_totals(prefix.as_bytes(), KeyTotals { count, bytes, ..KeyTotals::default() });
-    }
-    StoredKeys { is_complete: true, keys: tally.finish() }
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct GossipNode {
+    status: u8,
+    tags: BTreeMap<String, String>,
 }
 
-fn to_reading(page: &MetricsPage<'_>) -> Reading {
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct CriticalCheck {
+    node: String,
+    #[serde(rename = "ServiceID")]
+    service_id: String,
+    service_name: String,
+}
+
+fn count_catalog(nodes: &[GossipNode], checks: &[CriticalCheck]) -> Catalog {
+    /// serf's `MemberStatus`.
+    const ALIVE: u8 = 1;
+    const FAILED: u8 = 4;
+    let agents = nodes.iter().filter(|node| node.tags.get("role").is_some_and(|role| role == "node"));
+    let count_agents = |status| agents.clone().filter(|node| node.status == status).count() as u64;
+    let mut by_service = BTreeMap::<&String, BTreeSet<_>>::new();
+    for check in checks.iter().filter(|check| !check.service_id.is_empty()) {
+        by_service.entry(&check.service_name).or_default().insert((&check.node, &check.service_id));
+    }
+    let most = by_service.iter().max_by_key(|(_, instances)| instances.len());
+    Catalog {
+        agents: count_agents(ALIVE) + count_agents(FAILED),
+        failed_agents: count_agents(FAILED),
+        critical_instances: by_service.values().map(|instances| instances.len() as u64).sum(),
+        most_critical_service: most.map(|(service, _)| (*service).clone()),
+        most_critical_instances: most.map_or(0, |(_, instances)| instances.len() as u64),
+    }
+}
+
+fn to_reading(page: &MetricsPage<'_>, facts: &CommonFacts) -> Reading {
     let mut reading = page.start_reading(&GAUGES, &COUNTERS);
+    page.add_timers(&TIMERS, facts, &mut reading);
     page.counters.iter().chain(&page.samples).for_each(|sample| add_request(sample, &mut reading));
     reading
 }
@@ -132,7 +192,7 @@ fn add_request(sample: &Sample<'_>, reading: &mut Reading) {
         ("query".to_owned(), false)
     } else if find(SERVICE_QUERIES).is_some() {
         (format!("query of the service {}", label("service")), true)
-    } else if find(&["api.http"]).is_some() {
+    } else if find(&["api.http"]).is_some() && !OWN_PATHS.iter().any(|own| label("path").starts_with(own)) {
         (format!("{} /{}", label("method"), label("path").trim_end_matches('_').replace('_', "/")), true)
     } else if find(&["dns.domain_query"]).is_some() {
         ("DNS query".to_owned(), true)

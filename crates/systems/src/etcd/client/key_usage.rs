@@ -5,6 +5,7 @@ use super::connect::{await_response, classify_client_error};
 use crate::backend::usage::{AskedMember, TOO_MUCH_DATA};
 use crate::facts::activity::{StoredKeys, Writes};
 use crate::facts::{Trouble, TroubleKind};
+use crate::format::key_sampler::{KeySampler, RangeSample};
 use crate::format::prefixes::{KeyChange, PrefixTally};
 use crate::transport::Deadline;
 use etcd_client::{EventType, GetOptions, WatchOptions};
@@ -60,6 +61,36 @@ impl Etcd {
         Ok(Writes { seconds: (end.elapsed_ms() - began_ms) / 1000.0, is_watched: true, keys: tally.finish() })
     }
 
+    /// The server counts the keys of a range in its index, and reads only the first few from its database.
+    pub(super) async fn sample_keys(
+        &self,
+        at: AskedMember<'_>,
+        deadline: Deadline,
+    ) -> Result<StoredKeys, String> {
+        let client = self.client_for(at.endpoint, deadline).await.map_err(|trouble| trouble.to_string())?;
+        let mut client = client.kv_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
+        let mut sampler = KeySampler::default();
+        while let Some((start, end)) = sampler.find_next_range() {
+            let options = GetOptions::new()
+                .with_range(end)
+                .with_serializable()
+                .with_limit(FIRST_PAGE_KEYS.cast_signed());
+            let page = match await_response(deadline, client.get(start, Some(options))).await {
+                Ok(page) => page,
+                Err(trouble) => return sampler.finish().ok_or_else(|| trouble.to_string()),
+            };
+            let first_keys = page
+                .kvs()
+                .iter()
+                .map(|pair| (pair.key().to_vec(), (pair.key().len() + pair.value().len()) as u64));
+            sampler.add_sample(RangeSample {
+                count: page.count().unsigned_abs(),
+                first_keys: first_keys.collect(),
+            });
+        }
+        sampler.finish().ok_or_else(|| TOO_MUCH_DATA.to_owned())
+    }
+
     /// Each page is of the latest revision: a compaction would end a scan at a fixed one.
     pub(super) async fn count_keys(
         &self,
@@ -77,8 +108,10 @@ impl Etcd {
         let mut tally = PrefixTally::default();
         let (mut start, mut limit) = (vec![0], FIRST_PAGE_KEYS);
         loop {
-            let options =
-                GetOptions::new().with_from_key().with_serializable().with_limit(limit.cast_signed());
+            let options = GetOptions::new()
+                .with_range(KeySampler::find_last_end())
+                .with_serializable()
+                .with_limit(limit.cast_signed());
             let page = match await_response(deadline, client.get(start.clone(), Some(options))).await {
                 Ok(page) => page,
                 Err(_) if !deep && deadline.remaining().is_zero() => return Err(TOO_MUCH_DATA.to_owned()),
@@ -89,14 +122,18 @@ impl Etcd {
                     continue;
                 }
                 Err(trouble) if tally.total().count == 0 => return Err(trouble.to_string()),
-                Err(_) => return Ok(StoredKeys { is_complete: false, keys: tally.finish() }),
+                Err(_) => {
+                    return Ok(StoredKeys { is_complete: false, is_estimate: false, keys: tally.finish() });
+                }
             };
             let before = tally.total().bytes;
             for pair in page.kvs() {
                 tally.add_key(pair.key(), (pair.key().len() + pair.value().len()) as u64, KeyChange::Other);
             }
             match page.kvs().last().filter(|last| page.more() && last.key() >= start.as_slice()) {
-                None => return Ok(StoredKeys { is_complete: true, keys: tally.finish() }),
+                None => {
+                    return Ok(StoredKeys { is_complete: true, is_estimate: false, keys: tally.finish() });
+                }
                 Some(_) if !deep && tally.total().bytes > SMALL_STORE_BYTES => {
                     return Err(TOO_MUCH_DATA.to_owned());
                 }

@@ -2,9 +2,9 @@
 
 use super::http_pages::require_page;
 use super::{Etcd, parse_address};
-use crate::backend::usage::{AskedMember, UsageSource};
+use crate::backend::usage::{AskedMember, ScanDepth, UsageSource};
 use crate::facts::Quota;
-use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Topic, Writes};
+use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, Stage, StoredKeys, Topic, Writes};
 use crate::format::prometheus::PrometheusPage;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -21,7 +21,8 @@ const GAUGES: [(Gauge, &str); 9] = [
     (Gauge::OpenFiles, "process_open_fds"),
     (Gauge::OpenFilesLimit, "process_max_fds"),
 ];
-const COUNTERS: [(Counter, &str); 8] = [
+const COUNTERS: [(Counter, &str); 9] = [
+    (Counter::SlowRequests, "etcd_server_slow_apply_total"),
     (Counter::Commits, "etcd_server_proposals_applied_total"),
     (Counter::WrittenBytes, "etcd_disk_wal_write_bytes_total"),
     (Counter::SentBytes, "etcd_network_client_grpc_sent_bytes_total"),
@@ -31,6 +32,16 @@ const COUNTERS: [(Counter, &str); 8] = [
     (Counter::SyncSeconds, "etcd_disk_wal_fsync_duration_seconds_sum"),
     (Counter::CpuSeconds, "process_cpu_seconds_total"),
 ];
+/// Histograms, with the factor to seconds.
+const TIMERS: [(Stage, &str, f64); 5] = [
+    (Stage::Sync, "etcd_disk_wal_fsync_duration_seconds", 1.0),
+    (Stage::Apply, "etcd_server_apply_duration_seconds", 1.0),
+    (Stage::Scan, "etcd_server_range_duration_seconds", 1.0),
+    (Stage::DatabaseCommit, "etcd_disk_backend_commit_duration_seconds", 1.0),
+    (Stage::Compaction, "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", 0.001),
+];
+/// A client cancels a request that it no longer needs.
+const HARMLESS_CODES: [&str; 2] = ["OK", "Canceled"];
 
 #[async_trait(?Send)]
 impl UsageSource for Etcd {
@@ -55,10 +66,13 @@ impl UsageSource for Etcd {
     async fn measure_keys(
         &self,
         at: AskedMember<'_>,
-        deep: bool,
+        depth: ScanDepth,
         deadline: Deadline,
     ) -> Result<StoredKeys, String> {
-        self.count_keys(at, deep, deadline).await
+        match depth {
+            ScanDepth::Sample => self.sample_keys(at, deadline).await,
+            ScanDepth::Quick | ScanDepth::All => self.count_keys(at, depth == ScanDepth::All, deadline).await,
+        }
     }
 }
 
@@ -92,7 +106,26 @@ fn parse_reading(text: &str) -> Reading {
     ];
     reading.gauges.extend(derived.into_iter().filter_map(|(gauge, value)| Some((gauge, value?))));
     add_requests(&page, &mut reading);
+    add_timers(&page, &mut reading);
     reading
+}
+
+fn add_timers(page: &PrometheusPage<'_>, reading: &mut Reading) {
+    for (stage, name, factor) in TIMERS {
+        if let [Some(count), Some(sum)] =
+            ["count", "sum"].map(|part| page.sum_values(&format!("{name}_{part}")))
+        {
+            reading.add_time(stage, None, count, sum * factor);
+            reading.counters.extend((stage == Stage::Apply).then_some((Counter::AppliedEntries, count)));
+        }
+    }
+    // Since 3.7, with the wait for the quorum.
+    let [counts, sums] = ["count", "sum"]
+        .map(|part| page.sum_by_label(&format!("etcd_server_request_duration_seconds_{part}"), "type"));
+    for (kind, count) in counts {
+        let stage = if matches!(kind.as_str(), "Range" | "ReadonlyTxn") { Stage::Read } else { Stage::Write };
+        reading.add_time(stage, None, count, sums.get(&kind).copied().unwrap_or_default());
+    }
 }
 
 fn add_requests(page: &PrometheusPage<'_>, reading: &mut Reading) {
@@ -103,7 +136,7 @@ fn add_requests(page: &PrometheusPage<'_>, reading: &mut Reading) {
     for sample in page.samples_of("grpc_server_handled_total") {
         if let [Some("unary"), Some(method), Some(code)] =
             ["grpc_type", "grpc_method", "grpc_code"].map(|name| sample.label(name))
-            && code != "OK"
+            && !HARMLESS_CODES.contains(&code)
             && sample.value.is_finite()
         {
             reading
@@ -123,7 +156,13 @@ fn add_requests(page: &PrometheusPage<'_>, reading: &mut Reading) {
         );
         by_kind
     });
-    reading.lacks = counts.is_empty().then_some((Topic::Timing, "etcd publishes them since 3.5"));
+    reading.lacks = match (counts.is_empty(), page.sum_values("etcd_server_range_duration_seconds_count")) {
+        (true, _) => Some((Topic::Timing, "etcd publishes them since 3.5")),
+        (false, None) if reading.requests.contains_key("Range") => {
+            Some((Topic::Timing, "etcd times reads since 3.6"))
+        }
+        (false, _) => None,
+    };
     for (kind, timed) in counts {
         let seconds = sums.get(&kind).copied().unwrap_or_default();
         let totals = reading

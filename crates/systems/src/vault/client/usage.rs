@@ -5,20 +5,29 @@ use super::query::{METRICS, fetch_metrics};
 use crate::backend::hashicorp::metrics::{MetricsPage, Sample, find_known_name};
 use crate::backend::hashicorp::{fetch_unnamed_snapshot, parse_answer};
 use crate::backend::snapshots::SnapshotSource;
-use crate::backend::usage::{AskedMember, UsageSource};
-use crate::facts::Trouble;
-use crate::facts::activity::{Counter, Gauge, Reading, StoredKeys};
+use crate::backend::usage::{AskedMember, ScanDepth, UsageSource};
+use crate::facts::activity::{Counter, Gauge, Reading, Stage, StoredKeys};
+use crate::facts::{CommonFacts, Trouble};
 use crate::offline::vault::verify_archive;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 
-const GAUGES: [(Gauge, &str); 4] = [
+const TIMERS: [(Stage, &str); 4] = [
+    (Stage::Request, "core.handle_request"),
+    (Stage::Token, "core.check_token"),
+    (Stage::Audit, "audit.log_request"),
+    (Stage::Write, "barrier.put"),
+];
+const GAUGES: [(Gauge, &str); 5] = [
+    (Gauge::IrrevocableLeases, "expire.num_irrevocable_leases"),
     (Gauge::Sessions, "expire.num_leases"),
     (Gauge::Queued, "core.in_flight_requests"),
     (Gauge::HeapBytes, "runtime.alloc_bytes"),
     (Gauge::Goroutines, "runtime.num_goroutines"),
 ];
-const COUNTERS: [(Counter, &str); 6] = [
+const COUNTERS: [(Counter, &str); 8] = [
+    (Counter::Grants, "token.creation"),
+    (Counter::Grants, "secret.lease.creation"),
     (Counter::Commits, "raft.apply"),
     (Counter::WrittenBytes, "raft.boltdb.logBatchSize"),
     (Counter::WrittenBytes, "raft.wal.log_entry_bytes_written"),
@@ -37,11 +46,8 @@ const REQUESTS: [(&str, &str, bool); 3] = [
 impl UsageSource for Vault {
     async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
         let read = async {
-            Ok(to_reading(&parse_answer(
-                &fetch_metrics(&self.open_api(at.endpoint)?, deadline).await?,
-                METRICS,
-                "Vault",
-            )?))
+            let body = fetch_metrics(&self.open_api(at.endpoint)?, deadline).await?;
+            Ok(to_reading(&parse_answer(&body, METRICS, "Vault")?, &at.facts.common))
         };
         read.await.map_err(|trouble: Trouble| trouble.detail)
     }
@@ -49,18 +55,29 @@ impl UsageSource for Vault {
     async fn measure_keys(
         &self,
         at: AskedMember<'_>,
-        deep: bool,
+        depth: ScanDepth,
         deadline: Deadline,
     ) -> Result<StoredKeys, String> {
-        let source =
-            fetch_unnamed_snapshot(self, at.endpoint, SnapshotSource::Cluster, deep, deadline).await?;
+        let source = fetch_unnamed_snapshot(
+            self,
+            at.endpoint,
+            SnapshotSource::Cluster,
+            depth == ScanDepth::All,
+            deadline,
+        )
+        .await?;
         let read = tokio::task::spawn_blocking(move || verify_archive(&source)).await;
-        Ok(StoredKeys { is_complete: true, keys: read.map_err(|error| error.to_string())??.entries })
+        Ok(StoredKeys {
+            is_complete: true,
+            is_estimate: false,
+            keys: read.map_err(|error| error.to_string())??.entries,
+        })
     }
 }
 
-fn to_reading(page: &MetricsPage<'_>) -> Reading {
+fn to_reading(page: &MetricsPage<'_>, facts: &CommonFacts) -> Reading {
     let mut reading = page.start_reading(&GAUGES, &COUNTERS);
+    page.add_timers(&TIMERS, facts, &mut reading);
     page.samples.iter().for_each(|sample| add_request(sample, &mut reading));
     for failed in page
         .counters
@@ -82,7 +99,10 @@ fn add_request(sample: &Sample<'_>, reading: &mut Reading) {
     let route = sample.name.split_once(".route.").and_then(|(_, rest)| rest.split_once('.'));
     let (kind, is_detail) = match (known, route) {
         (Some((_, kind, is_detail)), _) => ((*kind).to_owned(), *is_detail),
-        (None, Some((operation, mount))) if operation != "rollback" => {
+        // quorate's own requests are reads of sys/.
+        (None, Some((operation, mount)))
+            if operation != "rollback" && (operation, mount) != ("read", "sys-") =>
+        {
             (format!("{operation} {}/", mount.trim_end_matches('-')), true)
         }
         _ => return,

@@ -179,6 +179,15 @@ pub(super) fn normalize_metric_name(name: &str) -> Option<String> {
         if label == "area=\"heap\"" {
             return Some(format!("{stem}_heap"));
         }
+        // The default provider puts the key before the name.
+        if let Some(key) = label
+            .strip_prefix("key=\"")
+            .and_then(|key| key.strip_suffix('"'))
+            .filter(|key| !key.contains('"'))
+        {
+            return Some(format!("{key}_{}", normalize_metric_name(stem)?))
+                .filter(|_| stem.contains("_per_namespace"));
+        }
         let quantile = label.strip_prefix("quantile=\"")?.strip_suffix('"')?;
         let kind = match quantile {
             "0.5" => "p50",

@@ -2,13 +2,15 @@
 
 use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
-use crate::backend::usage::{AskedMember, TOO_MUCH_DATA};
+use crate::backend::usage::AskedMember;
 use crate::facts::activity::{KeyTotals, StoredKeys};
 use crate::format::prefixes::{KeyChange, PrefixTally};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use std::collections::VecDeque;
 use zookeeper_client::{Client, Error};
+
+const TOO_SLOW: &str = "the server did not list it in time: pass --deep, or a longer --timeout";
 
 /// So many znodes are read without `--deep`. Children beyond them are only counted.
 const QUICK_READS: usize = 2000;
@@ -37,9 +39,11 @@ impl Zookeeper {
             .await;
         session.close(deadline).await;
         match walked {
-            Err(_) if !deep && deadline.remaining().is_zero() => Err(TOO_MUCH_DATA.to_owned()),
+            Err(_) if !deep && deadline.remaining().is_zero() => Err(TOO_SLOW.to_owned()),
             Err(trouble) if tally.total().count == 0 => Err(trouble.to_string()),
-            walked => Ok(StoredKeys { is_complete: walked == Ok(true), keys: tally.finish() }),
+            walked => {
+                Ok(StoredKeys { is_complete: walked == Ok(true), is_estimate: false, keys: tally.finish() })
+            }
         }
     }
 }

@@ -3,8 +3,10 @@
 use super::admin_server::{JsonMap, fetch_command};
 use super::query::to_word_text;
 use super::{Zookeeper, client_port, parse};
-use crate::backend::usage::{AskedMember, FurtherSettings, JavaHeap, ListedConnection, UsageSource};
-use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Topic};
+use crate::backend::usage::{
+    AskedMember, FurtherSettings, JavaHeap, ListedConnection, ScanDepth, UsageSource,
+};
+use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, Stage, StoredKeys, Topic};
 use crate::facts::{Observed, Role, ZookeeperMember};
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -22,7 +24,8 @@ const GAUGES: [(Gauge, &str); 8] = [
     (Gauge::OpenFilesLimit, "max_file_descriptor_count"),
 ];
 /// With the factor to the common unit. Several names add up.
-const COUNTERS: [(Counter, &str, f64); 11] = [
+const COUNTERS: [(Counter, &str, f64); 12] = [
+    (Counter::FailedLogins, "auth_failed_count", 1.0),
     (Counter::Commits, "sync_processor_batch_size_sum", 1.0),
     (Counter::SentBytes, "response_bytes", 1.0),
     (Counter::WatchEvents, "node_changed_watch_count_sum", 1.0),
@@ -34,6 +37,16 @@ const COUNTERS: [(Counter, &str, f64); 11] = [
     (Counter::Expiries, "stale_sessions_expired", 1.0),
     (Counter::Syncs, "fsynctime_cnt", 1.0),
     (Counter::SyncSeconds, "fsynctime_sum", 0.001),
+];
+/// Summaries, in whole milliseconds.
+const TIMERS: [(Stage, &str); 7] = [
+    (Stage::Write, "updatelatency"),
+    (Stage::Read, "readlatency"),
+    (Stage::Queue, "request_throttle_queue_time_ms"),
+    (Stage::Quorum, "quorum_ack_latency"),
+    (Stage::Sync, "fsynctime"),
+    (Stage::Apply, "write_final_proc_time_ms"),
+    (Stage::Scan, "read_final_proc_time_ms"),
 ];
 const WRITE_BELOW: &str = "write below";
 
@@ -173,10 +186,10 @@ impl UsageSource for Zookeeper {
     async fn measure_keys(
         &self,
         at: AskedMember<'_>,
-        deep: bool,
+        depth: ScanDepth,
         deadline: Deadline,
     ) -> Result<StoredKeys, String> {
-        self.count_znodes(at, deep, deadline).await
+        self.count_znodes(at, depth == ScanDepth::All, deadline).await
     }
 }
 
@@ -193,6 +206,11 @@ fn to_reading<'a>(pairs: impl Iterator<Item = (&'a str, f64)>) -> Reading {
         COUNTERS.iter().filter_map(|(counter, name, factor)| Some((*counter, number(name)? * factor)))
     {
         *reading.counters.entry(counter).or_default() += amount;
+    }
+    for (stage, summary) in TIMERS {
+        if let Some((count, ms)) = number(&format!("{summary}_cnt")).zip(number(&format!("{summary}_sum"))) {
+            reading.add_time(stage, None, count, ms / 1000.0);
+        }
     }
     for (kind, summary) in [("read", "readlatency"), ("write", "updatelatency")] {
         if let Some((count, ms)) = number(&format!("{summary}_cnt")).zip(number(&format!("{summary}_sum"))) {
