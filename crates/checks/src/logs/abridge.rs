@@ -12,6 +12,12 @@ pub fn abridge_message(text: &str) -> String {
     keep_ends(words.join(" ").trim_end_matches(':'), EXAMPLE_CHARS)
 }
 
+/// For one row of 80 columns, beside a short label.
+pub fn abridge_to_row(text: &str) -> String {
+    const ROW_CHARS: usize = 68;
+    keep_ends(&abridge_message(text), ROW_CHARS)
+}
+
 /// A message begins with what failed, and often ends with why.
 fn keep_ends(text: &str, most: usize) -> String {
     let chars: Vec<char> = text.chars().collect();

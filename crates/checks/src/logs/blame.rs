@@ -91,6 +91,35 @@ impl<'a> Vacancy<'a> {
         led.or_else(|| down.next().filter(|_| down.next().is_none()))
     }
 
+    /// A new Vault elects itself for its initialization, and at once again when it is unsealed.
+    fn is_second_of_start(&self, leader: &Member) -> bool {
+        let has_started = leader
+            .list_around(self.filled, -RECENT_SECONDS, 0.0)
+            .iter()
+            .any(|event| event.kind == EventKind::Start);
+        let is_prompt = self
+            .since
+            .is_some_and(|since| self.filled.duration_since(since).as_secs_f64() <= TOLERANCE_SECONDS);
+        self.winner == Some(&leader.name) && has_started && is_prompt
+    }
+
+    /// Consul logs a handover only at the level debug. Its successor becomes a candidate without having lost a leader.
+    fn has_winner_not_waited(&self) -> bool {
+        let Some(winner) = self.winner.and_then(|winner| self.find_member(winner)) else { return false };
+        let recent = || {
+            winner
+                .list_around(self.filled, -RECENT_SECONDS, 0.0)
+                .iter()
+                .filter(|event| Some(event.time) > self.since)
+        };
+        let is_plain = |event: &Event| {
+            event.kind != EventKind::Start
+                && (event.kind != EventKind::Candidate
+                    || event.peer.is_none() && event.seconds_after(self.filled) > -ORDER_SECONDS)
+        };
+        recent().any(|event| event.kind == EventKind::Candidate) && recent().all(is_plain)
+    }
+
     /// When this member began the last series of attempts to find a leader.
     fn find_first_candidacy(&self, member: &'a Member) -> Option<Timestamp> {
         let mut first = None;
@@ -136,7 +165,11 @@ impl<'a> Vacancy<'a> {
         // Without the election before, earlier signs may belong to other terms.
         let is_current =
             |event: &&Event| self.since.is_some() || event.seconds_after(self.filled) > -RECENT_SECONDS;
-        let first = events.iter().filter(is_current).find(is_over)?;
+        // A leader that has won again has ended its term before that.
+        let is_in_time = |event: &&Event| {
+            self.winner != Some(&leader.name) || event.seconds_after(self.filled) <= TOLERANCE_SECONDS
+        };
+        let first = events.iter().filter(is_current).take_while(is_in_time).find(is_over)?;
         // Of the lines that a leader writes when it steps down, the one with the reason counts.
         let same_moment = leader.list_around(first.time, 0.0, ORDER_SECONDS).iter();
         let mut reasons = same_moment.filter(|event| match event.kind {
@@ -162,6 +195,9 @@ pub(super) fn explain_vacancy(vacancy: &Vacancy<'_>, leader: Option<&str>) -> Bl
     }
     let Some(name) = leader else { return explain_first_election(vacancy) };
     let leader = vacancy.find_member(name).filter(|member| member.first <= Some(vacancy.filled));
+    if leader.is_some_and(|leader| vacancy.is_second_of_start(leader)) {
+        return Blame::new(ElectionCause::Start, name, "had just started");
+    }
     let reaction = leader.and_then(|leader| vacancy.find_reaction(leader));
     let is_prompt = |event: &&Event| event.seconds_after(vacancy.filled) <= LATE_SECONDS;
     if let Some(blame) = reaction.filter(is_prompt).and_then(|reaction| blame_end(name, reaction)) {
@@ -187,6 +223,18 @@ pub(super) fn explain_vacancy(vacancy: &Vacancy<'_>, leader: Option<&str>) -> Bl
             false => format!("the log of {name} does not show the end of its term"),
         });
     };
+    let near = leader.list_around(reaction.time, -ORDER_SECONDS, TOLERANCE_SECONDS);
+    let is_kind = |kind| near.iter().any(|event| event.kind == kind);
+    if vacancy.has_winner_not_waited()
+        && is_kind(EventKind::Deposed)
+        && reaction.seconds_after(vacancy.filled).abs() <= ORDER_SECONDS
+    {
+        return Blame::new(ElectionCause::Handover, name, "gave way to a member that had not missed it");
+    }
+    // A rival with a higher term deposes a leader that runs, but before the election.
+    if is_kind(EventKind::Overslept) && (is_kind(EventKind::LostQuorum) || reaction.time > vacancy.filled) {
+        return Blame::new(ElectionCause::Pause, name, "noticed too late that its followers were silent");
+    }
     let lateness = reaction.seconds_after(onset);
     let blame = match reaction.kind {
         EventKind::Start if was_silent_at(reaction, vacancy.filled) => Some(Blame::new(

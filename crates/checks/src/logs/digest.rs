@@ -10,6 +10,7 @@ use super::messages::{Groups, Message};
 use super::recent::{KeptLines, RecentPast};
 use super::rules::Rules;
 use super::splitter::{LineSplitter, ParsedLines};
+use super::trace::parse_trace;
 use crate::facts::history::{EventKind, Level};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
@@ -70,6 +71,8 @@ pub struct LogDigest {
     collector_shift: SignedDuration,
     /// It may get an exception from the next lines.
     pending: Option<Message>,
+    /// When a leader last noticed on time that it had lost a follower.
+    punctual_check: Option<Timestamp>,
     is_in_probe: bool,
     caller: ElectionCaller,
 }
@@ -104,7 +107,7 @@ impl LogDigest {
             return self.read_exception(message, previous, rules);
         }
         if is_bare && is_trace(&line.text) {
-            return;
+            return self.read_continuation(&line.text);
         }
         self.flush(rules);
         self.is_in_probe = self.caller.attribute_line(&line.text, rules.is_about_probe(&line.text));
@@ -113,12 +116,31 @@ impl LogDigest {
         }
         self.is_standalone |= self.lines - self.naming_since <= NAMING_LINES && message.ends_with(STANDALONE);
         self.read_events(message, previous, rules);
-        if let Some(level) = rate_line(line, rules).filter(|_| self.is_recent()) {
+        if !self.is_recent() {
+            return;
+        }
+        if let Some(level) = rate_line(line, rules) {
             self.note_wait(message, now, rules);
             self.pending = Some(Message { level, time: self.clock, text: message.to_owned() });
-        } else if self.recent.is_some() && !is_bare && self.is_recent() {
+        } else if let Some((trace, time)) = parse_trace(message).zip(self.clock) {
+            self.notices.signs.add(trace.kind, trace.prefix, time, Some(trace.ms));
+        } else if self.recent.is_some() && !is_bare || rules.informative.is_match(message.as_bytes()) {
             self.notices
                 .add(&Message { level: Level::Info, time: self.clock, text: message.to_owned() }, rules);
+        }
+    }
+
+    /// hclog puts a value with several lines below its message: `error=`, and then each line after a bar.
+    fn read_continuation(&mut self, text: &str) {
+        let Some(message) = self.pending.as_mut().filter(|message| message.text.len() < MESSAGE_BYTES) else {
+            return;
+        };
+        if let Some(line) = text.strip_prefix("  | ") {
+            message.text.push_str(if message.text.ends_with('=') { "" } else { "; " });
+            message.text.push_str(line.trim());
+        } else if text.ends_with('=') {
+            message.text.push(' ');
+            message.text.push_str(text.trim());
         }
     }
 
@@ -233,6 +255,16 @@ impl LogDigest {
                 }
                 // It is logged as a severe error, but the process goes on.
                 EventKind::Exit if self.has_just(EventKind::Rollover, time) => continue,
+                EventKind::LeaseCheck if rules.find_duration(message).is_some_and(is_lease_timeout) => {
+                    self.punctual_check = Some(time);
+                    continue;
+                }
+                EventKind::LeaseCheck => continue,
+                EventKind::Overslept
+                    if self.punctual_check.is_some_and(|check| time.duration_since(check) < BURST) =>
+                {
+                    continue;
+                }
                 EventKind::LateHeartbeat if duration_ms < Some(LATE_HEARTBEAT_MS) => continue,
                 // Consul announces its own victory by name.
                 EventKind::Follows
@@ -271,6 +303,11 @@ impl LogDigest {
             self.messages.add(&message, rules);
         }
     }
+}
+
+/// A leader of Consul or Vault that runs reports a silent follower just when its lease ends: after a multiple of 500 ms.
+fn is_lease_timeout(ms: f64) -> bool {
+    ms % 500.0 < 40.0
 }
 
 /// A line of a stack trace, of a banner or of a usage text.

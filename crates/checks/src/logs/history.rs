@@ -10,13 +10,16 @@ use super::outlier::find_outlier;
 use super::redact::{redact, shorten};
 use super::rules::Rules;
 use super::template::ERROR_MARK;
-use crate::facts::history::{EventKind, History, LoggedWait, MemberLog, MessageGroup, TimelineEvent};
+use crate::facts::history::{
+    EventKind, History, LoggedWait, MemberLog, MessageGroup, Sign, SignKind, TimelineEvent,
+};
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_GROUPS: usize = 200;
 const MAX_EVENTS: usize = 1000;
+const MAX_SIGNS: usize = 2000;
 const EXAMPLE_BYTES: usize = 600;
 
 /// A message about so long a wait comes before more frequent ones of its level.
@@ -46,7 +49,7 @@ pub(super) fn describe_members(
     });
     let (messages, other_messages) = rank_messages(&members, |member| &member.groups)?;
     let (mut notices, _) = rank_messages(&members, |member| &member.notices)?;
-    notices.retain(|group| !group.routine && group.count >= FREQUENT_NOTICES);
+    notices.retain(|group| since.is_some() && !group.routine && group.count >= FREQUENT_NOTICES);
     notices.sort_by_key(|group| Reverse(group.count));
     notices.truncate(MAX_NOTICES);
     let describe = |member: &Member| MemberLog {
@@ -66,7 +69,23 @@ pub(super) fn describe_members(
         other_messages,
         notices,
         waits: waits.collect(),
+        signs: list_signs(&members)?,
     })
+}
+
+fn list_signs(members: &[Member]) -> Result<Vec<Sign>, BuiltInError> {
+    let mut signs: Vec<(&Member, &Sign)> =
+        members.iter().flat_map(|member| member.signs.iter().map(move |sign| (member, sign))).collect();
+    signs.sort_by_key(|(_, sign)| sign.last);
+    let describe = |(member, sign): &(&Member, &Sign)| {
+        let name = |subject: &str| match sign.kind {
+            SignKind::LoneCandidate => redact(&name_peer(subject, members)),
+            _ => redact(subject),
+        };
+        let subject = sign.subject.as_deref().map(name).transpose()?;
+        Ok(Sign { member: member.name.clone(), subject, ..(*sign).clone() })
+    };
+    signs[signs.len().saturating_sub(MAX_SIGNS)..].iter().map(describe).collect()
 }
 
 fn list_events(members: &[Member], since: Option<Timestamp>) -> Vec<TimelineEvent> {

@@ -105,6 +105,12 @@ impl Line {
         } else if let Some(prefix) = patterns.journal.captures(rest) {
             self.process = Some((to_text(&prefix[1]), to_text(&prefix[2])));
             rest = &rest[prefix[0].len()..];
+        } else if let Some((_, [b'\t' | b' ', line @ ..])) = WrittenTime::parse(rest)
+            && (line.trim_ascii_start().starts_with(b"{\"")
+                || WrittenTime::parse(line.trim_ascii_start()).is_some())
+        {
+            // The column of times of a log viewer.
+            rest = line.trim_ascii_start();
         }
         if rest.len() < whole.len() {
             self.collected = WrittenTime::parse(whole).map(|(time, _)| time);
@@ -190,6 +196,7 @@ mod tests {
             format!("Fri 2026-01-02 03:04:05 UTC cp-1 etcd.service[77]: {ZAP}"),
             format!("2026-01-02T03:04:05.123456789Z stderr F {ZAP}"),
             format!("2026-01-02T03:04:05.123456789+01:00 {ZAP}"),
+            format!("2026-01-02 03:04:05.123\t{ZAP}"),
             format!("[pod/etcd-0/etcd] {ZAP}"),
             format!("\x1b[36metcd-1  |\x1b[0m 2026-01-02T03:04:05.123456789Z {ZAP}"),
             format!(r#"{{"log":{wrapped},"stream":"stderr"}}"#),

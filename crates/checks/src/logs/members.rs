@@ -5,7 +5,7 @@ use super::digest::LogDigest;
 use super::events::Event;
 use super::messages::Group;
 use super::recent::LEAST_ID_BYTES;
-use crate::facts::history::EventKind;
+use crate::facts::history::{EventKind, Sign};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,6 +34,7 @@ pub(super) struct Member {
     pub(super) groups: BTreeMap<Vec<u8>, Group>,
     pub(super) ungrouped: u64,
     pub(super) notices: BTreeMap<Vec<u8>, Group>,
+    pub(super) signs: Vec<Sign>,
     /// In milliseconds.
     pub(super) waits: Vec<(Timestamp, f64)>,
     /// It is the log of several members, and so has no events.
@@ -75,6 +76,7 @@ impl Member {
         self.first = self.first.into_iter().chain(digest.first).min();
         self.last = self.last.max(digest.last);
         self.waits.extend(digest.waits.into_values());
+        self.signs.extend(digest.messages.signs.into_list().chain(digest.notices.signs.into_list()));
         self.ungrouped += digest.messages.ungrouped;
         for (key, group) in digest.messages.groups {
             add_group(&mut self.groups, key, group);
@@ -89,6 +91,7 @@ impl Member {
         self.shift = shift;
         [&mut self.first, &mut self.last, &mut self.incomplete_until].into_iter().flatten().for_each(add);
         self.waits.iter_mut().for_each(|(time, _)| add(time));
+        self.signs.iter_mut().flat_map(|sign| [&mut sign.first, &mut sign.last]).for_each(add);
         for event in &mut self.events {
             add(&mut event.time);
             event.silent_since.iter_mut().for_each(add);

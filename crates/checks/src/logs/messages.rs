@@ -1,6 +1,7 @@
 //! Warnings and errors, grouped by their text without the variable parts.
 
 use super::rules::Rules;
+use super::signs::Signs;
 use super::template::write_template;
 use crate::facts::history::Level;
 use jiff::Timestamp;
@@ -33,6 +34,8 @@ pub(super) struct Group {
     pub(super) example: String,
     /// Hosts, with the number of messages that name them.
     pub(super) addresses: Vec<(String, u64)>,
+    /// The rules of signs that its first message matches. All its messages have the same words, so they are not matched again.
+    sign_rules: Vec<usize>,
 }
 
 impl Group {
@@ -71,6 +74,7 @@ pub(super) struct Groups {
     pub(super) groups: HashMap<Vec<u8>, Group>,
     /// Messages of groups that had to make room.
     pub(super) ungrouped: u64,
+    pub(super) signs: Signs,
     key: Vec<u8>,
 }
 
@@ -85,7 +89,7 @@ impl Groups {
         self.key.push(message.level as u8);
         write_template(text, &mut self.key);
         if let Some(group) = self.groups.get_mut(&self.key) {
-            return count_message(group, message, text, rules);
+            return count_message(group, message, text, rules, &mut self.signs);
         }
         if self.groups.len() == MAX_GROUPS {
             self.make_room();
@@ -98,8 +102,12 @@ impl Groups {
             worst_ms: None,
             example: String::new(),
             addresses: Vec::new(),
+            sign_rules: match message.level > Level::Info || rules.informative.is_match(text.as_bytes()) {
+                true => rules.match_signs(&message.text),
+                false => Vec::new(),
+            },
         };
-        count_message(&mut group, message, text, rules);
+        count_message(&mut group, message, text, rules, &mut self.signs);
         self.groups.insert(self.key.clone(), group);
     }
 
@@ -113,7 +121,7 @@ impl Groups {
     }
 }
 
-fn count_message(group: &mut Group, message: &Message, example: &str, rules: &Rules) {
+fn count_message(group: &mut Group, message: &Message, example: &str, rules: &Rules, signs: &mut Signs) {
     group.count += 1;
     group.first = group.first.into_iter().chain(message.time).min();
     group.last = group.last.max(message.time);
@@ -121,6 +129,11 @@ fn count_message(group: &mut Group, message: &Message, example: &str, rules: &Ru
     if duration >= group.worst_ms {
         group.worst_ms = duration;
         example.clone_into(&mut group.example);
+    }
+    for rule in group.sign_rules.iter().map(|at| &rules.signs[*at]) {
+        if let Some(time) = message.time.filter(|_| rule.applies_to(&message.text)) {
+            signs.add(rule.kind, rule.find_subject(&message.text), time, duration);
+        }
     }
     let mut previous = "";
     for host in rules.find_hosts(&message.text).take(MAX_ADDRESSES) {

@@ -15,22 +15,26 @@ mod identity;
 mod line;
 mod members;
 mod messages;
+mod order;
 mod outlier;
 mod recent;
 mod redact;
 mod rules;
+mod signs;
 mod splitter;
 mod template;
 #[cfg(test)]
 mod tests;
 mod time;
+mod trace;
 
 pub use crate::facts::history::*;
-pub use abridge::abridge_message;
+pub use abridge::{abridge_message, abridge_to_row};
 pub use digest::{LogDigest, LogReader};
 pub use harmless::{is_harmless, keep_harmless_fields};
 pub use history::build_history;
 pub use members::LabelledDigest;
+pub use order::reverse_if_newest_first;
 pub use recent::{KeptLines, RecentPast, build_recent_history};
 pub use splitter::{LineSplitter, ParsedLines};
 

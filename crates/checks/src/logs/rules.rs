@@ -2,7 +2,7 @@
 
 use super::BuiltInError;
 use super::line::compile;
-use crate::facts::history::EventKind;
+use crate::facts::history::{EventKind, SignKind};
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde::Deserialize;
 use std::sync::LazyLock;
@@ -28,7 +28,38 @@ struct RuleFile {
     routine: Vec<String>,
     #[serde(default)]
     notable: Vec<String>,
+    #[serde(default)]
+    informative: Vec<String>,
     event: Vec<EventEntry>,
+    #[serde(default)]
+    sign: Vec<SignEntry>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SignEntry {
+    kind: SignKind,
+    #[serde(rename = "match")]
+    patterns: Vec<String>,
+    subject: Option<String>,
+    only_if: Option<String>,
+}
+
+pub(super) struct SignRule {
+    pub(super) kind: SignKind,
+    subject: Option<Regex>,
+    only_if: Option<Regex>,
+}
+
+impl SignRule {
+    pub(super) fn applies_to(&self, text: &str) -> bool {
+        self.only_if.as_ref().is_none_or(|pattern| pattern.is_match(text.as_bytes()))
+    }
+
+    pub(super) fn find_subject<'t>(&self, text: &'t str) -> Option<&'t str> {
+        let found = self.subject.as_ref()?.captures(text.as_bytes())?;
+        text.get(found.iter().skip(1).flatten().next()?.range())
+    }
 }
 
 #[derive(Deserialize)]
@@ -64,6 +95,10 @@ pub(super) struct Rules {
     events: Patterns,
     kinds: Vec<EventKind>,
     names: Patterns,
+    sign_patterns: RegexSet,
+    pub(super) signs: Vec<SignRule>,
+    /// The lines below the level of a warning that can be signs.
+    pub(super) informative: Regex,
     pub(super) routine: Regex,
     pub(super) notable: Regex,
     /// For a line without a level.
@@ -102,7 +137,18 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
     let join = |list: fn(&RuleFile) -> &Vec<String>| {
         compile(&files.iter().flat_map(list).map(|one| format!("(?:{one})")).collect::<Vec<_>>().join("|"))
     };
+    let signs = || files.iter().flat_map(|file| &file.sign);
+    let compile_sign = |entry: &SignEntry| -> Result<SignRule, regex::Error> {
+        let [subject, only_if] =
+            [&entry.subject, &entry.only_if].map(|pattern| pattern.as_deref().map(compile).transpose());
+        Ok(SignRule { kind: entry.kind, subject: subject?, only_if: only_if? })
+    };
     Ok(Rules {
+        sign_patterns: RegexSetBuilder::new(signs().map(|entry| entry.patterns.join("|")))
+            .unicode(false)
+            .build()?,
+        signs: signs().map(compile_sign).collect::<Result<_, _>>()?,
+        informative: join(|file| &file.informative)?,
         events: Patterns::new(&events)?,
         kinds,
         names: Patterns::new(&files.iter().flat_map(|file| &file.names).collect::<Vec<_>>())?,
@@ -121,7 +167,9 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
             r"|[^/]/(?:[\da-f]+:){8}[3-6]\d\d77\b",
             // A quorum port of ZooKeeper takes random bytes of the TLS handshake for a length, and logs no address with it.
             r"|LearnerHandler.*Unreasonable length = (?:-\d|\d{8})",
-            r"|url=/v1/[a-z/]+/quorate-check\b"
+            r"|url=/v1/[a-z/]+/quorate-check\b",
+            // It ends its own ranges of etcd's keys with that word.
+            r"|range_end:.{0,400}quorate-check"
         ))?,
         // Not a limit, such as `expected-duration=100ms`.
         duration: compile(&format!(
@@ -151,6 +199,14 @@ impl Rules {
             let term = group("term").and_then(|term| term.parse().ok()).or_else(epoch);
             Captured { kind: self.kinds[at], peer: group("peer").map(str::to_owned), term }
         })
+    }
+
+    /// Indexes of `signs`.
+    pub(super) fn match_signs(&self, text: &str) -> Vec<usize> {
+        match self.sign_patterns.is_match(text.as_bytes()) {
+            true => self.sign_patterns.matches(text.as_bytes()).into_iter().collect(),
+            false => Vec::new(),
+        }
     }
 
     pub(super) fn match_names(&self, text: &str) -> impl Iterator<Item = OwnName> {
@@ -184,7 +240,7 @@ impl Rules {
     }
 }
 
-fn parse_duration(mut text: &str) -> Option<f64> {
+pub(super) fn parse_duration(mut text: &str) -> Option<f64> {
     let is_number = |c: char| c.is_ascii_digit() || c == '.';
     let mut millis = 0.0;
     while !text.is_empty() {

@@ -348,3 +348,60 @@ fn a_slow_entry_script_is_not_an_earlier_run() {
     let history = read_history(&[("a", format!("{script}{start}\n"))]);
     assert_eq!(history.events.iter().map(|event| event.after_silent_end).collect::<Vec<_>>(), [false]);
 }
+
+/// Of Consul: b wins at second 101, after a has led. `missed` says whether b has waited for a heartbeat.
+fn blame_consul(missed: bool, lines_of_a: &[(f64, &str)]) -> ElectionCause {
+    let timeout = (
+        100.9,
+        "[WARN]  agent.server.raft: heartbeat timeout reached, starting election: last-leader-addr=10.0.0.1:8300",
+    );
+    let wins = [
+        (100.9, "[INFO]  agent.server.raft: entering candidate state: term=3"),
+        (101.0, "[INFO]  agent.server.raft: election won: term=3"),
+    ];
+    let of_b = [&[(5.0, "[INFO]  agent: ready")], &[timeout][..usize::from(missed)], &wins].concat();
+    let of_a = [&[(10.0, "[INFO]  agent.server.raft: election won: term=2")], lines_of_a].concat();
+    read_history(&[("a", write_log(&of_a)), ("b", write_log(&of_b))])
+        .elections
+        .last()
+        .expect("an election")
+        .cause
+}
+
+#[test]
+fn a_leader_of_consul_that_runs_reports_its_silent_followers_on_time() {
+    let steps_down = "[WARN]  agent.server.raft: failed to contact quorum of nodes, stepping down";
+    let on_time = (100.0, "[WARN]  agent.server.raft: failed to contact: server-id=b time=500.7ms");
+    let newer_term = "[ERROR] agent.server.raft: peer has newer term, stopping replication";
+    let lost = "[INFO]  agent.server: cluster leadership lost";
+    assert_eq!(blame_consul(true, &[on_time, (100.0, steps_down)]), ElectionCause::Link);
+    assert_eq!(blame_consul(true, &[(101.1, steps_down)]), ElectionCause::Pause);
+    assert_eq!(blame_consul(true, &[(101.5, newer_term), (101.5, lost)]), ElectionCause::Pause);
+    assert_eq!(blame_consul(false, &[(100.95, lost)]), ElectionCause::Handover);
+}
+
+#[test]
+fn signs_keep_their_subject_and_the_lines_below_a_message_count() {
+    let refusal = |client: &str| {
+        format!(
+            "[ERROR] agent.http: Request error: method=GET url=/v1/kv/a from={client}:4000 error=\"ACL not found\""
+        )
+    };
+    let audit = "[ERROR] core: failed to audit request: path=a\n  error=\n  | write /audit/a.log: no space left on device";
+    let log = write_log(&[
+        (1.0, &refusal("10.0.0.7")),
+        (2.0, &refusal("10.0.0.8")),
+        (3.0, &refusal("10.0.0.7")),
+        (9.0, audit),
+    ]);
+    let history = read_history(&[("a", log)]);
+    let signs: Vec<_> =
+        history.signs.iter().map(|sign| (sign.kind, sign.subject.as_deref(), sign.count)).collect();
+    let expected = [
+        (SignKind::BadCredentials, Some("10.0.0.8"), 1),
+        (SignKind::BadCredentials, Some("10.0.0.7"), 2),
+        (SignKind::OutOfSpace, None, 1),
+        (SignKind::AuditFailed, Some("/audit/a.log"), 1),
+    ];
+    assert_eq!(signs, expected);
+}
