@@ -134,3 +134,11 @@ def audit_disk_fills():
     assert server.request("sys/mounts")
     server.child.send_signal(signal.SIGHUP)
     server.wait_for_line("reloading")
+
+
+@provokes("node-id-changed")
+def node_id_changed():
+    server = stopped_single().configure(storage={"node_id": "other"}).start()
+    server.unseal()
+    yield server.wait_for_line("not part of stable configuration").log
+    server.stop().configure(storage={"node_id": server.name}).start().wait_until_serving()

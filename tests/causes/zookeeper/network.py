@@ -91,6 +91,19 @@ def own_name_unknown():
     serve_all(server, Server(2, voters=2))
 
 
+@provokes("own-name-stale", versions=r"3\.8\.[0-3]$")
+def own_name_resolves_too_late():
+    set_hosts()
+    lines = {"server.2": "n2.invalid:2888:3888"}
+    other, leader = Server(1, voters=2), Server(2, voters=2).set(lines)
+    leader.jvm = ["-Dzookeeper.electionPortBindRetry=0"]
+    leader.start().wait_for_lines("Unresolved address")
+    set_hosts("10.77.0.2 n2.invalid")
+    other.start()
+    yield leader.wait_for_lines("Couldn't bind to")
+    leader.restart()
+
+
 @provokes("peer-name-unresolved")
 def peer_name_unknown():
     server = Server(1, voters=2).set({"server.2": "n2.invalid:2888:3888"})
