@@ -12,4 +12,5 @@ pub mod logs;
 pub mod causes;
 pub mod baseline;
 pub mod checks;
+pub mod explain;
 pub mod guards;

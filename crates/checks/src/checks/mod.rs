@@ -44,7 +44,11 @@ use crate::finding::{
 };
 use crate::policy::{Policy, Threshold};
 use crate::quorum::assess_quorum;
-pub use activity::ranking::{has_effect, is_explained_by_diagnosis, rank_cause};
+pub use activity::is_explained_by_diagnosis;
+pub(crate) use activity::{
+    SLOW_REQUEST, TIME_UNTIL_FULL, estimate_raft_log, find_soonest_limit, find_watching_client, is_doubling,
+    list_crashes,
+};
 pub use backup::snapshot_age::CRITICAL as SNAPSHOT_AGE_CRITICAL;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};

@@ -132,11 +132,10 @@ fn describe_watches(member: &MemberActivity, policy: &Policy) -> Option<Problem>
     let usage = member.usage.as_ref()?;
     let (watches, growth) = usage.gauge(Gauge::Watches).zip(usage.trend(Gauge::Watches))?;
     let is_leaking = is_doubling(watches, growth, LEAKED_WATCHES);
-    let by_watches = list_clients(member).filter_map(|client| Some((client.watches?, client.label()))).max();
-    let by_connections =
-        list_clients(member).max_by_key(|client| client.connections).filter(|client| client.connections > 0);
-    let most = by_watches.map(|(watches, client)| format!("; {client} has {watches}"));
-    let most = most.or(by_connections.map(|client| format!("; {} has the most connections", client.label())));
+    let most = find_watching_client(member, growth).map(|client| match client.watches {
+        Some(watches) => format!("; {} has {watches}", client.label()),
+        None => format!("; only {} sends enough to create them", client.label()),
+    });
     let message = if is_leaking {
         "it has {watches} watches, and {growth} more each second{most}"
     } else {
@@ -148,4 +147,26 @@ fn describe_watches(member: &MemberActivity, policy: &Policy) -> Option<Problem>
         .with_value("most", most.unwrap_or_default())
         .with_remedy(CANCEL_WATCHES);
     (is_leaking || watches >= policy.value(&WATCHES_WARN)).then_some(problem)
+}
+
+/// The client that holds most watches, or else the only one whose traffic is enough for so many new ones in a second.
+pub(crate) fn find_watching_client(member: &MemberActivity, growth: f64) -> Option<&Client> {
+    /// The shortest request for a watch, in gRPC, and the answer to it.
+    const REQUEST_BYTES: f64 = 9.0;
+    const ANSWER_BYTES: f64 = 25.0;
+    if let Some(most) =
+        list_clients(member).filter(|client| client.watches > Some(0)).max_by_key(|client| client.watches)
+    {
+        return Some(most);
+    }
+    // Over HTTP, each blocking query of Consul needs a connection of its own.
+    let watches = member.usage.as_ref()?.gauge(Gauge::Watches)?;
+    if let Some(most) = list_clients(member).find(|client| 2.0 * client.connections as f64 > watches) {
+        return Some(most);
+    }
+    let mut enough = list_clients(member).filter(|client| {
+        client.received_bytes_per_second >= Some(growth * REQUEST_BYTES)
+            && client.sent_bytes_per_second >= Some(growth * ANSWER_BYTES)
+    });
+    enough.next().filter(|_| growth > 0.0 && enough.next().is_none())
 }

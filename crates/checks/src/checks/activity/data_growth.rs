@@ -4,7 +4,7 @@ use crate::facts::activity::{Activity, Gauge, MemberActivity, Topic, Usage};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
-const TIME_LEFT_WARN: Threshold = Threshold {
+pub(crate) const TIME_LEFT_WARN: Threshold = Threshold {
     key: "time_until_full_warn",
     default: Limit::Millis(3_600_000.0),
     source: "our own: a window of seconds says little about a later time",
@@ -52,19 +52,24 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(facts: &Facts, policy: &Policy) -> Outcome {
     judge_activity(facts, &[Topic::Requests], |activity, tally| {
-        let soonest = activity.list_usages().flat_map(|(member, usage)| list_forecasts(member, usage));
-        let soonest = soonest.min_by(|a, b| a.seconds.total_cmp(&b.seconds));
-        tally.add_problems(soonest.and_then(|forecast| describe_forecast(&forecast, activity, policy)));
+        tally.add_problems(
+            find_soonest_limit(activity).and_then(|forecast| describe_forecast(&forecast, activity, policy)),
+        );
         tally.add_problems(describe_history(activity));
         tally.add_problems(describe_new_keys(activity));
     })
 }
 
-struct Forecast<'a> {
-    member: &'a str,
-    limit: &'static str,
-    bytes_per_second: f64,
-    seconds: f64,
+pub(crate) struct Forecast<'a> {
+    pub(crate) member: &'a str,
+    pub(crate) limit: &'static str,
+    pub(crate) bytes_per_second: f64,
+    pub(crate) seconds: f64,
+}
+
+pub(crate) fn find_soonest_limit(activity: &Activity) -> Option<Forecast<'_>> {
+    let forecasts = activity.list_usages().flat_map(|(member, usage)| list_forecasts(member, usage));
+    forecasts.min_by(|a, b| a.seconds.total_cmp(&b.seconds))
 }
 
 fn list_forecasts<'a>(
@@ -98,7 +103,18 @@ fn describe_forecast(forecast: &Forecast<'_>, activity: &Activity, policy: &Poli
         ..NOTED_FACTOR => Severity::Info,
         _ => return None,
     };
-    let keys = activity.writes.as_ref().map(|writes| &writes.keys);
+    // What is written now says little about a store that is mostly full already.
+    let stored = activity.stored.as_ref().filter(|stored| stored.covers_all()).map(|stored| &stored.keys);
+    let top = match stored
+        .filter(|stored| stored.total.bytes as f64 >= forecast.bytes_per_second * forecast.seconds)
+    {
+        Some(_) => name_top_prefix(stored, |totals| totals.bytes, "the data"),
+        None => name_top_prefix(
+            activity.writes.as_ref().map(|writes| &writes.keys),
+            |totals| totals.bytes,
+            "the written bytes",
+        ),
+    };
     let left = if forecast.seconds < 600.0 {
         forecast.seconds.round()
     } else {
@@ -109,13 +125,13 @@ fn describe_forecast(forecast: &Forecast<'_>, activity: &Activity, policy: &Poli
             .with_value("rate", Value::Bytes(forecast.bytes_per_second as u64))
             .with_value("limit", forecast.limit)
             .with_value("left", Value::Seconds(left))
-            .with_value("top", name_top_prefix(keys, |totals| totals.bytes, "the written bytes"));
+            .with_value("top", top);
     Some(problem.on_member(forecast.member))
 }
 
 /// Only a system with a quota keeps old values.
 fn describe_history(activity: &Activity) -> Option<Problem> {
-    let live = activity.stored.as_ref().filter(|stored| stored.is_complete)?.keys.total;
+    let live = activity.stored.as_ref().filter(|stored| stored.covers_all())?.keys.total;
     let in_use = activity.find_highest(|usage| usage.gauge(Gauge::DataBytes))?;
     let quota = activity.find_highest(|usage| usage.gauge(Gauge::QuotaBytes))?;
     let needed = live.bytes as f64 + live.count as f64 * ROW_BYTES;

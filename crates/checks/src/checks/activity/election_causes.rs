@@ -36,7 +36,12 @@ pub(super) const CHECK: Check = Check {
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
     judge_activity(facts, &[Topic::Log], |activity, tally| {
         let mut by_cause = BTreeMap::<_, Vec<&Election>>::new();
-        for election in activity.history.iter().flat_map(|history| &history.elections) {
+        for election in activity
+            .history
+            .iter()
+            .flat_map(|history| &history.elections)
+            .filter(|election| !activity.is_during_upkeep(election.time))
+        {
             by_cause.entry(election.cause).or_default().push(election);
         }
         let mut groups: Vec<_> = by_cause.into_values().collect();

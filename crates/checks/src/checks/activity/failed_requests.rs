@@ -73,7 +73,10 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
                     .with_value("window", Value::Seconds(usage.seconds.round()));
                 tally.add_problem(problem.on_member(&member.name));
             };
-            for kind in &usage.requests {
+            // A lease that has run out needs no revocation.
+            for kind in usage.requests.iter().filter(|kind| {
+                (kind.kind.as_str(), kind.error.as_deref()) != ("LeaseRevoke", Some("NotFound"))
+            }) {
                 let percent = (kind.failed_per_second / kind.per_second * 100.0).min(100.0).round();
                 if let Some(count) =
                     count(kind.failed_per_second).filter(|_| percent >= policy.value(&FAILED_WARN))

@@ -99,7 +99,7 @@ fn describe_rest(member: &MemberActivity, usage: &Usage) -> Problem {
 }
 
 /// Bytes and entries of etcd's log in memory, by the mean size of an entry since the member's start.
-fn estimate_raft_log(facts: &Facts, name: &str, usage: &Usage) -> Option<(f64, f64)> {
+pub(crate) fn estimate_raft_log(facts: &Facts, name: &str, usage: &Usage) -> Option<(f64, f64)> {
     let (native, status) =
         facts.native.etcd()?.responding_members(&facts.common).find(|(native, _)| native.label() == name)?;
     let setting = |flag| native.vars.known()?.flag_value(flag)?.parse::<f64>().ok();
@@ -107,7 +107,8 @@ fn estimate_raft_log(facts: &Facts, name: &str, usage: &Usage) -> Option<(f64, f
         true => setting("snapshot-count").unwrap_or(100_000.0) + CATCH_UP_ENTRIES,
         false => setting("snapshot-catchup-entries").unwrap_or(CATCH_UP_ENTRIES),
     };
-    let applied = usage.totals.get(&Counter::Commits)?.max(1.0);
+    let applied =
+        usage.totals.get(&Counter::AppliedEntries).or(usage.totals.get(&Counter::Commits))?.max(1.0);
     let entries = applied.min(kept);
     Some((usage.totals.get(&Counter::WrittenBytes)? / applied * entries, entries))
 }

@@ -8,7 +8,6 @@ mod failed_requests;
 mod memory_use;
 mod peer_links;
 mod process_limits;
-pub(super) mod ranking;
 mod repeated_errors;
 mod restarts;
 mod settings_drift;
@@ -17,6 +16,12 @@ mod stalls;
 #[cfg(test)]
 mod tests;
 mod write_load;
+
+pub(crate) use client_load::find_watching_client;
+pub(crate) use data_growth::{TIME_LEFT_WARN as TIME_UNTIL_FULL, find_soonest_limit};
+pub(crate) use memory_use::estimate_raft_log;
+pub(crate) use restarts::list_crashes;
+pub(crate) use slow_requests::MEAN_WARN as SLOW_REQUEST;
 
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, KeyTotals, KeyUse, Topic};
@@ -40,6 +45,27 @@ pub(super) const CHECKS: &[&Check] = &[
     &settings_drift::CHECK,
     &repeated_errors::CHECK,
 ];
+
+/// They report a symptom of speed, size or elections.
+const SYMPTOMS: &[&str] = &[
+    "commit-latency",
+    "db-quota",
+    "disk-space",
+    "election-time",
+    "file-descriptors",
+    "heartbeats",
+    "leader-churn",
+    "memory",
+    "proposals",
+    "raft-saturation",
+    "store-size",
+    "wal-fsync",
+];
+
+/// Whether a check should send its user to `diagnose`.
+pub fn is_explained_by_diagnosis(slug: &str) -> bool {
+    SYMPTOMS.contains(&slug)
+}
 
 /// What is unread of these topics is a gap.
 fn judge_activity(facts: &Facts, topics: &[Topic], judge: impl FnOnce(&Activity, &mut Tally)) -> Outcome {
@@ -76,7 +102,7 @@ fn count_events<'a>(events: impl IntoIterator<Item = &'a TimelineEvent>) -> u64 
 }
 
 /// Whether a level rises as in a leak: it is not small, and doubles within the hour.
-fn is_doubling(level: f64, per_second: f64, least_level: f64) -> bool {
+pub(crate) fn is_doubling(level: f64, per_second: f64, least_level: f64) -> bool {
     const LEAST_PER_SECOND: f64 = 10.0;
     level >= least_level && per_second >= LEAST_PER_SECOND && level / per_second <= 3600.0
 }

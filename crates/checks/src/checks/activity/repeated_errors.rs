@@ -45,8 +45,8 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Whole {
         judge,
         remedy: Remedy::same(
-            "Something is tried again and again, and fails. Correct the client, agent or peer that the message is about; `quorate \
-             diagnose -v` has its addresses, if the server logs them.",
+            "`quorate diagnose` explains the messages that it knows. For others, `quorate diagnose -v` has the whole line, and the \
+             addresses in it.",
         ),
     }],
 };

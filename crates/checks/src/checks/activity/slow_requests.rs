@@ -4,7 +4,7 @@ use crate::facts::activity::{Counter, Topic, Usage};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
-const MEAN_WARN: Threshold = Threshold {
+pub(crate) const MEAN_WARN: Threshold = Threshold {
     key: "request_mean_warn",
     default: Limit::Millis(100.0),
     source: "etcd --warning-apply-duration: the server logs a request that takes longer",

@@ -1,7 +1,6 @@
-use super::CHECKS;
-use super::ranking::{is_explained_by_diagnosis, rank_cause};
+use super::{CHECKS, SYMPTOMS};
+use crate::checks::find_check;
 use crate::checks::testing::etcd_cluster;
-use crate::checks::{catalogue, find_check};
 use crate::finding::{Outcome, Severity};
 use crate::policy::Policy;
 use serde_json::{Value, json};
@@ -275,18 +274,29 @@ fn one_closed_port_of_two_is_no_broken_link() {
 }
 
 #[test]
-fn every_check_of_a_diagnosis_but_the_notes_can_be_a_cause() {
-    let unranked =
-        CHECKS.iter().map(|check| check.slug).filter(|slug| rank_cause(slug, Severity::Warning).is_none());
-    assert_eq!(unranked.collect::<Vec<_>>(), ["settings-drift"]);
-    assert!(rank_cause("stalls", Severity::Warning) < rank_cause("leader-churn", Severity::Warning));
-    assert_eq!(
-        (rank_cause("stalls", Severity::Info), rank_cause("client-tls", Severity::Critical)),
-        (None, None)
-    );
-    assert!(super::ranking::ORDER.iter().all(|slug| find_check(slug).is_some()));
-    assert_eq!(
-        catalogue().filter(|check| is_explained_by_diagnosis(check.slug)).count(),
-        super::ranking::SYMPTOMS.len()
-    );
+fn symptoms_are_checks() {
+    assert_eq!(SYMPTOMS.iter().find(|slug| find_check(slug).is_none()), None);
+}
+
+#[test]
+fn a_restart_by_quorate_is_no_crash() {
+    let mut start = event("start", "n1", -60, 1);
+    start["after_silent_end"] = true.into();
+    let mut activity = history("events", json!([start]));
+    assert_cause(&list_causes(activity.clone(), json!({})), "restarts: it crashed");
+    activity["upkeep"] = json!([{"purpose": "restart", "began_at": at(-70), "ended_at": at(-50)}]);
+    assert_cause(&list_causes(activity, json!({})), "");
+}
+
+#[test]
+fn a_leak_of_watches_names_only_a_client_that_sends_enough() {
+    let client = |address: &str, connections: u64, bytes: u64| json!({"address": address, "connections": connections, "received_bytes_per_second": bytes, "sent_bytes_per_second": 3 * bytes});
+    let leak = |clients: Value| {
+        list_causes(
+            json!({}),
+            json!({"usage": {"gauges": {"watches": 7000}, "trends": {"watches": 130}}, "clients": {"addresses": clients}}),
+        )
+    };
+    assert_cause(&leak(json!([client("quiet", 3, 10), client("leaker", 1, 2000)])), "only leaker sends");
+    assert!(leak(json!([client("writer", 3, 9000), client("leaker", 1, 2000)]))[0].ends_with("each second"));
 }

@@ -16,7 +16,7 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Consul {
         judge,
         remedy: "Find the client that sends most requests (metric consul.rpc.request, by method). If the load is \
-                 normal, raise limits.rpc_rate and limits.rpc_max_burst. For failed requests, check the network.",
+                 normal, raise limits.request_limits (1.15 and later), or limits.rpc_rate. For failed requests, check the network.",
     }],
 };
 
