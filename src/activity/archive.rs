@@ -11,14 +11,14 @@ use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
 
-const FORMAT: StoredFormat = StoredFormat::with_number("the archive of a diagnosis", 1);
+const FORMAT: StoredFormat = StoredFormat::with_number("the archive of a diagnosis", 2);
 const DOCUMENT: &str = "diagnosis.json";
 /// A cluster takes less than a megabyte.
 const MAX_DOCUMENT_BYTES: u64 = 64 << 20;
 /// An empty object takes hundreds of bytes once it is parsed. A cluster has a few thousand.
 const MAX_OBJECTS: usize = 200_000;
 const MAX_VALUES: usize = 2_000_000;
-/// Of events, elections and messages: twice what a history keeps.
+/// Of events, elections, messages and signs: more than a history keeps.
 const MAX_ENTRIES: usize = 2048;
 const MAX_NAME_CHARS: usize = 40;
 
@@ -115,10 +115,9 @@ pub fn read_archive(input: impl Read) -> Result<Vec<Facts>, ArchiveError> {
 fn is_within_limits(facts: &Facts) -> bool {
     let Some(activity) = &facts.common.activity else { return false };
     let members = [facts.common.members.len(), facts.common.unlisted.len(), activity.members.len()];
-    let mut entries = activity
-        .history
-        .iter()
-        .flat_map(|history| [history.events.len(), history.elections.len(), history.messages.len()]);
+    let mut entries = activity.history.iter().flat_map(|history| {
+        [history.events.len(), history.elections.len(), history.messages.len(), history.signs.len()]
+    });
     members.iter().all(|count| *count <= MAX_MEMBERS) && entries.all(|count| count <= MAX_ENTRIES)
 }
 
@@ -162,7 +161,7 @@ mod tests {
     fn what_quorate_has_not_saved_is_refused() {
         let refuse = |bytes: &[u8]| read_archive(bytes).expect_err("it is refused");
         assert!(matches!(refuse(b"text"), ArchiveError::Foreign));
-        assert!(matches!(refuse(&pack(r#"{"format": 2}"#)), ArchiveError::Newer(_)));
+        assert!(matches!(refuse(&pack(r#"{"format": 3}"#)), ArchiveError::Newer(_)));
         assert!(matches!(
             refuse(&pack(r#"{"format": 1, "quorate": "", "clusters": []}"#)),
             ArchiveError::Damaged(_)

@@ -3,6 +3,7 @@
 use super::Measurement;
 use super::place::{Place, Server};
 use super::process::Looks;
+use super::traffic::Traffic;
 use crate::address::Address;
 use crate::backend::usage::{FurtherSettings, ListedConnection, UsageSource};
 use crate::facts::Member;
@@ -32,14 +33,14 @@ exit 0
 /// Its connections are no load of a client.
 const OWN_PROGRAM: &str = "quorate";
 
-fn list_ports<'a>(urls: impl IntoIterator<Item = &'a String>) -> Vec<u16> {
+pub(super) fn list_ports<'a>(urls: impl IntoIterator<Item = &'a String>) -> Vec<u16> {
     let parse = |url: &String| Address::parse(url.rsplit("://").next()?, false, 0).ok();
     urls.into_iter().filter_map(parse).map(|address| address.port).collect()
 }
 
 pub(super) async fn count_sockets(
     server: &Server,
-    looks: &Looks,
+    (looks, traffic): (&Looks, Option<&Traffic>),
     member: &Member,
     run: &Measurement<'_>,
 ) -> Result<Clients, String> {
@@ -59,7 +60,7 @@ pub(super) async fn count_sockets(
         );
     }
     let programs = name_programs(server, &now, &listeners, run).await;
-    let mut clients = group_sockets(&before, &now, &listeners, &programs);
+    let mut clients = group_sockets(&before, &now, &listeners, &programs, traffic);
     if let Place::Container(platform, _) = &server.place {
         let deadline = run.deadline().limited_to(NAMING_TIME.max(run.timeout / 3));
         let name = async |client: &mut Client| {
@@ -109,6 +110,7 @@ fn group_sockets(
     now: &SocketTable,
     listeners: &[SocketAddr],
     programs: &BTreeMap<SocketAddr, String>,
+    traffic: Option<&Traffic>,
 ) -> Clients {
     // An end that has closed first stays in the table for a minute: that of the server, or that of a local client.
     let list_ends = |table: &SocketTable| -> BTreeSet<(SocketAddr, u16)> {
@@ -128,6 +130,10 @@ fn group_sockets(
     {
         let (client, by_program) = groups.entry((socket.remote.ip(), socket.local.port())).or_default();
         client.connections += 1;
+        if let Some((received, sent)) = traffic.and_then(|traffic| traffic.find_rates(socket)) {
+            *client.received_bytes_per_second.get_or_insert(0.0) += received;
+            *client.sent_bytes_per_second.get_or_insert(0.0) += sent;
+        }
         if let Some(program) = programs.get(&socket.remote) {
             *by_program.entry(program).or_default() += 1;
         }
@@ -220,7 +226,12 @@ pub(super) fn join_sources(
         };
     }
     let weigh = |client: &Client| {
-        client.connections.max(client.opened).max(client.requests_per_second.unwrap_or_default() as u64)
+        let bytes = client.received_bytes_per_second.unwrap_or_default()
+            + client.sent_bytes_per_second.unwrap_or_default();
+        client
+            .connections
+            .max(client.opened)
+            .max(client.requests_per_second.unwrap_or_default().max(bytes / 1000.0) as u64)
     };
     clients
         .addresses

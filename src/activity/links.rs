@@ -66,12 +66,14 @@ pub(super) async fn try_links(
 /// Whether it is known to use the first peer address of the other. A server logs a connection on which nothing is sent, so
 /// that one is not tried.
 fn is_connected(facts: &Facts, member: &Member, peer: &Member) -> bool {
-    let follows = member.leader == Observed::Known(Some(peer.id.clone()))
-        && matches!(member.quorum_read, Observed::Known(QuorumRead::Served { .. }));
+    let follows = member.leader == Observed::Known(Some(peer.id.clone()));
     let natives = facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
     let mut metrics =
         natives.filter(|native| native.id == member.id).filter_map(|native| native.metrics.known());
-    follows || metrics.any(|metrics| metrics.active_peers.get(&peer.id) > Some(&0.0))
+    // A server takes seconds to notice that a connection is dead.
+    let serves = |one: &Member| matches!(one.quorum_read, Observed::Known(QuorumRead::Served { .. }));
+    serves(member)
+        && (follows || serves(peer) && metrics.any(|metrics| metrics.active_peers.get(&peer.id) > Some(&0.0)))
 }
 
 /// `None` for a failure that says nothing about the link.

@@ -26,7 +26,11 @@ const LEAD: Duration = Duration::from_secs(120);
 
 /// Prints the machine's zone, then time, size, owner and name of each regular file.
 const LIST_FILES: &str = r#"date +%z && find -H "$1" -maxdepth 1 -type f -printf '%Ts %s %U %f\n'"#;
-const COPY_JOURNAL: &str = r#"journalctl --quiet --no-pager --all --output=short-iso-precise --since="-$2s" --unit="$1" | tail -c "$3""#;
+const COPY_JOURNAL: &str = r#"
+exec 3>&1
+code=$({ { journalctl --quiet --no-pager --all --output=short-iso-precise --since="-$2s" --unit="$1"; echo $? >&4; } | tail -c "$3" >&3; } 4>&1)
+exit "$code"
+"#;
 
 pub(super) struct RecentLog {
     /// One for each file.

@@ -7,11 +7,17 @@ mod logs;
 mod place;
 mod process;
 mod scrub;
+mod stored;
+mod traffic;
+mod upkeep;
 mod writes;
+
+pub use upkeep::list_upkeep;
 
 use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};
 use crate::backend::{Backend, ObserveOptions, open_backend};
-use crate::facts::activity::{Activity, MemberActivity, Reading, StoredKeys, Topic, Unread, Usage};
+use crate::explain::{Symptom, asks_who_holds_data};
+use crate::facts::activity::{Activity, MemberActivity, Reading, Topic, Unread, Usage};
 use crate::facts::{Facts, Member, Role};
 use crate::failure::Failure;
 use crate::host::Hosts;
@@ -26,11 +32,10 @@ use place::Server;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
+use traffic::Traffic;
 
 /// The window has at most so many parts: each reading costs a server some milliseconds.
 const MAX_PARTS: u32 = 5;
-/// For the keys of a small store. What takes longer needs `--deep`.
-const QUICK_SCAN: Duration = Duration::from_millis(700);
 const DEEP_SCAN: Duration = Duration::from_secs(300);
 /// For copying a log from another machine.
 const TRANSFER: Duration = Duration::from_secs(20);
@@ -41,6 +46,7 @@ pub struct ActivityOptions {
     pub since: Duration,
     pub window: Duration,
     pub deep: bool,
+    pub symptom: Option<Symptom>,
     /// For an archive.
     pub keeps_logs: bool,
 }
@@ -48,7 +54,7 @@ pub struct ActivityOptions {
 impl ActivityOptions {
     /// With this limit for each request.
     pub fn find_longest_time(&self, timeout: Duration) -> Duration {
-        self.window + 4 * timeout + self.limit_transfer()
+        self.window + 5 * timeout + 2 * self.limit_transfer()
     }
 
     fn limit_transfer(&self) -> Duration {
@@ -67,6 +73,8 @@ struct Measurement<'a> {
     facts: &'a Facts,
     options: ActivityOptions,
     timeout: Duration,
+    /// For finding a member's machine.
+    search_time: Duration,
     began_at: Timestamp,
     since: Timestamp,
     /// Ends with the window.
@@ -152,15 +160,26 @@ pub async fn observe_activity(
         .checked_add(Duration::from_secs_f64(facts.duration_ms / 1000.0))
         .unwrap_or(facts.taken_at);
     let since = began_at.checked_sub(options.since).unwrap_or(Timestamp::UNIX_EPOCH);
+    // Reaching a machine takes as long with a short window.
+    let search_time = options.window.max(timeout);
     let is_silent = facts.common.answering_servers().next().is_none();
     let options = ActivityOptions {
         window: if is_silent { options.window.min(Duration::from_secs(1)) } else { options.window },
         ..options
     };
     let window = Deadline::after(options.window);
-    let run = &Measurement { facts, options, timeout, began_at, since, window, unread: RefCell::default() };
+    let run = &Measurement {
+        facts,
+        options,
+        timeout,
+        search_time,
+        began_at,
+        since,
+        window,
+        unread: RefCell::default(),
+    };
 
-    let hosts = &Hosts::new(options.window.max(timeout));
+    let hosts = &Hosts::new(search_time);
     let with_local = async {
         let mut target = target.clone();
         add_all_members_here(&mut target, &facts.common, run.deadline()).await;
@@ -179,13 +198,23 @@ pub async fn observe_activity(
 
     let each =
         servers.iter().map(|(member, server)| observe_member(backend.usage(), member, server.clone(), run));
-    let (observed, writes, stored) = tokio::join!(
+    let read_catalog = async {
+        let at = run.choose_member(backend.as_ref()).ok()?;
+        run.keep(None, Topic::Catalog, backend.usage().read_catalog(at, run.deadline()).await?)
+    };
+    let (observed, writes, mut stored, catalog) = tokio::join!(
         join_all(each),
         writes::observe_writes(backend.as_ref(), &servers, run),
-        measure_keys(backend.as_ref(), run),
+        stored::read_small_store(backend.as_ref(), run),
+        read_catalog,
     );
-    let mut activity =
-        Activity { began_at, window_ms: options.window.as_millis() as u64, since, ..Activity::default() };
+    let mut activity = Activity {
+        began_at,
+        window_ms: options.window.as_millis() as u64,
+        since,
+        catalog,
+        ..Activity::default()
+    };
     let (mut digests, mut saved) = (Vec::new(), Vec::new());
     for (member, log) in observed {
         if let Some(log) = log {
@@ -203,6 +232,10 @@ pub async fn observe_activity(
     activity.writes = run.keep(None, Topic::Writes, writes);
     if let Ok(at) = run.choose_member(backend.as_ref()) {
         writes::subtract_own_watch(&mut activity, &at.member.label());
+    }
+    let is_read = stored.as_ref().is_ok_and(|stored| stored.is_complete);
+    if !is_read && (options.deep || asks_who_holds_data(facts, &activity, options.symptom)) {
+        stored = stored::read_large_store(backend.as_ref(), &servers, &activity, run).await;
     }
     activity.stored = run.keep(None, Topic::Stored, stored);
     activity.unread = run.unread.take();
@@ -223,11 +256,17 @@ async fn observe_member<'a>(
             links::try_links(&server, member, run),
             logs::read_recent_log(&server, run)
         );
+        let traffic = looks
+            .as_ref()
+            .ok()
+            .and_then(|looks| run.keep(Some(member), Topic::Traffic, Traffic::measure(looks, run)));
+        let peer_traffic =
+            traffic.as_ref().and_then(|traffic| traffic.sum_up_peers(looks.as_ref().ok()?, member, run));
         let sockets = match &looks {
-            Ok(looks) => clients::count_sockets(&server, looks, member, run).await,
+            Ok(looks) => clients::count_sockets(&server, (looks, traffic.as_ref()), member, run).await,
             Err(why) => Err(why.clone()),
         };
-        Ok::<_, String>((server, looks, links, log, sockets))
+        Ok::<_, String>((server, looks, links, log, sockets, peer_traffic))
     };
     let settings = async { source.read_settings(run.ask(member)?, run.deadline()).await };
     let (usage, settings, listed, on_machine) = tokio::join!(
@@ -236,15 +275,25 @@ async fn observe_member<'a>(
         clients::list_twice(source, member, run),
         on_machine
     );
-    let (server, looks, links, log, sockets) = match on_machine {
-        Ok((server, looks, links, log, sockets)) => (Some(server), looks, links, log, sockets),
-        Err(why) => (None, Err(why.clone()), Err(why.clone()), Err(why.clone()), Err(why)),
+    let (server, looks, links, log, sockets, peer_traffic) = match on_machine {
+        Ok((server, looks, links, log, sockets, traffic)) => {
+            (Some(server), looks, links, log, sockets, traffic)
+        }
+        Err(why) => (None, Err(why.clone()), Err(why.clone()), Err(why.clone()), Err(why), None),
     };
     let at = Some(member);
     let usage = run.keep(at, Topic::Requests, usage);
     let settings: FurtherSettings = run.keep(at, Topic::Settings, settings).unwrap_or_default();
     let process =
         run.keep(at, Topic::Process, looks.and_then(|looks| looks.describe_use())).unwrap_or_default();
+    if process.cpu_cores.is_some() && process.collections.is_none() && run.facts.native.zookeeper().is_some()
+    {
+        run.keep::<()>(
+            at,
+            Topic::Collections,
+            Err("its JVM has no readable file in /tmp/hsperfdata_USER".to_owned()),
+        );
+    }
     let log = run.keep(at, Topic::Log, log);
     let clients = clients::join_sources(sockets, listed, &settings, member);
     let activity = MemberActivity {
@@ -253,6 +302,7 @@ async fn observe_member<'a>(
         usage,
         clients: run.keep(at, Topic::Clients, clients),
         links: run.keep(at, Topic::Links, links).unwrap_or_default(),
+        peer_traffic,
         settings: settings.values,
         log_command: log.as_ref().map(|log| log.command.clone()),
     };
@@ -286,14 +336,4 @@ async fn sample_usage<'a>(
         run.keep::<()>(Some(member), topic, Err(why.to_owned()));
     }
     Usage::from_readings(&readings).ok_or(why)
-}
-
-/// After the window, so that its requests are not counted as those of clients.
-async fn measure_keys(backend: &dyn Backend, run: &Measurement<'_>) -> Result<StoredKeys, String> {
-    /// For the last readings.
-    const HEAD_START: Duration = Duration::from_millis(100);
-    let at = run.choose_member(backend)?;
-    tokio::time::sleep(run.window.remaining() + HEAD_START).await;
-    let limit = if run.options.deep { DEEP_SCAN } else { QUICK_SCAN.max(run.timeout / 3) };
-    backend.usage().measure_keys(at, run.options.deep, Deadline::after(limit)).await
 }

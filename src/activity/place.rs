@@ -45,7 +45,7 @@ pub(super) async fn find_server(
     hosts: &Hosts,
     run: &Measurement<'_>,
 ) -> Result<Server, String> {
-    let deadline = Deadline::after(run.window.remaining().max(run.timeout));
+    let deadline = Deadline::after(run.search_time);
     let search = async {
         match &target.containers {
             Some(containers) => find_in_container(&containers.platform, member, run, deadline).await,

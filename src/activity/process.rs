@@ -26,7 +26,7 @@ while IFS=: read -r _ kinds group; do
     esac
     group=${group%/}
     while :; do
-        for file in memory.max memory.limit_in_bytes cpu.max cpu.cfs_quota_us cpu.cfs_period_us cpu.stat; do
+        for file in memory.max memory.high memory.limit_in_bytes cpu.max cpu.cfs_quota_us cpu.cfs_period_us cpu.stat; do
             [ ! -r "$root$group/$file" ] || set -- "$@" "$root$group/$file"
         done
         case $group in */*) group=${group%/*} ;; *) break ;; esac
@@ -39,7 +39,14 @@ printf '\n==> du <==\n'
 for dir in "$listed" "$also_listed"; do
     [ -z "$dir" ] || (cd "$dir" && find . -type f -exec du -k {} + | head -n 50000) 2>/dev/null
 done
-printf '\n==> fd <==\n'; ls -lnq fd 2>/dev/null
+printf '\n==> schedstat <==\n'; grep -s '' task/*/schedstat /dev/null
+printf '\n==> jvm <==\n'
+inner=$(sed -n 's/^NSpid:.*[[:space:]]//p' status) user=$(sed -n 's/^Uid:[[:space:]]*\([0-9]*\).*/\1/p' status)
+find root/tmp/hsperfdata_*/"${inner:-$pid}" -maxdepth 0 -type f -user "$user" -size -1024k -exec od -An -v -tx1 {} \; 2>/dev/null
+printf '\n==> ss <==\n'
+[ "$(readlink ns/net)" != "$(readlink /proc/self/ns/net)" ] || PATH=$PATH:/usr/sbin:/sbin ss -tin state established 2>/dev/null | head -n 100000
+# The ls of BusyBox has no -q. The name of a file can have a line that looks like a heading.
+printf '\n==> fd <==\n'; ls -ln fd 2>/dev/null | grep '^l'
 exit 0
 "#;
 /// The kernel counts CPU time in ticks of 10 ms.
