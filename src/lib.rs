@@ -6,7 +6,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 pub use quorate_backups::{repository, snapshot};
-pub use quorate_checks::{baseline, causes, checks, finding, guards, logs, runbook};
+pub use quorate_checks::{baseline, causes, checks, explain, finding, guards, logs, runbook};
 pub use quorate_files::{files, format, input, offline, os, private, trust};
 pub use quorate_model::{
     address, advice, consent, facts, failure, membership, policy, profile, quorum, quote, start, stored,

@@ -1,6 +1,7 @@
 //! The document every renderer reads. Its structs are the JSON contract (`quorate.check/v1`): changing a key here is
 //! changing the contract; internal types may change freely.
 
+mod diagnosis;
 mod findings;
 pub mod fsync_history;
 pub mod keys;
@@ -16,20 +17,19 @@ pub mod waivers;
 mod words;
 
 use crate::advice::{Advice, SuggestedStep};
-use crate::checks::{self, ClusterVerdict};
+use crate::checks::ClusterVerdict;
 use crate::config::Config;
 use crate::config::values::FailOn;
-use crate::facts::activity::Activity;
 use crate::facts::{Facts, Member, Observed, TroubleKind};
 use crate::finding::{Basis, Finding, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
+pub use diagnosis::DiagnosisReport;
 use findings::{finding_report, serialize_evidence};
 use jiff::Timestamp;
 use members::member_reports;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 pub use verdicts::{Standing, Verdicts};
 use words::Word;
 
@@ -159,16 +159,6 @@ pub struct RestartAnswer {
     pub member: String,
     /// `None` if that is unknown.
     pub is_safe: Option<bool>,
-}
-
-/// What `diagnose` adds to a cluster.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-pub struct DiagnosisReport {
-    /// The checks whose findings are likely causes, the likeliest first.
-    pub causes: Vec<String>,
-    /// What was measured.
-    #[serde(flatten)]
-    pub activity: Activity,
 }
 
 /// A line of a file.
@@ -414,11 +404,7 @@ impl ClusterReport {
             members: member_reports(facts),
             unreachable: unreachable_reports(facts),
             findings: reports,
-            diagnosis: common
-                .activity
-                .as_deref()
-                .cloned()
-                .map(|activity| Box::new(DiagnosisReport { causes: list_causes(findings), activity })),
+            diagnosis: None,
             worst: ClusterVerdict::Unknown,
             outcome: ClusterVerdict::Unknown,
             restart: None,
@@ -426,17 +412,6 @@ impl ClusterReport {
         };
         report.judge(fail_on)
     }
-}
-
-fn list_causes(findings: &[Finding]) -> Vec<String> {
-    let failed = findings.iter().filter(|finding| finding.status == Status::Fail);
-    let ranked: BTreeSet<_> = failed
-        .filter_map(|finding| {
-            Some((checks::rank_cause(finding.check.slug, finding.severity?)?, finding.check.slug))
-        })
-        .collect();
-    let slugs: Vec<&str> = ranked.into_iter().map(|(_, slug)| slug).collect();
-    slugs.iter().filter(|slug| checks::has_effect(slug, &slugs)).map(|slug| (*slug).to_owned()).collect()
 }
 
 fn quorum_report(facts: &Facts) -> QuorumReport {

@@ -25,7 +25,9 @@ use crate::finding::Finding;
 use crate::nearest::closest_match;
 use crate::quote;
 use crate::report::waivers::note_expired_waivers;
-use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster, RestartAnswer, ShardReport};
+use crate::report::{
+    CheckReport, ClusterReport, ConfigLocation, DiagnosisReport, JudgedCluster, RestartAnswer, ShardReport,
+};
 use crate::snapshot::OpenedBackup;
 use crate::survey::{self, Survey};
 use crate::target::Target;
@@ -229,6 +231,9 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
             warn_about_unread_start(&facts, context);
         }
         survey::add_configured_keys(&config, &mut facts);
+        if let Some(activity) = &mut facts.common.activity {
+            activity.upkeep = crate::activity::list_upkeep(target, activity.since, context.state_dir());
+        }
         let of_others = facts.common.runs.len();
         survey::add_own_runs(target, &mut facts, context.state_dir());
         if facts.common.runs.len() > of_others {
@@ -322,6 +327,8 @@ struct CheckRun<'a> {
     shows_only_findings: bool,
     to_save: BTreeMap<usize, Facts>,
     logs: BTreeMap<usize, Vec<SavedLog>>,
+    /// Of `diagnose`.
+    symptom: Option<crate::explain::Symptom>,
     is_replay: bool,
     began: jiff::Timestamp,
     /// When the first facts were taken.
@@ -342,6 +349,7 @@ impl<'a> CheckRun<'a> {
             shows_only_findings: false,
             to_save,
             logs: BTreeMap::new(),
+            symptom: None,
             is_replay: false,
             began: context.now(),
             taken_at: None,
@@ -383,6 +391,11 @@ impl<'a> CheckRun<'a> {
         match target {
             Some(target) => complete_remedies(&mut report, &judged.facts, target, self.context),
             None => list_next_steps(&mut report, None, self.context),
+        }
+        report.diagnosis =
+            DiagnosisReport::new(&judged.facts, &report.findings, policy, self.symptom).map(Box::new);
+        if let Some((diagnosis, target)) = report.diagnosis.as_mut().zip(target) {
+            diagnosis.answer.advice_mut().for_each(|advice| self.context.complete_advice(advice, target));
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,

@@ -1,7 +1,10 @@
 //! What happened by the logs of a cluster, for people.
 
 use super::{Page, escape};
-use crate::logs::{Election, EventKind, History, Level, MessageGroup, TimelineEvent, abridge_message};
+use crate::facts::activity::Upkeep;
+use crate::logs::{
+    Election, EventKind, History, Level, MessageGroup, SignKind, TimelineEvent, abridge_message,
+};
 use crate::value::{format_count, format_millis};
 use anstyle::AnsiColor;
 use jiff::Timestamp;
@@ -53,10 +56,10 @@ pub(super) fn describe_span(history: &History) -> String {
 }
 
 /// `shown` has the lines that are already on the page.
-pub(super) fn write_history(history: &History, shown: &[&str], page: &mut Page) {
+pub(super) fn write_history(history: &History, upkeep: &[Upkeep], shown: &[&str], page: &mut Page) {
     write_summary(history, page);
     write_messages(history, shown, page);
-    write_timeline(history, page);
+    write_timeline(history, upkeep, page);
 }
 
 fn write_summary(history: &History, page: &mut Page) {
@@ -149,26 +152,49 @@ fn describe_group(group: &MessageGroup, history: &History, is_verbose: bool) -> 
     parts.join(", ")
 }
 
-fn write_timeline(history: &History, page: &mut Page) {
+/// In the order of time. Not yet escaped.
+pub(super) fn list_timeline(
+    history: &History,
+    upkeep: &[Upkeep],
+    with_details: bool,
+) -> Vec<(Timestamp, String)> {
+    /// A shorter compaction holds nothing up.
+    const LONG_MS: f64 = 100.0;
     let clock = Clock::new(history);
     // What a healthy cluster does all day, and what follows from the other rows, would push those off the screen.
     let is_detail = |event: &TimelineEvent| {
         event.kind == EventKind::Snapshot
             || event.kind == EventKind::PeerLost && event.count == 1 && history.members.len() > 1
     };
-    let events = history.events.iter().filter(|event| page.style.verbose || !is_detail(event));
+    let events = history.events.iter().filter(|event| with_details || !is_detail(event));
     let mut rows: Vec<_> = events.map(|event| (event.time, describe_event(event, clock))).collect();
     rows.extend(history.elections.iter().map(|election| (election.time, describe_election(election))));
+    rows.extend(history.signs.iter().filter_map(|sign| {
+        let work = match sign.kind {
+            SignKind::Defragmentation => "defragmented its database",
+            SignKind::Compaction if with_details && sign.worst_ms >= LONG_MS => "compacted its history",
+            _ => return None,
+        };
+        Some((sign.first, format!("{} {work} for {}", sign.member, format_millis(sign.total_ms.round()))))
+    }));
+    rows.extend(upkeep.iter().map(|run| {
+        (run.began_at, format!("quorate began a {} (until {})", run.purpose, clock.format(run.ended_at)))
+    }));
+    rows.sort_by_key(|(time, _)| *time);
+    rows
+}
+
+fn write_timeline(history: &History, upkeep: &[Upkeep], page: &mut Page) {
+    let rows = list_timeline(history, upkeep, page.style.verbose);
     if rows.is_empty() {
         return;
     }
-    rows.sort_by_key(|(time, _)| *time);
     page.heading("Timeline");
-    let visible = page.visible_rows(rows.len(), TIMELINE_ROWS);
+    let (clock, visible) = (Clock::new(history), page.visible_rows(rows.len(), TIMELINE_ROWS));
     for (time, text) in &rows[rows.len() - visible..] {
         page.item(&format!("{}  ", clock.format(*time)), &escape(text));
     }
-    page.more_rows(history.events.len() + history.elections.len() - visible, "events");
+    page.more_rows(list_timeline(history, upkeep, true).len() - visible, "events");
 }
 
 pub(super) fn describe_election(election: &Election) -> String {
@@ -201,6 +227,8 @@ pub(super) fn describe_event(event: &TimelineEvent, clock: Clock) -> String {
         | EventKind::Candidate
         | EventKind::Handover
         | EventKind::Rollover
+        | EventKind::LeaseCheck
+        | EventKind::Overslept
         | EventKind::Deposed => "took part in an election".to_owned(),
     };
     match event.count {

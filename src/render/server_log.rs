@@ -1,5 +1,6 @@
 //! What a server's text log shows, for people.
 
+use super::diagnosis::answer::{Detail, Present, write_answer};
 use super::log_history::{describe_span, write_history};
 use super::{Page, escape};
 use crate::report::server_log::ServerLogReport;
@@ -58,7 +59,12 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
         };
         page.hanging("UNKNOWN", AnsiColor::Magenta, text);
     }
+    // A server that does not start has its cause above.
+    if report.causes.is_empty() && !report.answer.harms.is_empty() {
+        writeln!(page);
+        write_answer(&report.answer, Detail::choose(page.style), Present::EndOfLogs, page);
+    }
     let shown = report.causes.iter().map(|cause| cause.line.as_str());
     let shown: Vec<_> = shown.chain(report.last_errors.iter().map(|error| error.line.as_str())).collect();
-    write_history(history, &shown, page);
+    write_history(history, &[], &shown, page);
 }

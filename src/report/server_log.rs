@@ -1,6 +1,7 @@
 //! The document of `quorate inspect LOGFILE`.
 
 use crate::causes::{self, Effect, LastStep, LoggedServer, Placeholders};
+use crate::explain::{Answer, explain_logs};
 use crate::facts::{BackendKind, LoggedCause};
 use crate::logs::History;
 use schemars::JsonSchema;
@@ -29,6 +30,9 @@ pub struct ServerLogReport {
     pub last_errors: Vec<ErrorLine>,
     /// What happened, in all runs.
     pub history: History,
+    /// The harm in that history, and why. What lasts until the end of the logs has no end.
+    #[serde(flatten)]
+    pub answer: Answer,
 }
 
 /// The files of a report.
@@ -95,12 +99,13 @@ impl ServerLogReport {
         } else {
             "unknown"
         };
-        let backend = servers.iter().find_map(|server| server.backend).map(BackendKind::name);
+        let backend = servers.iter().find_map(|server| server.backend);
         ServerLogReport {
+            answer: backend.map(|backend| explain_logs(backend, &history)).unwrap_or_default(),
             schema: "quorate.inspect-server-log/v1",
             path: files.paths.first().cloned().unwrap_or_default(),
             paths: files.paths,
-            backend,
+            backend: backend.map(BackendKind::name),
             truncated: files.is_truncated,
             incomplete,
             history,

@@ -8,11 +8,12 @@ use crate::cli::backup_source::IdentityArgs;
 use crate::cli::files::{check_destination, replace_private_file, write_failure};
 use crate::cli::{Context, TargetArgs};
 use crate::config::values::{DEFAULT_TIMEOUT, duration};
+use crate::explain::Symptom;
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::target::Target;
 use crate::trust;
-use clap::Args;
+use clap::{Args, ValueEnum};
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -23,10 +24,11 @@ const WINDOWS: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Dur
 /// Find why a cluster is slow, grows, or keeps electing
 ///
 /// Runs the checks, measures who uses the cluster for --window, and reads the logs and the processes of the members whose
-/// machines or containers it can reach. It only reads, and shows no value of a key.
+/// machines or containers it can reach. It names the harm, its cause, and what to do. It only reads, and shows no value of a key.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate diagnose prod-etcd\n  \
+    quorate diagnose prod-etcd --symptom slow\n  \
     quorate diagnose k8s://kafka/zookeeper --since 6h -v\n  \
     quorate diagnose consul://10.0.0.1:8500 --deep --window 30s\n  \
     quorate diagnose prod-etcd --save incident.tar.gz\n  \
@@ -38,6 +40,9 @@ pub(in crate::cli) struct DiagnoseArgs {
     target: TargetArgs,
     #[command(flatten)]
     outputs: OutputArgs,
+    /// What you see, even if it is below quorate's limits
+    #[arg(long, value_enum, value_name = "SYMPTOM")]
+    symptom: Option<NamedSymptom>,
     /// How far back to read the logs
     #[arg(long, value_parser = duration, value_name = "DURATION", default_value = "1h")]
     since: Duration,
@@ -59,6 +64,35 @@ pub(in crate::cli) struct DiagnoseArgs {
     from: Option<PathBuf>,
     #[command(flatten)]
     gate: GateArgs,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum NamedSymptom {
+    /// Requests take too long
+    Slow,
+    /// Requests or connections fail
+    Errors,
+    /// Clients lose their sessions
+    Sessions,
+    /// The leader changes
+    Elections,
+    /// The data or its files grow
+    Growth,
+    /// A server uses too much memory
+    Memory,
+}
+
+impl From<NamedSymptom> for Symptom {
+    fn from(named: NamedSymptom) -> Symptom {
+        match named {
+            NamedSymptom::Slow => Symptom::Slow,
+            NamedSymptom::Errors => Symptom::Errors,
+            NamedSymptom::Sessions => Symptom::Sessions,
+            NamedSymptom::Elections => Symptom::Elections,
+            NamedSymptom::Growth => Symptom::Growth,
+            NamedSymptom::Memory => Symptom::Memory,
+        }
+    }
 }
 
 fn parse_window(text: &str) -> Result<Duration, String> {
@@ -89,7 +123,8 @@ fn diagnose(args: &DiagnoseArgs, context: &Context) -> Result<u8, Failure> {
     };
     gate::check_options(&check)?;
     let outputs = Outputs::parse(&check.outputs, context.options.verbose)?;
-    let mut run = CheckRun { keeps_facts: args.save.is_some(), ..CheckRun::new(&check, context) };
+    let symptom = args.symptom.map(Symptom::from);
+    let mut run = CheckRun { keeps_facts: args.save.is_some(), symptom, ..CheckRun::new(&check, context) };
     if let Some(path) = &args.from {
         run.replay(open_archive(path)?)?;
         return run.finish(&outputs, Ok(()));
@@ -102,6 +137,7 @@ fn diagnose(args: &DiagnoseArgs, context: &Context) -> Result<u8, Failure> {
         since: args.since,
         window: args.window,
         deep: args.deep,
+        symptom,
         keeps_logs: args.save.is_some(),
     };
     check_clusters(&mut run, Some(options))?;

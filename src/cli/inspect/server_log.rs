@@ -4,7 +4,9 @@ use crate::causes::{LoggedServer, is_nomad_log, read_any_log};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::{Failure, FailureKind};
 use crate::log_files::{LogText, strip_rotation};
-use crate::logs::{BuiltInError, LabelledDigest, LineSplitter, LogDigest, LogReader, build_history};
+use crate::logs::{
+    BuiltInError, LabelledDigest, LineSplitter, LogDigest, LogReader, build_history, reverse_if_newest_first,
+};
 use crate::offline::{self, Unrecognised};
 use crate::render::{self, escape};
 use crate::report::server_log::{LogFiles, ServerLogReport};
@@ -189,7 +191,7 @@ fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<Re
             }
         }
     })?;
-    let digests = reader.finish().map_err(fail)?;
+    let mut digests = reader.finish().map_err(fail)?;
     if let Err(error) = &ending {
         warn(&format!("{} was read only in part: {error}", path.display()), context);
     }
@@ -209,6 +211,10 @@ fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<Re
             path.display()
         )));
     }
-    let servers = read_any_log(&tail[start..]).map_err(fail)?;
+    let reversed = reverse_if_newest_first(tail).map_err(fail)?.filter(|_| !is_truncated);
+    if let Some(text) = &reversed {
+        digests = reader.read(text).and_then(|()| reader.finish()).map_err(fail)?;
+    }
+    let servers = read_any_log(reversed.as_deref().unwrap_or(&tail[start..])).map_err(fail)?;
     Ok(ReadLog { digests, servers, is_truncated, is_incomplete: ending.is_err() || reader.has_left_out })
 }

@@ -1,23 +1,23 @@
-//! A diagnosis for people: the likely causes, what stands out, and what could not be read. `--verbose` adds the tables.
+//! A diagnosis for people: the harm, its cause, and what could not be read, on one screen. `--verbose` adds all figures.
 
+pub(super) mod answer;
 pub(super) mod overview;
 pub(super) mod tables;
 
-use super::layout::{paint_bold, write_headline, write_unreachable};
+use super::layout::{write_headline, write_unreachable};
 use super::text::{escape, shorten};
-use super::{Page, finding_state, log_history, table};
+use super::{Page, Style, log_history, table};
 use crate::checks::find_check;
 use crate::facts::activity::{Activity, Topic};
 use crate::finding::{Family, Severity, Status};
 use crate::report::{CheckReport, ClusterReport, DiagnosisReport, FindingReport};
-use crate::value::{format_count, format_millis};
+use crate::value::format_millis;
+use answer::{Detail, Present, list_risks, write_answer, write_block};
 use std::collections::BTreeMap;
 
-/// Without `--verbose`: causes with their fix, sentences of one cause, and notes.
-const CAUSES_IN_FULL: usize = 3;
-const SENTENCES: usize = 2;
-const NOTES: usize = 3;
-const INDENT: &str = "   ";
+/// Without the row of the next prompt.
+const SCREEN_ROWS: usize = 23;
+const SCREEN_COLUMNS: usize = 80;
 
 pub(super) fn write_diagnosis(
     report: &CheckReport,
@@ -25,7 +25,31 @@ pub(super) fn write_diagnosis(
     diagnosis: &DiagnosisReport,
     page: &mut Page,
 ) {
-    let activity = &diagnosis.activity;
+    // Piped, it has the same content as on a small terminal.
+    let style = Style { width: page.style.width.or(Some(SCREEN_COLUMNS)), ..page.style };
+    let fits = |detail: &Detail| {
+        let mut trial = Page::new(style);
+        write_screen(report, cluster, diagnosis, *detail, &mut trial);
+        trial.count_rows() <= SCREEN_ROWS
+    };
+    let detail = match page.style.verbose {
+        true => Detail::All,
+        false => {
+            [Detail::Roomy, Detail::Usual, Detail::Short].into_iter().find(fits).unwrap_or(Detail::Least)
+        }
+    };
+    write_screen(report, cluster, diagnosis, detail, page);
+}
+
+fn write_screen(
+    report: &CheckReport,
+    cluster: &ClusterReport,
+    diagnosis: &DiagnosisReport,
+    detail: Detail,
+    page: &mut Page,
+) {
+    let DiagnosisReport { activity, answer, .. } = diagnosis;
+    let present = Present::Now(activity.began_at);
     let replay = if report.replayed { "replay of " } else { "" };
     write_headline(
         &cluster.name,
@@ -33,18 +57,31 @@ pub(super) fn write_diagnosis(
         &cluster.quorum,
         page,
     );
-    write_unreachable(&cluster.unreachable, &[], page);
-    write_causes(cluster, diagnosis, page);
-    write_overview(cluster, activity, page);
-    let unread = list_unread(activity);
-    if !unread.is_empty() {
-        page.heading("Not read");
-        unread.iter().for_each(|line| page.item("  ", &escape(line)));
+    // A cause says more than the addresses that did not answer.
+    if detail == Detail::All || answer.explanations.is_empty() && detail > Detail::Least {
+        write_unreachable(&cluster.unreachable, &[], page);
     }
-    if page.style.verbose {
+    writeln!(page);
+    if answer.harms.is_empty() {
+        page.paragraph(&explain_no_harm(cluster, activity));
+    }
+    write_answer(answer, detail, present, page);
+    let is_explained = !answer.explanations.is_empty() && !answer.is_worst_unexplained();
+    for risk in list_risks(answer, present).iter().take(if is_explained && detail < Detail::All {
+        0
+    } else {
+        detail.limit(2)
+    }) {
+        write_block(risk, (detail.limit(1), detail.limit(1)), detail, page);
+    }
+    if detail == Detail::All || !is_explained && detail > Detail::Least {
+        write_overview(cluster, diagnosis, detail, page);
+    }
+    write_unread(activity, detail, page);
+    if detail == Detail::All {
         write_details(cluster, activity, page);
     }
-    write_last_line(cluster, diagnosis, page);
+    write_last_line(cluster, diagnosis, detail, page);
 }
 
 pub(super) fn describe_times(activity: &Activity) -> String {
@@ -57,21 +94,28 @@ pub(super) fn describe_times(activity: &Activity) -> String {
     )
 }
 
-/// The findings of one cause.
-pub(super) fn list_cause<'a>(cluster: &'a ClusterReport, slug: &str) -> Vec<&'a FindingReport> {
-    let is_part = |finding: &&FindingReport| {
-        finding.check == slug && finding.status == Status::Fail && finding.severity >= Some(Severity::Warning)
-    };
-    cluster.findings.iter().filter(is_part).collect()
-}
-
-/// What the checks of a diagnosis have found, and do not take for a cause.
-pub(super) fn list_notes(cluster: &ClusterReport) -> Vec<&FindingReport> {
+/// What the checks of a diagnosis have found, and no explanation has absorbed; the worst first.
+pub(super) fn list_notes<'a>(
+    cluster: &'a ClusterReport,
+    diagnosis: &DiagnosisReport,
+) -> Vec<&'a FindingReport> {
     let is_note = |finding: &&FindingReport| {
-        (finding.status, finding.severity) == (Status::Fail, Some(Severity::Info))
+        finding.status == Status::Fail
+            && !is_absorbed(finding, diagnosis)
             && find_check(finding.check).is_some_and(|check| check.family == Family::Activity)
     };
-    cluster.findings.iter().filter(is_note).collect()
+    let mut notes: Vec<_> = cluster.findings.iter().filter(is_note).collect();
+    notes.sort_by_key(|note| std::cmp::Reverse(note.severity));
+    notes
+}
+
+fn is_absorbed(finding: &FindingReport, diagnosis: &DiagnosisReport) -> bool {
+    diagnosis
+        .answer
+        .explanations
+        .iter()
+        .flat_map(|explanation| &explanation.absorbs)
+        .any(|check| check == finding.check)
 }
 
 /// Members with the same sentence share it. Not yet escaped.
@@ -87,60 +131,66 @@ pub(super) fn list_sentences(findings: &[&FindingReport]) -> Vec<String> {
     findings.chunk_by(|one, other| one.summary == other.summary).map(join).collect()
 }
 
-pub(super) fn explain_no_cause(activity: &Activity) -> &'static str {
-    match activity.unread.iter().any(|unread| unread.topic != Topic::Stored) || activity.members.is_empty() {
-        true => "None found in what could be read.",
-        false => "None found.",
+pub(super) fn explain_no_harm(cluster: &ClusterReport, activity: &Activity) -> String {
+    if cluster.members.iter().all(|member| !member.reachable) {
+        return "No member answers, so nothing could be measured.".to_owned();
     }
+    let is_blind = activity
+        .unread
+        .iter()
+        .any(|unread| matches!(unread.topic, Topic::Requests | Topic::Log | Topic::Process));
+    let scope = if is_blind { " in what could be read" } else { "" };
+    format!(
+        "No harm found{scope}. If clients have trouble, name it: --symptom slow, errors, sessions, elections, growth or memory."
+    )
 }
 
-fn write_causes(cluster: &ClusterReport, diagnosis: &DiagnosisReport, page: &mut Page) {
-    page.heading("Likely causes");
-    if diagnosis.causes.is_empty() {
-        page.item("  ", explain_no_cause(&diagnosis.activity));
-    }
-    let mut said = Vec::new();
-    for (at, slug) in diagnosis.causes.iter().enumerate() {
-        let findings = list_cause(cluster, slug);
-        let (Some(first), sentences) = (findings.first(), list_sentences(&findings)) else { continue };
-        let number = format!("{:<3}", format!("{}.", at + 1));
-        if at >= CAUSES_IN_FULL && !page.style.verbose {
-            let width = page.style.width.map(|width| width.saturating_sub(number.len()));
-            page.item(&number, &shorten(&escape(&format!("{slug}: {}", sentences[0])), width, 2));
-            continue;
-        }
-        let name = paint_bold(&escape(slug), page.style);
-        writeln!(page, "{number}{name} ({})", finding_state(first));
-        let visible = page.visible_rows(sentences.len(), SENTENCES);
-        sentences[..visible].iter().for_each(|sentence| page.item(INDENT, &escape(sentence)));
-        if visible < sentences.len() {
-            page.item(INDENT, &format!("and {} more", sentences.len() - visible));
-        }
-        for remedy in findings.iter().take(visible).filter_map(|finding| finding.remedy.as_deref()) {
-            if !said.contains(&remedy) {
-                said.push(remedy);
-                page.item(INDENT, &format!("fix: {}", escape(remedy)));
-            }
-        }
-    }
-}
-
-fn write_overview(cluster: &ClusterReport, activity: &Activity, page: &mut Page) {
-    let notes = list_sentences(&list_notes(cluster));
-    let visible = page.visible_rows(notes.len(), NOTES);
-    let lines = overview::list_lines(cluster, activity);
-    if !lines.is_empty() || !notes.is_empty() {
+/// Figures that no explanation judges can show a fault that quorate does not know. On one screen, each gets one row or two.
+fn write_overview(cluster: &ClusterReport, diagnosis: &DiagnosisReport, detail: Detail, page: &mut Page) {
+    /// Of the name of a fact.
+    const INDENT: usize = 14;
+    let notes = list_sentences(&list_notes(cluster, diagnosis))
+        .into_iter()
+        .take(detail.limit(2))
+        .map(|note| ("note", note));
+    let mut lines: Vec<_> = notes.chain(overview::list_lines(cluster, &diagnosis.activity)).collect();
+    lines.sort_by_key(|(name, _)| detail < Detail::All && !matches!(*name, "note" | "log"));
+    lines.truncate(detail.limit(if detail == Detail::Roomy { 8 } else { 5 }));
+    if !lines.is_empty() {
         page.heading("What stands out");
     }
-    notes[..visible].iter().for_each(|note| page.fact("note", note));
-    page.more_rows(notes.len() - visible, "notes");
-    lines.iter().for_each(|(name, text)| page.fact(name, text));
+    let width = page.style.width.unwrap_or(SCREEN_COLUMNS).saturating_sub(INDENT);
+    for (name, text) in lines {
+        let rows = if matches!(name, "log" | "often") || detail < Detail::Roomy { 1 } else { 2 };
+        let text =
+            if detail == Detail::All { escape(&text) } else { shorten(&escape(&text), Some(width), rows) };
+        page.item(&format!("  {name:<11} "), &text);
+    }
+}
+
+fn write_unread(activity: &Activity, detail: Detail, page: &mut Page) {
+    if detail == Detail::All {
+        let unread = list_unread(activity, |_| true);
+        if !unread.is_empty() {
+            page.heading("Not read");
+        }
+        return unread.iter().for_each(|line| page.item("  ", &escape(line)));
+    }
+    // An explanation that needs the data by prefix says so itself.
+    let unread = list_unread(activity, |topic| topic != Topic::Stored).join("; ");
+    if !unread.is_empty() {
+        let width = page.style.width.map(|width| width.saturating_sub("Not read: ".len()));
+        page.item(
+            "Not read: ",
+            &shorten(&escape(&unread), width, detail.limit(if detail == Detail::Roomy { 4 } else { 2 })),
+        );
+    }
 }
 
 /// One sentence for each reason. Not yet escaped.
-pub(super) fn list_unread(activity: &Activity) -> Vec<String> {
+pub(super) fn list_unread(activity: &Activity, is_wanted: fn(Topic) -> bool) -> Vec<String> {
     let mut by_reason = BTreeMap::<&str, (Vec<&str>, Vec<&str>)>::new();
-    for unread in &activity.unread {
+    for unread in activity.unread.iter().filter(|unread| is_wanted(unread.topic)) {
         let (topics, members) = by_reason.entry(&unread.why).or_default();
         topics.extend(Some(unread.topic.label()).filter(|topic| !topics.contains(topic)));
         members.extend(unread.member.as_deref().filter(|member| !members.contains(member)));
@@ -149,7 +199,9 @@ pub(super) fn list_unread(activity: &Activity) -> Vec<String> {
         let members = if members.is_empty() { String::new() } else { format!(" of {}", members.join(", ")) };
         format!("{}{members}: {why}", topics.join(", "))
     };
-    by_reason.into_iter().map(describe).collect()
+    let mut reasons = Vec::from_iter(by_reason);
+    reasons.sort_by_key(|(_, (topics, _))| std::cmp::Reverse(topics.len()));
+    reasons.into_iter().map(describe).collect()
 }
 
 fn write_details(cluster: &ClusterReport, activity: &Activity, page: &mut Page) {
@@ -162,37 +214,38 @@ fn write_details(cluster: &ClusterReport, activity: &Activity, page: &mut Page) 
     }
     if let Some(history) = &activity.history {
         writeln!(page);
-        log_history::write_history(history, &[], page);
+        log_history::write_history(history, &activity.upkeep, &[], page);
     }
 }
 
 /// The exit code is that of a check, so the findings that are no cause are named too.
-fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, page: &mut Page) {
+fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, detail: Detail, page: &mut Page) {
     let is_other = |finding: &&FindingReport| {
         finding.status == Status::Fail
             && finding.severity >= Some(Severity::Warning)
-            && !diagnosis.causes.iter().any(|slug| slug == finding.check)
+            && !is_absorbed(finding, diagnosis)
     };
-    let others: Vec<&FindingReport> = cluster.sort_findings().into_iter().filter(is_other).collect();
-    let mut names: Vec<&str> = others.iter().map(|finding| finding.check).collect();
+    let mut names: Vec<&str> =
+        cluster.sort_findings().into_iter().filter(is_other).map(|finding| finding.check).collect();
     names.dedup();
-    let mut text = match diagnosis.causes.len() {
-        0 => "no likely cause".to_owned(),
-        causes => format_count(causes, "likely cause"),
-    };
+    let visible = names.len().min(detail.limit(2));
+    let mut parts = Vec::new();
     if !names.is_empty() {
-        let visible = page.visible_rows(names.len(), 2);
         let more = if visible < names.len() {
             format!(" and {} more", names.len() - visible)
         } else {
             String::new()
         };
-        text += &format!("; check also reports {}{more}", names[..visible].join(", "));
+        parts.push(format!("check also reports {}{more}", names[..visible].join(", ")));
     }
-    if !page.style.verbose {
-        text += " (-v shows tables and timeline)";
+    parts.extend((detail < Detail::All).then(|| "-v shows all".to_owned()));
+    if detail > Detail::Least {
+        writeln!(page);
     }
-    writeln!(page);
     page.paragraph(&cluster.describe_verdicts());
-    page.hanging(&cluster.verdict.to_uppercase(), super::layout::choose_color(cluster.worst), &text);
+    page.hanging(
+        &cluster.verdict.to_uppercase(),
+        super::layout::choose_color(cluster.worst),
+        &parts.join("; "),
+    );
 }

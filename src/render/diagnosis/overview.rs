@@ -133,7 +133,7 @@ fn describe_data(activity: &Activity) -> Option<String> {
 
 /// Shares of a part of the data would be false.
 fn name_stored(stored: &StoredKeys, keys: Option<u64>) -> String {
-    match (stored.is_complete, stored.keys.find_top(|totals| totals.count)) {
+    match (stored.covers_all(), stored.keys.find_top(|totals| totals.count)) {
         // Those in parentheses are not of the key-value store.
         (true, Some((top, _))) if top.prefix.starts_with('(') => name_prefixes(&stored.keys, "records"),
         (true, _) => name_prefixes(&stored.keys, "keys"),
@@ -241,7 +241,7 @@ fn list_messages(
             .unwrap_or_default();
         let count = if group.count == 1 { "once".to_owned() } else { format!("{} times", group.count) };
         let is_quoted = cluster.findings.iter().any(|finding| finding.summary.ends_with(&message));
-        (!is_quoted).then(|| (name, format!("{count} on {members}{last}: {message}")))
+        (!is_quoted).then(|| (name, format!("{message} ({count} on {members}{last})")))
     });
     described.collect()
 }

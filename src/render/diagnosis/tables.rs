@@ -34,7 +34,9 @@ impl Table {
 pub(in crate::render) fn list_tables(activity: &Activity) -> Vec<Table> {
     let tables = [
         list_load,
+        list_stages,
         list_processes,
+        list_waits,
         list_files,
         list_requests,
         list_writes,
@@ -73,6 +75,47 @@ fn list_load(activity: &Activity) -> Table {
     };
     let header = ["MEMBER", "REQUESTS/S", "COMMITS/S", "FSYNC", "SENT/S", "WATCHES", "SESSIONS", "QUEUED"];
     Table::new("Load", header, activity.list_usages().map(describe))
+}
+
+fn list_stages(activity: &Activity) -> Table {
+    let mut stages: Vec<_> = activity
+        .list_usages()
+        .flat_map(|(member, usage)| usage.stages.iter().map(move |time| (member, time)))
+        .collect();
+    stages.sort_by_key(|(_, time)| time.stage);
+    let rows = stages.into_iter().map(|(member, time)| {
+        let peer = time.peer.as_ref().map(|peer| format!(" to {peer}")).unwrap_or_default();
+        [
+            Some(format!("{}{peer}", time.stage.label())),
+            Some(member.name.clone()),
+            Some(format_rate(time.per_second)),
+            Some(format_millis(time.mean_ms)),
+            time.usual_ms.map(format_millis),
+        ]
+    });
+    Table::new("Stages of requests", ["STAGE", "MEMBER", "PER SECOND", "MEAN", "SINCE START"], rows)
+}
+
+fn list_waits(activity: &Activity) -> Table {
+    let describe = |member: &MemberActivity| {
+        let (process, traffic) = (&member.process, member.peer_traffic);
+        [
+            Some(member.name.clone()),
+            process
+                .cpu_wait
+                .map(|wait| format!("{:.0}%, {} a turn", wait.percent, format_millis(wait.mean_ms))),
+            process.collections.map(|collections| {
+                format!("{:.0}%, {} full", collections.paused_percent, collections.full_count)
+            }),
+            traffic.map(|traffic| format_millis(traffic.round_trip_ms)),
+            traffic.map(|traffic| format!("{} of {}", traffic.resent_segments, traffic.segments)),
+        ]
+    };
+    Table::new(
+        "Waits",
+        ["MEMBER", "FOR A CPU", "FOR THE GC", "PEER ROUND TRIP", "PACKETS RESENT"],
+        activity.members.iter().map(describe),
+    )
 }
 
 pub(super) fn format_against<T>(
@@ -158,12 +201,12 @@ fn list_stored(activity: &Activity) -> Table {
             format_size(totals.largest_bytes as f64),
         ]
     });
-    let is_complete = activity.stored.as_ref().is_some_and(|stored| stored.is_complete);
-    Table::new(
-        if is_complete { "Live data" } else { "Live data, as far as it could be read" },
-        ["PREFIX", "KEYS", "BYTES", "LARGEST"],
-        rows,
-    )
+    let title = match activity.stored.as_ref().map(|stored| (stored.is_complete, stored.is_estimate)) {
+        Some((true, _)) => "Live data",
+        Some((_, true)) => "Live data, estimated",
+        _ => "Live data, as far as it could be read",
+    };
+    Table::new(title, ["PREFIX", "KEYS", "BYTES", "LARGEST"], rows)
 }
 
 fn list_clients(activity: &Activity) -> Table {
@@ -177,10 +220,16 @@ fn list_clients(activity: &Activity) -> Table {
                 format_count(client.opened),
                 client.requests_per_second.map(format_rate),
                 client.watches.and_then(format_count),
+                client.received_bytes_per_second.and_then(format_size),
+                client.sent_bytes_per_second.and_then(format_size),
             ]
         })
     });
-    Table::new("Clients", ["CLIENT", "TO", "CONNECTIONS", "OPENED", "REQUESTS/S", "WATCHES"], rows)
+    Table::new(
+        "Clients",
+        ["CLIENT", "TO", "CONNECTIONS", "OPENED", "REQUESTS/S", "WATCHES", "IN/S", "OUT/S"],
+        rows,
+    )
 }
 
 fn list_links(activity: &Activity) -> Table {

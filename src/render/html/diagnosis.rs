@@ -2,11 +2,13 @@
 
 use super::cluster::{draw_commands, draw_members};
 use super::{draw_badge, draw_document, lanes};
+use crate::facts::activity::Upkeep;
 use crate::facts::history::History;
+use crate::render::diagnosis::answer::{Block, Present, describe_harms, list_blocks, list_risks};
 use crate::render::diagnosis::{self, overview, tables};
+use crate::render::escape;
 use crate::render::layout::describe_quorum;
-use crate::render::log_history::{Clock, describe_election, describe_event};
-use crate::render::{escape, finding_state};
+use crate::render::log_history::{Clock, list_timeline};
 use crate::report::{CheckReport, ClusterReport, DiagnosisReport};
 use maud::{Markup, html};
 
@@ -27,17 +29,20 @@ pub(super) fn draw_diagnoses(report: &CheckReport) -> String {
 
 fn draw_diagnosis(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> Markup {
     let activity = &diagnosis.activity;
-    let unread = diagnosis::list_unread(activity);
+    let unread = diagnosis::list_unread(activity, |_| true);
+    let (answer, present) = (&diagnosis.answer, Present::Now(activity.began_at));
     html! {
         h2 { (escape(&cluster.name)) " " (draw_badge(cluster.quorum.state.name())) }
         p.soft { (cluster.backend) " · " (diagnosis::describe_times(activity)) " · " (escape(&describe_quorum(&cluster.quorum))) }
-        h3 { "Likely causes" }
-        @if diagnosis.causes.is_empty() { p.soft { (diagnosis::explain_no_cause(activity)) } }
-        @for slug in &diagnosis.causes { (draw_cause(cluster, slug)) }
+        @if answer.harms.is_empty() { p { (diagnosis::explain_no_harm(cluster, activity)) } }
+        @else { p { (escape(&describe_harms(answer, usize::MAX))) } }
+        @for block in list_blocks(answer, present) { (draw_block(&block, "warning")) }
+        @if !answer.ruled_out.is_empty() { p { b { "Ruled out: " } (escape(&answer.ruled_out.join(", "))) } }
+        @for block in list_risks(answer, present) { (draw_block(&block, "info")) }
         (lanes::draw_lanes(cluster, activity))
         h3 { "What stands out" }
         table.lines { tbody {
-            @for note in diagnosis::list_sentences(&diagnosis::list_notes(cluster)) { tr { th { "note" } td { (escape(&note)) } } }
+            @for note in diagnosis::list_sentences(&diagnosis::list_notes(cluster, diagnosis)) { tr { th { "note" } td { (escape(&note)) } } }
             @for (name, text) in overview::list_lines(cluster, activity) { tr { th { (name) } td { (escape(&text)) } } }
         } }
         @if !unread.is_empty() { h3 { "Not read" } }
@@ -50,30 +55,22 @@ fn draw_diagnosis(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> Marku
                 tbody { @for row in &table.rows { tr { @for cell in row { td { (escape(cell)) } } } } }
             } }
         }
-        @if let Some(history) = &activity.history { (draw_history(history)) }
+        @if let Some(history) = &activity.history { (draw_history(history, &activity.upkeep)) }
     }
 }
 
-fn draw_cause(cluster: &ClusterReport, slug: &str) -> Markup {
-    let findings = diagnosis::list_cause(cluster, slug);
-    let state = findings.first().map_or("unknown", |first| finding_state(first));
-    let mut remedies: Vec<&str> = findings.iter().filter_map(|finding| finding.remedy.as_deref()).collect();
-    remedies.dedup();
+fn draw_block(block: &Block<'_>, class: &str) -> Markup {
     html! {
-        article class=(state) {
-            h4 { (draw_badge(state)) " " (escape(slug)) }
-            @for sentence in diagnosis::list_sentences(&findings) { p { (escape(&sentence)) } }
-            @for remedy in remedies { p { b { "Fix: " } (draw_commands(remedy)) } }
+        article class=(class) {
+            h4 { (block.label) ": " (escape(&block.title)) }
+            @if !block.sentences.is_empty() { p { (escape(&block.sentences.join(" "))) } }
+            @for (label, text) in &block.advice { p { b { (label) ": " } (draw_commands(text)) } }
         }
     }
 }
 
-fn draw_history(history: &History) -> Markup {
-    let clock = Clock::new(history);
-    let mut rows: Vec<_> =
-        history.events.iter().map(|event| (event.time, describe_event(event, clock))).collect();
-    rows.extend(history.elections.iter().map(|election| (election.time, describe_election(election))));
-    rows.sort_by_key(|(time, _)| *time);
+fn draw_history(history: &History, upkeep: &[Upkeep]) -> Markup {
+    let (clock, rows) = (Clock::new(history), list_timeline(history, upkeep, true));
     let messages: Vec<_> = history.messages.iter().filter(|group| !group.routine).take(MESSAGES).collect();
     html! {
         @if !messages.is_empty() {

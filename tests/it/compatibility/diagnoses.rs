@@ -11,8 +11,8 @@ use std::process::Command;
 
 const BACKENDS: [&str; 4] = ["etcd", "zookeeper", "consul", "vault"];
 
-/// Text for people is no promise.
-const SENTENCES: [&str; 3] = ["why", "evidence", "log_command"];
+/// Text for people is no promise, and the likely causes are a judgement, as the verdicts are.
+const VARYING: [&str; 4] = ["why", "evidence", "log_command", "causes"];
 
 /// A field that was renamed is dropped without an error, so the facts are also written again.
 #[test]
@@ -54,7 +54,7 @@ fn is_kept(released: &Value, today: &Value) -> bool {
 
 /// Of one cluster in a report. New checks can change its verdicts.
 fn find_lost_values(released: &Value, today: &Value) -> Vec<String> {
-    let compare = |key: &&str| find_changed_values(&released[key], &today[key], key, &SENTENCES);
+    let compare = |key: &&str| find_changed_values(&released[key], &today[key], key, &VARYING);
     let mut lost: Vec<String> =
         ["cluster_id", "quorum", "members", "diagnosis"].iter().flat_map(compare).collect();
     let gone =
@@ -72,7 +72,13 @@ fn replays_keep_their_checks_and_values() {
                 let today = files.replay(&invocation).exits(0).json();
                 let released = &invocation.json()["clusters"][0];
                 assert_eq!(items(&released["diagnosis"]["members"]).count(), 3);
-                assert_nothing_lost(&release, &find_lost_values(released, &today["clusters"][0]));
+                let today = &today["clusters"][0];
+                assert_nothing_lost(&release, &find_lost_values(released, today));
+                let has_failed = |cause: &Value| {
+                    items(&today["findings"])
+                        .any(|finding| finding["check"] == *cause && finding["status"] == "fail")
+                };
+                assert!(today["diagnosis"]["causes"].as_array().expect("a list").iter().all(has_failed));
             }
         }
     }
