@@ -178,4 +178,5 @@ def main():
     sys.exit(bool(trial.wrong))
 
 
-main()
+if __name__ == "__main__":
+    main()
