@@ -5,7 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules that take values and return values: no clock, no network, no files, no async.
-const PURE: [&str; 14] = [
+const PURE: [&str; 15] = [
+    "explain",
     "logs",
     "profile",
     "start",

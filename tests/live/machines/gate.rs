@@ -1,4 +1,5 @@
-//! The gate of the manual on healthy clusters of many shapes, and then on their faults; the drill `readiness` on spoiled ones (`tests/gate/`).
+//! The gate of the manual on healthy clusters of many shapes, and then on their faults; the drill `readiness` on spoiled ones;
+//! `diagnose` on incidents (`tests/gate/`).
 
 use std::process::Command;
 
@@ -12,6 +13,18 @@ fn is_ready_where_a_recovery_works_as_root(numbers: std::ops::Range<u8>) {
 }
 
 cases!(is_ready_where_a_recovery_works_as_root { settings(0..8), certificates(8..12), others(12..20), files(20..26), late_errors(26..32) });
+
+/// One incident of each system, so that the recordings can still be made. Each takes over three minutes.
+fn explains_rightly_as_root(incident: &str) {
+    run_script("diagnose.py", incident);
+}
+
+cases!(explains_rightly_as_root {
+    etcd("etcd-stalling-disk"),
+    zookeeper("zookeeper-leaked-watches"),
+    consul("consul-connection-limit"),
+    vault("vault-audit-disk-is-full"),
+});
 
 fn run_script(script: &str, argument: &str) {
     crate::needs::root();
