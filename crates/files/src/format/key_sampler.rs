@@ -5,6 +5,7 @@
 
 use super::prefixes::{PrefixTally, split_key};
 use crate::facts::activity::{KeyTotals, StoredKeys};
+use std::collections::BTreeMap;
 
 /// Ends each range, so that the server's log lines about it are known as quorate's own.
 const OWN_MARK: &[u8] = b"\0quorate-check";
@@ -154,22 +155,30 @@ impl KeySampler {
 
     /// `None` if nothing was read.
     pub fn finish(&self) -> Option<StoredKeys> {
-        let mut tally = PrefixTally::default();
+        let totals = |count, bytes| KeyTotals { count, bytes, ..KeyTotals::default() };
+        let mut entries = Vec::new();
+        let mut unread = BTreeMap::<Vec<u8>, u64>::new();
         for range in &self.ranges {
-            let totals = |count, bytes| KeyTotals { count, bytes, ..KeyTotals::default() };
             if range.is_read() {
-                range
-                    .sample
-                    .first_keys
-                    .iter()
-                    .for_each(|(key, bytes)| tally.add_totals(key, totals(1, *bytes)));
-            } else {
-                tally.add_totals(
-                    &range.take_parts(range.shared_parts),
-                    totals(range.sample.count, range.estimate_bytes()),
+                entries.extend(
+                    range.sample.first_keys.iter().map(|(key, bytes)| (key.clone(), totals(1, *bytes))),
                 );
+            } else {
+                let prefix = range.take_parts(range.shared_parts);
+                let sum = unread.entry(prefix.clone()).or_default();
+                *sum = sum.saturating_add(range.estimate_bytes());
+                entries.push((prefix, totals(range.sample.count, range.estimate_bytes())));
             }
         }
+        // Where much of a prefix was not told apart, its other parts would only take from its size.
+        for (prefix, bytes) in unread.iter().filter(|(prefix, _)| !prefix.is_empty()) {
+            let below: Vec<_> = entries.iter_mut().filter(|(key, _)| key.starts_with(prefix)).collect();
+            if *bytes as f64 * 4.0 >= below.iter().map(|(_, totals)| totals.bytes as f64).sum() {
+                below.into_iter().for_each(|(key, _)| key.truncate(prefix.len()));
+            }
+        }
+        let mut tally = PrefixTally::default();
+        entries.iter().for_each(|(key, totals)| tally.add_totals(key, *totals));
         (self.requests > 0).then(|| StoredKeys {
             is_complete: false,
             is_estimate: true,
@@ -181,7 +190,6 @@ impl KeySampler {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeMap;
 
     /// The largest prefix, its percentage of the bytes, and how often each key was counted.
     fn estimate(groups: &[(String, u64, u64)]) -> (String, f64, f64) {
@@ -217,7 +225,7 @@ mod tests {
     fn many_keys_are_found_behind_many_prefixes_at_a_bounded_cost() {
         let groups = [list_resources(), vec![("/registry/wg.io/reports/".to_owned(), 18_000, 100)]].concat();
         let (prefix, percent, passes) = estimate(&groups);
-        assert_eq!((prefix.as_str(), percent), ("/registry/wg.io/reports/", 90.0));
+        assert_eq!((prefix.as_str(), percent), ("/registry/wg.io/reports/ns-*/", 90.0));
         assert!(passes < 20.0, "{passes}");
     }
 
