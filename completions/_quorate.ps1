@@ -118,6 +118,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table, json, …')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table, json, …')
             [CompletionResult]::new('--report', '--report', [CompletionResultType]::ParameterName, 'Also write the result to a file in another format')
+            [CompletionResult]::new('--symptom', '--symptom', [CompletionResultType]::ParameterName, 'What you see, even if it is below quorate''s limits')
             [CompletionResult]::new('--since', '--since', [CompletionResultType]::ParameterName, 'How far back to read the logs')
             [CompletionResult]::new('--window', '--window', [CompletionResultType]::ParameterName, 'How long to measure')
             [CompletionResult]::new('--save', '--save', [CompletionResultType]::ParameterName, 'Also write an archive to keep or send')

@@ -113,6 +113,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -o 'Output: table, json, …'
             cand --output 'Output: table, json, …'
             cand --report 'Also write the result to a file in another format'
+            cand --symptom 'What you see, even if it is below quorate''s limits'
             cand --since 'How far back to read the logs'
             cand --window 'How long to measure'
             cand --save 'Also write an archive to keep or send'

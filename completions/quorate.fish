@@ -130,6 +130,12 @@ github\t'annotations for GitHub Actions'
 prometheus\t'for the node exporter\'s textfile collector'
 nagios\t'one line with performance data; exit codes 0 to 3'"
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l report -d 'Also write the result to a file in another format' -r
+complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l symptom -d 'What you see, even if it is below quorate\'s limits' -r -f -a "slow\t'Requests take too long'
+errors\t'Requests or connections fail'
+sessions\t'Clients lose their sessions'
+elections\t'The leader changes'
+growth\t'The data or its files grow'
+memory\t'A server uses too much memory'"
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l since -d 'How far back to read the logs' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l window -d 'How long to measure' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l save -d 'Also write an archive to keep or send' -r -F
