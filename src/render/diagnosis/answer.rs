@@ -51,12 +51,17 @@ impl Present {
     }
 
     fn describe_span(self, span: Span) -> String {
-        let lasts = if matches!(self, Present::Now(_)) { "still going on" } else { "until the logs end" };
+        let lasts = match (self, span.last_at) {
+            (Present::Now(_), Some(last)) => format!("last at {}", self.format_time(last)),
+            (Present::Now(_), None) => "still going on".to_owned(),
+            (Present::EndOfLogs, _) => "until the logs end".to_owned(),
+        };
         match (
             span.since.map(|time| self.format_time(time)),
             span.ended_at.map(|time| self.format_time(time)),
         ) {
-            (None, None) => lasts.to_owned(),
+            (None, None) => lasts,
+            (Some(since), None) if span.since == span.last_at => format!("at {since} UTC"),
             (Some(since), None) => format!("since {since} UTC, {lasts}"),
             (Some(since), Some(end)) if since != end => format!("{since} to {end} UTC, over now"),
             (_, Some(end)) => format!("at {end} UTC, over now"),
@@ -132,12 +137,11 @@ pub(in crate::render) fn list_risks(answer: &Answer, present: Present) -> Vec<Bl
 /// Of the harm that has a cause: the other is in the title of its block. Not yet escaped.
 pub(in crate::render) fn describe_harms(answer: &Answer, most: usize) -> String {
     let is_explained = |harm: &&Harm| answer.unexplained.iter().all(|open| open.kind != harm.kind);
-    let sentences =
-        answer.harms.iter().filter(is_explained).take(most).map(|harm| match harm.span.goes_on() {
-            true => harm.summary.clone(),
-            false => format!("Earlier: {}", harm.summary),
-        });
-    sentences.collect::<Vec<_>>().join(" ")
+    let (present, past): (Vec<&Harm>, _) =
+        answer.harms.iter().filter(is_explained).take(most).partition(|harm| harm.span.goes_on());
+    let past = past.iter().map(|harm| harm.summary.as_str());
+    let label = (past.len() > 0).then_some("Earlier:");
+    present.iter().map(|harm| harm.summary.as_str()).chain(label).chain(past).collect::<Vec<_>>().join(" ")
 }
 
 pub(in crate::render) fn write_answer(answer: &Answer, detail: Detail, present: Present, page: &mut Page) {

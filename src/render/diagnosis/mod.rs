@@ -236,7 +236,7 @@ fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, detail:
         } else {
             String::new()
         };
-        parts.push(format!("check also reports {}{more}", names[..visible].join(", ")));
+        parts.push(format!("other findings: {}{more}", names[..visible].join(", ")));
     }
     parts.extend((detail < Detail::All).then(|| "-v shows all".to_owned()));
     if detail > Detail::Least {

@@ -123,19 +123,30 @@ pub struct Span {
     /// `null` while it goes on.
     #[schemars(with = "Option<String>")]
     pub ended_at: Option<Timestamp>,
+    /// When it was last logged, if that was shortly before the window: it may come again, or be over.
+    #[schemars(with = "Option<String>")]
+    pub last_at: Option<Timestamp>,
 }
 
 impl Span {
-    pub(super) const NOW: Span = Span { since: None, ended_at: None };
+    pub(super) const NOW: Span = Span { since: None, ended_at: None, last_at: None };
+
+    pub(super) fn between((first, last): (Timestamp, Timestamp)) -> Span {
+        Span { since: Some(first), ended_at: Some(last), last_at: None }
+    }
 
     pub fn goes_on(self) -> bool {
         self.ended_at.is_none()
     }
 
     pub(super) fn join(self, other: Span) -> Span {
+        let find_last = |span: Span| span.ended_at.or(span.last_at);
+        let last = find_last(self).zip(find_last(other)).map(|(one, other)| one.max(other));
+        let goes_on = self.goes_on() || other.goes_on();
         Span {
             since: self.since.into_iter().chain(other.since).min(),
-            ended_at: self.ended_at.zip(other.ended_at).map(|(one, other)| one.max(other)),
+            ended_at: last.filter(|_| !goes_on),
+            last_at: last.filter(|_| goes_on),
         }
     }
 }

@@ -13,6 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const RETRY_SECONDS: f64 = 45.0;
 /// Consul takes up to 10 s for an election.
 const START_SECONDS: f64 = 20.0;
+/// The timeout that a server with the default tick gives to a session of quorate.
+const OWN_SESSION_MS: &str = "4000";
 /// A subject is named if it has this share of the lines.
 const CULPRIT_SHARE: f64 = 0.7;
 
@@ -139,7 +141,13 @@ impl<'a> Evidence<'a> {
             _ => None,
         });
         let is_own = self.activity.is_during_upkeep(sign.first) && self.activity.is_during_upkeep(sign.last);
+        // On a busy machine, quorate's check can run out of time before it has closed a session of ZooKeeper.
+        let is_own_session = sign.kind == SignKind::SessionTimeout
+            && sign.subject.as_deref() == Some(OWN_SESSION_MS)
+            && sign.first >= self.activity.began_at
+            && sign.count <= self.activity.members.len() as u64;
         is_own
+            || is_own_session
             || TRANSIENT_SIGNS.contains(&sign.kind)
                 && (changes
                     .any(|event| is_within((event.time, event.until), START_SECONDS / 2.0, START_SECONDS))
@@ -159,8 +167,10 @@ impl<'a> Evidence<'a> {
     }
 
     pub(super) fn to_span(&self, (first, last): Period) -> Span {
-        let has_ended = count_seconds(last, self.activity.began_at) > RETRY_SECONDS;
-        Span { since: Some(first), ended_at: has_ended.then_some(last) }
+        match count_seconds(last, self.activity.began_at) {
+            quiet if quiet > RETRY_SECONDS => Span::between((first, last)),
+            quiet => Span { since: Some(first), ended_at: None, last_at: (quiet > 0.0).then_some(last) },
+        }
     }
 
     pub(super) fn list_signs(&self, kinds: &[SignKind]) -> impl Iterator<Item = &'a Sign> {
@@ -235,6 +245,13 @@ impl<'a> Evidence<'a> {
 
     pub(super) fn list_clients(&self) -> impl Iterator<Item = &'a Client> + use<'a> {
         self.list_members().flat_map(|member| &member.clients).flat_map(|clients| &clients.addresses)
+    }
+
+    /// A server that takes no connection does not give its settings either. Its peers probably have the same.
+    pub(super) fn find_limit(&self, client: &Client) -> Option<u64> {
+        client.limit.or_else(|| {
+            self.list_clients().filter(|other| other.port == client.port).find_map(|other| other.limit)
+        })
     }
 
     /// An address from a log, with its program if it is connected now.

@@ -16,6 +16,7 @@ fn at(seconds: i64) -> String {
 #[derive(Default)]
 struct Case {
     n1: Value,
+    n2: Value,
     history: Vec<(&'static str, Value)>,
     failed: Vec<FailedCheck>,
     symptom: Option<Symptom>,
@@ -46,7 +47,8 @@ impl Case {
         let mut history = json!({"members": [], "outlier": null, "elections": [], "events": [], "messages": [], "other_messages": 0});
         self.history.into_iter().for_each(|(key, entries)| history[key] = entries);
         self.n1["name"] = "n1".into();
-        let activity = json!({"began_at": at(0), "window_ms": 10_000, "members": [self.n1, {"name": "n2"}, {"name": "n3"}], "history": history});
+        self.n2["name"] = "n2".into();
+        let activity = json!({"began_at": at(0), "window_ms": 10_000, "members": [self.n1, self.n2, {"name": "n3"}], "history": history});
         let mut facts = etcd_cluster(3).0;
         facts.common.activity = Some(serde_json::from_value(activity).expect("valid"));
         explain_cluster(&facts, &self.failed, &Policy::default(), self.symptom).expect("it is a diagnosis")
@@ -159,6 +161,64 @@ fn a_heap_that_the_tree_does_not_fill_is_too_small() {
         (with_znodes(1000), with_znodes(250_000)),
         (vec!["full-heap".to_owned()], vec!["data-piles-up".to_owned()])
     );
+}
+
+fn list_clients(connections: &[u64], limit: Option<u64>) -> Value {
+    let describe = |(at, count)| json!({"address": format!("10.0.0.{at}"), "port": 8300, "connections": count, "limit": limit});
+    json!({"addresses": Vec::from_iter(connections.iter().enumerate().map(describe))})
+}
+
+#[test]
+fn of_equal_clients_none_is_singled_out() {
+    let name_cause = |connections: &[u64]| {
+        let n1 = json!({"process": {"open_files": 512, "open_files_limit": 512}, "clients": list_clients(connections, None)});
+        Case::with_member(n1).answer().explanations.pop().map(|cause| cause.title)
+    };
+    assert_eq!(name_cause(&[95, 95, 95, 95, 3]).as_deref(), Some("4 clients keep too many connections open"));
+    assert_eq!(name_cause(&[3, 400]).as_deref(), Some("the client 10.0.0.1 keeps too many connections open"));
+    assert_eq!(name_cause(&[25; 20]), None);
+}
+
+#[test]
+fn a_member_that_takes_no_connection_has_the_limit_of_its_peers() {
+    let case = |limit| Case {
+        n2: json!({"clients": list_clients(&[1], limit)}),
+        ..Case::with_member(json!({"clients": list_clients(&[200], None)}))
+    };
+    assert_eq!(
+        (case(Some(200)).list_mechanisms(), case(None).list_mechanisms()),
+        (vec!["connection-leak".to_owned()], vec![])
+    );
+}
+
+#[test]
+fn what_was_last_logged_before_the_window_says_when() {
+    let find_span = |last| {
+        Case::default()
+            .logging("signs", json!([sign("too-large", (-100, last), 5, 0.0)]))
+            .answer()
+            .explanations[0]
+            .span
+    };
+    let kinds = [5, -20, -90].map(find_span).map(|span| (span.goes_on(), span.last_at.is_some()));
+    assert_eq!(kinds, [(true, false), (true, true), (false, false)]);
+}
+
+#[test]
+fn an_error_that_no_mechanism_knows_is_harm_while_it_is_logged() {
+    let answer = |last| {
+        let group = json!({"level": "error", "routine": false, "example": "a new fault", "count": 900, "members": {"n1": 900},
+            "first": at(-100), "last": at(last), "worst_ms": null, "addresses": []});
+        Case::default().logging("messages", json!([group])).answer()
+    };
+    assert_eq!(answer(5).unexplained[0].clues, ["Log: a new fault"]);
+    assert_eq!(answer(-20), Answer::default());
+}
+
+#[test]
+fn forwarding_that_fails_without_a_leader_is_no_fault_of_its_own() {
+    let case = Case::default().logging("signs", json!([sign("forwarding-failed", (-200, -100), 50, 0.0)]));
+    assert_eq!(case.logging("events", json!([event("lost-quorum", -300, 1)])).list_mechanisms(), [""; 0]);
 }
 
 #[test]

@@ -2,11 +2,12 @@
 
 use super::answer::{Explanation, Harm, HarmKind, Unexplained};
 use super::evidence::Evidence;
-use super::harm::{outage, waits};
+use super::harm::{outage, refusals, waits};
 use super::mechanisms::{bad_network, cpu_starved, request_flood, slow_disk};
 use super::words::format_wait;
 use crate::facts::activity::{Stage, Topic};
 use crate::facts::history::SignKind;
+use crate::logs::abridge_to_row;
 
 /// A server that answers so quickly is not what its client waits for.
 const QUICK_MS: f64 = 20.0;
@@ -14,6 +15,11 @@ const QUICK_MS: f64 = 20.0;
 pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
     let lacks_machines = evidence.activity.unread.iter().any(|unread| unread.topic == Topic::Process);
     let advice = match harm.kind {
+        HarmKind::MemberOut
+            if harm.span.goes_on() && harm.members.iter().all(|member| is_silent(member, evidence)) =>
+        {
+            "Its process runs, so do not start it again or replace it yet. Read its log and its connections: `quorate diagnose -v`."
+        }
         HarmKind::Outage | HarmKind::MemberOut => {
             let mut failures = ["quorum-lost", "quorum-margin", "raft-lag"]
                 .iter()
@@ -44,6 +50,10 @@ pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
     Unexplained { kind: harm.kind, clues: list_clues(harm, evidence), look_at: advice.to_owned() }
 }
 
+fn is_silent(name: &str, evidence: &Evidence<'_>) -> bool {
+    evidence.runs(name) && evidence.find_member(name).is_some_and(|member| !member.reachable)
+}
+
 fn list_clues(harm: &Harm, evidence: &Evidence<'_>) -> Vec<String> {
     match harm.kind {
         HarmKind::Slow => {
@@ -54,6 +64,10 @@ fn list_clues(harm: &Harm, evidence: &Evidence<'_>) -> Vec<String> {
             let last = outage::list_unplanned(evidence).pop();
             last.map(|election| format!("At the last election, {}.", election.evidence)).into_iter().collect()
         }
+        HarmKind::Errors => refusals::find_repeated_error(evidence)
+            .map(|group| format!("Log: {}", abridge_to_row(&group.example)))
+            .into_iter()
+            .collect(),
         _ => Vec::new(),
     }
 }

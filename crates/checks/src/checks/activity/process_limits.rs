@@ -110,7 +110,7 @@ fn describe_machine(process: &ProcessUse) -> Option<Problem> {
             machine.steal_percent,
         )
     } else if machine.busy_percent >= BUSY_PERCENT {
-        (Severity::Info, "the CPUs of its machine were {percent} busy", machine.busy_percent)
+        (Severity::Info, "the CPUs of the machine were {percent} busy", machine.busy_percent)
     } else if machine.iowait_percent >= MUCH_IOWAIT_PERCENT {
         (
             Severity::Info,

@@ -202,5 +202,5 @@ fn describe_takeover(evidence: &Evidence<'_>) -> Option<Harm> {
     let summary =
         format!("No server was active for {} after {} had won.", format_wait(seconds * 1000.0), end.member);
     let harm = Harm::new(HarmKind::SlowTakeover, summary, (seconds * 1000.0, "ms")).on_members([&end.member]);
-    Some(harm.during(Span { since: Some(began), ended_at: Some(end.last) }))
+    Some(harm.during(Span::between((began, end.last))))
 }

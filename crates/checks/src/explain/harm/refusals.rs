@@ -2,8 +2,9 @@
 
 use crate::explain::answer::{Harm, HarmKind, Span, Symptom};
 use crate::explain::evidence::{Evidence, SignTotals, overlaps};
+use crate::explain::words::join_names;
 use crate::facts::activity::{Client, Counter, Gauge, MemberActivity, RequestKind};
-use crate::facts::history::{Sign, SignKind};
+use crate::facts::history::{EventKind, Level, MessageGroup, Sign, SignKind};
 use crate::value::format_count;
 use std::collections::BTreeSet;
 
@@ -109,7 +110,33 @@ pub(super) fn list_harms(evidence: &Evidence<'_>, found: &[Harm]) -> Vec<Harm> {
     if found.iter().chain(&harms).any(brings_errors) {
         harms.retain(|harm| harm.kind != HarmKind::Errors);
     }
+    // Most troubles are logged again and again, so this is harm of its own only where there is no other.
+    if found.iter().chain(&harms).all(|harm| !harm.span.goes_on() && harm.kind != HarmKind::Errors) {
+        harms.extend(
+            describe_repeated_error(evidence)
+                .filter(|harm| harm.span.goes_on() && harm.span.last_at.is_none()),
+        );
+    }
     harms
+}
+
+/// The most frequent, whether or not a mechanism knows it.
+pub(in crate::explain) fn find_repeated_error<'a>(evidence: &Evidence<'a>) -> Option<&'a MessageGroup> {
+    const MANY: u64 = 100;
+    let least = if evidence.is_named(Symptom::Errors) { LEAST_COUNTED as u64 } else { MANY };
+    let groups = evidence.activity.history.iter().flat_map(|history| &history.messages);
+    groups
+        .filter(|group| group.level >= Level::Error && !group.routine && group.count >= least)
+        .max_by_key(|group| group.count)
+}
+
+fn describe_repeated_error(evidence: &Evidence<'_>) -> Option<Harm> {
+    let group = find_repeated_error(evidence)?;
+    let summary =
+        format!("{} logged the same error {} times.", join_names(group.members.keys()), group.count);
+    let harm =
+        Harm::new(HarmKind::Errors, summary, (group.count as f64, "count")).on_members(group.members.keys());
+    Some(harm.during(evidence.to_span(group.first.zip(group.last)?)))
 }
 
 fn is_side_effect(sign: &Sign, evidence: &Evidence<'_>) -> bool {
@@ -117,7 +144,13 @@ fn is_side_effect(sign: &Sign, evidence: &Evidence<'_>) -> bool {
     const ELECTION_SECONDS: f64 = 20.0;
     let is_near = |time| overlaps((sign.last, sign.last), (time, time), ELECTION_SECONDS);
     match sign.kind {
-        SignKind::ForwardingFailed => evidence.list_elections().iter().any(|election| is_near(election.time)),
+        SignKind::ForwardingFailed => {
+            let elections = || evidence.list_elections().iter().map(|election| election.time);
+            let losses = evidence.list_events(&[EventKind::LostQuorum]).map(|event| event.time);
+            let was_leaderless = losses.filter(|time| *time <= sign.first).max()
+                > elections().filter(|time| *time <= sign.last).max();
+            was_leaderless || elections().any(is_near)
+        }
         // quorate's probes come from there through a port-forward.
         SignKind::FailedHandshake => {
             evidence.facts.is_some_and(|facts| facts.common.workload.is_some())
@@ -143,18 +176,28 @@ pub(in crate::explain) fn classify_error(request: &RequestKind) -> Option<HarmKi
 
 fn list_counted(evidence: &Evidence<'_>) -> Vec<Harm> {
     let seconds = evidence.activity.find_highest(|usage| Some(usage.seconds)).unwrap_or_default();
-    let least = if evidence.is_named(Symptom::Errors) { 1.0 } else { LEAST_COUNTED };
-    let describe = |kind, per_second: f64, words: String| {
+    let describe = |kind, per_second: f64, (noun, predicate): (&str, &str)| {
+        let least = match kind {
+            _ if evidence.is_named(Symptom::Errors) => 1.0,
+            // A retry does not help.
+            HarmKind::TooLarge => 2.0,
+            _ => LEAST_COUNTED,
+        };
         let count = (per_second * seconds).round();
-        (count >= least)
-            .then(|| Harm::new(kind, format!("In {seconds:.0} s, {count} {words}."), (count, "count")))
+        (count >= least).then(|| {
+            Harm::new(
+                kind,
+                format!("In {seconds:.0} s, {} {predicate}.", format_count(count as u64, noun)),
+                (count, "count"),
+            )
+        })
     };
     let failed = evidence.activity.sum_requests().into_iter().filter_map(|request| {
         let name = if request.kind == "request" { String::new() } else { format!("{} ", request.kind) };
         describe(
             classify_error(&request)?,
             request.failed_per_second,
-            format!("{name}requests failed with {}", request.error?),
+            (&format!("{name}request"), &format!("failed with {}", request.error?)),
         )
     });
     // ZooKeeper's limit is one of connections.
@@ -163,17 +206,14 @@ fn list_counted(evidence: &Evidence<'_>) -> Vec<Harm> {
     } else {
         HarmKind::RateLimited
     };
-    let refused = describe(limited, evidence.sum_rates(Counter::Refusals), "requests hit a limit".to_owned());
-    let logins = describe(
-        HarmKind::Credentials,
-        evidence.sum_rates(Counter::FailedLogins),
-        "logins failed".to_owned(),
-    );
+    let refused = describe(limited, evidence.sum_rates(Counter::Refusals), ("request", "hit a limit"));
+    let logins =
+        describe(HarmKind::Credentials, evidence.sum_rates(Counter::FailedLogins), ("login", "failed"));
     failed.chain(refused).chain(logins).collect()
 }
 
-pub(in crate::explain) fn is_at_limit(client: &Client) -> bool {
-    client.limit.is_some_and(|limit| client.connections as f64 >= limit as f64 * NEAR_LIMIT)
+pub(in crate::explain) fn is_at_limit(client: &Client, evidence: &Evidence<'_>) -> bool {
+    evidence.find_limit(client).is_some_and(|limit| client.connections as f64 >= limit as f64 * NEAR_LIMIT)
 }
 
 /// Its open files and their limit, if it is near that. Some servers keep a part of their files from clients, so those wait earlier.
@@ -195,9 +235,14 @@ fn describe_connections(evidence: &Evidence<'_>) -> Option<Harm> {
                 open,
             ),
             None => {
-                let client = member.clients.as_ref()?.addresses.iter().find(|client| is_at_limit(client))?;
+                let client =
+                    member.clients.as_ref()?.addresses.iter().find(|client| is_at_limit(client, evidence))?;
                 (
-                    format!("{} takes at most {} connections from one address.", member.name, client.limit?),
+                    format!(
+                        "{} takes at most {} connections from one address.",
+                        member.name,
+                        evidence.find_limit(client)?
+                    ),
                     client.connections,
                 )
             }

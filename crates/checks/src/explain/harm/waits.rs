@@ -44,15 +44,17 @@ pub(super) fn list_harms(evidence: &Evidence<'_>) -> Vec<Harm> {
     spells.retain(|spell| {
         SignTotals::add_up(spell.iter().copied()).is_some_and(|spell| is_harmful(&spell, evidence))
     });
-    let earlier = SignTotals::add_up(spells.concat()).map(|logged| {
-        describe_logged(HarmKind::SlowEarlier, &logged)
-            .during(Span { since: Some(logged.period.0), ended_at: Some(logged.period.1) })
-    });
+    let earlier = SignTotals::add_up(spells.concat())
+        .map(|logged| describe_logged(HarmKind::SlowEarlier, &logged).during(Span::between(logged.period)));
     let now = match (present, timed) {
-        (Some(logged), _) => Some(
-            describe_logged(HarmKind::Slow, &logged)
-                .during(Span { since: Some(logged.period.0), ended_at: None }),
-        ),
+        (Some(logged), timed) => {
+            let span = evidence.to_span(logged.period);
+            Some(describe_logged(HarmKind::Slow, &logged).during(if timed.is_some() {
+                span.join(Span::NOW)
+            } else {
+                span
+            }))
+        }
         (None, timed) => timed.map(|timed| describe_timed(&timed)).or_else(|| describe_silence(evidence)),
     };
     let mut harms = Vec::from_iter(now.into_iter().chain(earlier));

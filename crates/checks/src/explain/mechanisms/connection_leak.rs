@@ -1,4 +1,4 @@
-//! One client holds more connections than a server allows or can keep open.
+//! Clients hold more connections than a server allows or can keep open.
 
 use super::effects::claim_absence;
 use crate::explain::answer::{Explanation, HarmKind};
@@ -6,67 +6,93 @@ use crate::explain::evidence::Evidence;
 use crate::explain::harm::refusals;
 use crate::explain::words::{count_times, name_client};
 use crate::facts::BackendKind;
-use crate::facts::activity::Client;
+use crate::facts::activity::{Client, MemberActivity};
 use crate::facts::history::SignKind;
+
+/// A pool of connections is smaller.
+const MANY_CONNECTIONS: u64 = 50;
+
+/// The clients that use up its files, or else those at their own limit; the first has most.
+fn list_holders<'a>(member: &'a MemberActivity, evidence: &Evidence<'_>) -> Vec<&'a Client> {
+    let mut clients = Vec::from_iter(member.clients.iter().flat_map(|clients| &clients.addresses));
+    clients.sort_by_key(|client| std::cmp::Reverse(client.connections));
+    let most = clients.first().map_or(0, |client| client.connections);
+    let is_large = |client: &&Client| client.connections >= (most / 2).max(MANY_CONNECTIONS).min(most);
+    let large: Vec<&Client> = clients.iter().copied().filter(is_large).collect();
+    let held = if most < MANY_CONNECTIONS {
+        most
+    } else {
+        large.iter().map(|client| client.connections).fold(0, u64::saturating_add)
+    };
+    match refusals::find_used_up_files(member) {
+        Some((open, _)) if held >= open / 4 => large,
+        Some(_) | None => {
+            clients.into_iter().filter(|client| refusals::is_at_limit(client, evidence)).collect()
+        }
+    }
+}
 
 pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let logged = evidence.add_up_signs(&[SignKind::ConnectionLimit]);
-    let held = evidence.list_members().find_map(|member| {
-        let clients = &member.clients.as_ref()?.addresses;
-        let holds_files = |client: &&Client| {
-            refusals::find_used_up_files(member).is_some_and(|(open, _)| 4 * client.connections >= open)
-        };
-        let most = clients.iter().max_by_key(|client| client.connections);
-        Some((
-            member,
-            most.filter(holds_files)
-                .or_else(|| clients.iter().find(|client| refusals::is_at_limit(client)))?,
-        ))
-    });
-    let client = held
-        .map(|(_, client)| client.label())
-        .or_else(|| Some(evidence.label_client(logged.as_ref()?.find_culprit()?)));
-    if client.is_none() && logged.is_none() {
-        return None;
-    }
+    let mut all = evidence.list_members().map(|member| (member, list_holders(member, evidence)));
+    let (member, holders) = all.find(|(_, holders)| !holders.is_empty()).unzip();
+    let holders = holders.unwrap_or_default();
+    let client = match holders[..] {
+        [] => logged.as_ref()?.find_culprit().map(|address| evidence.label_client(address)),
+        [only] => Some(only.label()),
+        _ => None,
+    };
     let fix = match evidence.backend {
-        _ if held.is_some_and(|(_, client)| !refusals::is_at_limit(client)) => {
-            "Make it share one connection. If it needs so many, raise LimitNOFILE of the server."
+        _ if member.and_then(refusals::find_used_up_files).is_some() => {
+            "Make each client share one connection. If they need so many, raise LimitNOFILE of the server."
         }
         BackendKind::Zookeeper => {
-            "Make it share one session. If many clients are behind that address, raise maxClientCnxns."
+            "Make each client share one session. If many are behind one address, raise maxClientCnxns."
         }
         BackendKind::Consul => {
-            "Make it share its connections. If it needs so many, raise limits.http_max_conns_per_client or rpc_max_conns_per_client."
+            "Make each client share its connections. If they need so many, raise limits.http_max_conns_per_client or rpc_max_conns_per_client."
         }
-        BackendKind::Etcd | BackendKind::Vault => "Make it share one connection.",
+        BackendKind::Etcd | BackendKind::Vault => "Make each client share one connection.",
     };
-    let explanation = Explanation::new(
-        "connection-leak",
-        format!("{} keeps too many connections open", name_client(client.as_ref())),
-    )
-    .on_members(held.map(|(member, _)| &member.name))
-    .by_client(client)
-    .because(
-        held.map(|(member, client)| format!("It has {} connections to {}.", client.connections, member.name)),
-    )
-    .because(logged.map(|lines| {
-        format!("The servers refused it {} at their limit for one address.", count_times(lines.count))
-    }))
-    .explaining_all([(HarmKind::Connections, 1.0), (HarmKind::Leases, 0.4)])
-    .explaining(
-        HarmKind::Crashes,
-        if evidence.list_signs(&[SignKind::OutOfFiles]).next().is_some() { 0.9 } else { 0.0 },
-    )
-    .explaining_all(claim_absence(
-        &held.iter().map(|(member, _)| member.name.as_str()).collect(),
-        0.7,
-        evidence,
-    ))
-    .absorbing(&["client-load", "client-connections", "file-descriptors", "process-limits"]);
-    Some(explanation.advising(
-        "Restart that client, which closes its connections.",
-        fix,
-        "`ss -tn` on the member's host lists the connections.",
-    ))
+    let (title, aid) = match holders.len() {
+        0 | 1 => (
+            format!("{} keeps", name_client(client.as_ref())),
+            "Restart that client, which closes its connections.",
+        ),
+        count => (
+            format!("{count} clients keep"),
+            "Restart them, which closes their connections. `quorate diagnose -v` lists them.",
+        ),
+    };
+    let figure = member.zip(holders.first()).map(|(member, first)| {
+        let others = holders[1..]
+            .last()
+            .map(|last| format!(", and the others have {} or more each", last.connections));
+        format!(
+            "{} has {} connections to {}{}.",
+            first.label(),
+            first.connections,
+            member.name,
+            others.unwrap_or_default()
+        )
+    });
+    let members = member.map(|member| member.name.as_str());
+    let explanation = Explanation::new("connection-leak", format!("{title} too many connections open"))
+        .on_members(members)
+        .by_client(client)
+        .because(figure)
+        .because(logged.map(|lines| {
+            format!(
+                "The servers refused a connection {} at their limit for one address.",
+                count_times(lines.count)
+            )
+        }))
+        .explaining_all([(HarmKind::Connections, 1.0), (HarmKind::Leases, 0.4)])
+        .explaining(
+            HarmKind::Crashes,
+            if evidence.list_signs(&[SignKind::OutOfFiles]).next().is_some() { 0.9 } else { 0.0 },
+        )
+        .explaining_all(claim_absence(&members.into_iter().collect(), 0.7, evidence))
+        .absorbing(&["client-load", "client-connections", "file-descriptors", "process-limits"]);
+    Some(explanation.advising(aid, fix, "`ss -tn` on the member's host lists the connections."))
 }

@@ -1,8 +1,9 @@
 //! A server is ready to run, and gets no CPU: at its limit, under a hypervisor, or beside other programs.
 
 use super::effects::{claim_absence, claim_elections, claim_wait, count_elections};
-use crate::explain::answer::{Explanation, HarmKind};
-use crate::explain::evidence::Evidence;
+use super::pause;
+use crate::explain::answer::{Explanation, HarmKind, Span};
+use crate::explain::evidence::{Evidence, find_period};
 use crate::explain::words::{format_wait, join_names};
 use crate::facts::activity::CpuWait;
 use crate::facts::activity::MemberActivity;
@@ -90,13 +91,19 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         &members,
         evidence,
     );
+    // A server that waits long enough for a CPU notices it as a pause.
+    let pauses =
+        pause::list_pauses(evidence).into_iter().filter(|pause| members.contains(pause.member.as_str()));
+    let is_pausing = pauses.map(|pause| evidence.to_span(find_period(pause))).any(Span::goes_on);
+    let least_fit = match shortage {
+        _ if is_pausing => 1.0,
+        Shortage::Neighbours(_) => 0.0,
+        Shortage::Limit { .. } | Shortage::Hypervisor { .. } => 0.6,
+    };
     let explanation = Explanation::new("cpu-starved", format!("{reason} {names}"))
         .on_members(&members)
         .because(figure)
-        .explaining(
-            HarmKind::Slow,
-            fit.max(if matches!(shortage, Shortage::Neighbours(_)) { 0.0 } else { 0.6 }),
-        )
+        .explaining(HarmKind::Slow, fit.max(least_fit))
         .explaining_all([claim_elections(elections), (HarmKind::SessionsLost, 0.5)])
         .explaining_all(claim_absence(&members, 0.9, evidence))
         .absorbing(&[

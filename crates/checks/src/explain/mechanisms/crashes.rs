@@ -52,7 +52,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
             format!("something kills {names}"),
             Some("Its log has no error and no shutdown before the next start.".to_owned()),
             "See who ended it: `journalctl -k | grep -i kill` for a lack of memory, or the events of its pod for a liveness probe.",
-            "Raise the limit or relax the probe. Stop servers with SIGTERM, and give them time.",
+            "Raise the memory limit, or relax the probe. A liveness probe must pass while there is no leader.",
         ),
     };
     let elections = count_elections(&[ElectionCause::Restart, ElectionCause::NotKnown], &members, evidence);

@@ -7,12 +7,60 @@ use crate::explain::evidence::Evidence;
 use crate::explain::harm::growth;
 use crate::explain::words::format_size;
 use crate::facts::BackendKind;
-use crate::facts::activity::Gauge;
-use crate::facts::activity::KeyTotals;
+use crate::facts::activity::{Counter, Gauge, KeyTotals};
 use crate::value::format_count;
 
 /// With its index, and with garbage that is not collected yet, data takes about so many times its size in memory.
 const MEMORY_FACTOR: f64 = 3.0;
+
+/// The kind of Consul's records.
+const CONSUL_TOKENS: &str = "(acltoken)";
+
+/// Who adds to the data in the window.
+#[derive(Default)]
+struct Source<'a> {
+    per_second: f64,
+    /// Of Vault.
+    mount: Option<&'a str>,
+    client: Option<String>,
+}
+
+impl Source<'_> {
+    fn describe(&self) -> Option<String> {
+        let mount = self.mount.map(|mount| format!(" through {mount}")).unwrap_or_default();
+        let client = self.client.as_ref().map(|client| format!(", mostly from {client}")).unwrap_or_default();
+        (self.per_second > 0.0)
+            .then(|| format!("It gets {:.1} writes a second{mount}{client}.", self.per_second))
+    }
+}
+
+/// Only if that prefix gets most of what is written: the sockets and the timers do not tell prefixes apart.
+fn find_source<'a>(prefix: &str, evidence: &Evidence<'a>) -> Option<Source<'a>> {
+    let writes = evidence.activity.writes.as_ref()?;
+    let (top, percent) = writes.keys.find_top(|totals| totals.bytes)?;
+    let mut parts = top.prefix.split_inclusive('/');
+    let is_below = prefix
+        .split_inclusive('/')
+        .all(|part| parts.next().is_some_and(|own| own == part || part.contains('*')));
+    if !is_below || percent < 50.0 {
+        return None;
+    }
+    let mounts = evidence.activity.list_usages().flat_map(|(_, usage)| &usage.requests).filter_map(|kind| {
+        Some((kind.kind.strip_prefix("update ").or(kind.kind.strip_prefix("create "))?, kind.per_second))
+    });
+    let per_second = writes.per_second(top.totals.count);
+    let busiest = mounts
+        .max_by(|a, b| a.1.total_cmp(&b.1))
+        .filter(|(_, rate)| *rate >= per_second / 2.0)
+        .map(|(mount, _)| mount);
+    let client =
+        evidence.find_busiest_client(|client| client.received_bytes_per_second).filter(|_| percent >= 90.0);
+    Some(Source {
+        per_second,
+        mount: if prefix.starts_with("sys/") { evidence.find_largest_part(Counter::Grants) } else { busiest },
+        client: client.map(|(client, _)| client),
+    })
+}
 
 pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let space = find_space(evidence);
@@ -52,15 +100,21 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
             format_size(top.totals.bytes as f64)
         )
     });
-    let title = prefix.map_or_else(
-        || "there is too much data".to_owned(),
-        |prefix| format!("data piles up below {prefix}"),
-    );
+    let title = match prefix {
+        Some(CONSUL_TOKENS) => "ACL tokens pile up".to_owned(),
+        Some(prefix) => format!("data piles up below {prefix}"),
+        None => "there is too much data".to_owned(),
+    };
+    let source = prefix.and_then(|prefix| find_source(prefix, evidence)).unwrap_or_default();
     let znodes = evidence.find_highest(Gauge::Keys).filter(|_| tree_share > 0.0);
     let (aid, fix) = advise(prefix.unwrap_or_default(), evidence);
+    let [aid, fix] = [aid, fix]
+        .map(|text| source.mount.map_or_else(|| text.to_owned(), |mount| text.replace("MOUNT/", mount)));
     let explanation = Explanation::new("data-piles-up", title)
         .about(prefix)
         .because(figure)
+        .because(source.describe())
+        .by_client(source.client)
         .because(znodes.map(|znodes| {
             format!("Its {znodes:.0} znodes need about {:.0}% of the heap.", tree_share.min(1.0) * 100.0)
         }))
@@ -82,24 +136,28 @@ fn advise(prefix: &str, evidence: &Evidence<'_>) -> (&'static str, &'static str)
     const CLEAN_UP: &str = "Make that application delete its old entries, or keep them in a database.";
     match evidence.backend {
         BackendKind::Etcd if prefix.starts_with("/registry/") => (
-            "Delete the objects that are not needed with kubectl, never with etcdctl. Then run `quorate defrag --compact`.",
+            "Delete the objects that are not needed with kubectl, never with etcdctl. Then run `quorate defrag --compact`, which also clears the alarm.",
             "Make the controller that creates them clean up. If they are needed, raise --quota-backend-bytes on every member.",
         ),
         BackendKind::Etcd => (
-            "Have its owner delete the keys that are not needed. Then run `quorate defrag --compact`.",
+            "Have its owner delete the keys that are not needed. Then run `quorate defrag --compact`, which also clears the alarm.",
             "Make that application delete old keys, or give them a lease. If they are needed, raise --quota-backend-bytes on every member.",
         ),
         BackendKind::Zookeeper => (
             "Raise -Xmx within the host's memory, one server at a time. Then have the owner delete what it does not need.",
             CLEAN_UP,
         ),
+        BackendKind::Consul if prefix == CONSUL_TOKENS => (
+            "`consul acl token list` shows the auth method of each. Delete those whose clients are gone.",
+            "Make the clients log out, and give that auth method a MaxTokenTTL.",
+        ),
         BackendKind::Consul => ("Have its owner delete the entries that are not needed.", CLEAN_UP),
         BackendKind::Vault if prefix.ends_with("/certs/") || prefix.ends_with("/revoked/") => (
-            "Remove expired certificates: `vault write MOUNT/tidy tidy_cert_store=true tidy_revoked_certs=true`.",
+            "Stop a client that asks for more certificates than it needs. `vault write MOUNT/tidy tidy_cert_store=true` removes those that expired over 72 h ago.",
             "Enable MOUNT/config/auto-tidy, and set no_store=true in the roles of short-lived certificates.",
         ),
         BackendKind::Vault if prefix.starts_with("sys/") => (
-            "These are tokens and leases. Find who creates them: `vault list sys/leases/lookup/auth`.",
+            "These are tokens and leases: `vault list sys/leases/lookup/MOUNT/`. Shorten the TTL of their role. `vault lease revoke -prefix` ends them, also those in use.",
             "Let clients reuse their tokens, shorten the TTLs, or use batch tokens.",
         ),
         BackendKind::Vault => (

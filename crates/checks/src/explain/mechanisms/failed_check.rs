@@ -45,8 +45,11 @@ pub(super) fn quote_finding(mechanism: &str, failed: &FailedCheck, evidence: &Ev
             other.summary
         ))
     });
+    // While voters are missing, a remedy can only point to that of another check.
+    let remedy = failed.remedy.as_deref().unwrap_or_default();
+    let first = evidence.failed.iter().find(|other| remedy.contains(&format!(": see {}.", other.check)));
     Explanation {
-        first_aid: failed.remedy.clone().unwrap_or_default(),
+        first_aid: first.and_then(|first| first.remedy.as_deref()).unwrap_or(remedy).to_owned(),
         ..explanation.absorbing(&[failed.check])
     }
 }

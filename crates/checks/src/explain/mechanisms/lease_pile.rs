@@ -2,9 +2,11 @@
 
 use crate::explain::answer::{Explanation, HarmKind};
 use crate::explain::evidence::Evidence;
+use crate::explain::harm::growth;
 use crate::facts::BackendKind;
 use crate::facts::activity::{Counter, Gauge};
 
+const MANY_LEASES: f64 = 10_000.0;
 /// Each end is a write.
 const MANY_EXPIRIES: f64 = 200.0;
 
@@ -15,10 +17,11 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         .filter(|rate| *rate >= MANY_EXPIRIES);
     let level = evidence.find_highest(Gauge::Sessions).unwrap_or_default();
     let is_pile = evidence.find_harm(HarmKind::Leases).is_some();
-    if !is_pile
-        && expiries.is_none()
-        && !(level >= 10_000.0 && evidence.find_harm(HarmKind::SlowTakeover).is_some())
-    {
+    let is_growing = evidence.sum_rates(Counter::Grants) > 0.0
+        && growth::find_pile(Gauge::Sessions, evidence).is_some_and(|(_, _, more)| more >= 1.0);
+    let is_large =
+        level >= MANY_LEASES && (is_growing || evidence.find_harm(HarmKind::SlowTakeover).is_some());
+    if !is_pile && expiries.is_none() && !is_large {
         return None;
     }
     let mount = evidence.find_largest_part(Counter::Grants);

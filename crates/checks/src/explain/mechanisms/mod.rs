@@ -40,6 +40,7 @@ pub(super) mod slow_disk;
 mod slow_mount;
 mod space;
 mod stale_client;
+mod stale_leader;
 mod stopped;
 mod too_large;
 mod watch_leak;
@@ -56,6 +57,7 @@ pub(super) const MECHANISMS: &[fn(&Evidence<'_>) -> Option<Explanation>] = &[
     bad_network::explain,
     failed_check::explain,
     stopped::explain,
+    stale_leader::explain,
     divergence::explain,
     large_reads::explain,
     maintenance::explain,

@@ -9,7 +9,7 @@ use crate::explain::evidence::{Evidence, Period, find_period};
 use crate::explain::harm::outage;
 use crate::explain::words::{format_size, format_wait, join_names};
 use crate::facts::BackendKind;
-use crate::facts::history::{ElectionCause, EventKind};
+use crate::facts::history::{ElectionCause, EventKind, TimelineEvent};
 use std::collections::BTreeSet;
 
 /// A kernel also swaps out pages that a process never uses again.
@@ -17,7 +17,7 @@ const MUCH_SWAP_BYTES: u64 = 64 << 20;
 /// etcd logs an fsync from 1 s on, and a heartbeat can wait for two.
 const UNEXPLAINED_LATENESS_MS: f64 = 2000.0;
 
-pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
+pub(super) fn list_pauses<'a>(evidence: &Evidence<'a>) -> Vec<&'a TimelineEvent> {
     // A heartbeat is also late after an fsync of less than a second, which etcd does not log.
     let slow_disks = slow_disk::list_slow_since_start(evidence);
     let has_slow_disk = |member: &str| {
@@ -27,7 +27,11 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let late = evidence
         .list_events(&[EventKind::LateHeartbeat])
         .filter(|late| late.worst_ms >= Some(UNEXPLAINED_LATENESS_MS) && !has_slow_disk(&late.member));
-    let pauses: Vec<_> = evidence.list_events(&[EventKind::Pause]).chain(late).collect();
+    evidence.list_events(&[EventKind::Pause]).chain(late).collect()
+}
+
+pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
+    let (pauses, slow_disks) = (list_pauses(evidence), slow_disk::list_slow_since_start(evidence));
     let mut elections = outage::list_unplanned(evidence);
     let all = elections.len();
     elections.retain(|election| {

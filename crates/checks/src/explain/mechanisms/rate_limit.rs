@@ -9,10 +9,11 @@ use crate::facts::history::SignKind;
 pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     evidence.find_harm(HarmKind::RateLimited)?;
     let limit = evidence.find_largest_part(Counter::Refusals);
-    let client = evidence
-        .add_up_signs(&[SignKind::RateLimit])
-        .and_then(|lines| lines.find_culprit())
-        .map(|address| evidence.label_client(address));
+    // A limit for all clients refuses each in proportion to what it sends.
+    let lines = evidence.add_up_signs(&[SignKind::RateLimit]);
+    let first = lines
+        .and_then(|lines| lines.subjects.first().copied().filter(|(_, count)| *count > lines.count / 5 * 3));
+    let client = first.map(|(address, _)| evidence.label_client(address));
     let fix = match evidence.backend {
         BackendKind::Vault => "If the load is normal, raise the quota: `vault list sys/quotas/rate-limit`.",
         BackendKind::Consul if limit.is_some() => {

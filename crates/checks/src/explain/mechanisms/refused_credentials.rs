@@ -40,8 +40,8 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
             "Give each agent and service a token of its own: requests without one use the anonymous token.",
         ),
         BackendKind::Consul => (
-            "uses a token that does not exist",
-            "Give it a current token. After a restore or a new ACL bootstrap, the old tokens are gone.",
+            "uses a token that is not valid",
+            "Give it a current token; `quorate diagnose -v` has the error. After a restore or a new ACL bootstrap, the old tokens are gone.",
             "Replace a token in its clients before you delete it.",
         ),
         BackendKind::Vault => (

@@ -22,7 +22,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         .find(|kind| refusals::classify_error(kind) == Some(HarmKind::TooLarge));
     let sender = rejected.as_ref().and_then(|kind| {
         let (client, bytes) = evidence.find_busiest_client(|client| client.received_bytes_per_second)?;
-        Some((client, bytes / kind.failed_per_second)).filter(|(_, each)| *each >= LARGE_REQUEST_BYTES)
+        (bytes / kind.failed_per_second >= LARGE_REQUEST_BYTES).then_some((client, bytes))
     });
     // etcd answers other mistakes with the same status. A transaction can have too many operations, however small it is.
     let is_measured = evidence.list_clients().any(|client| client.received_bytes_per_second.is_some());
@@ -35,12 +35,16 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         .and_then(SignTotals::find_culprit)
         .map(|address| evidence.label_client(address))
         .or(sender.clone().map(|(client, _)| client));
-    let limit = match evidence.backend {
-        BackendKind::Etcd => "--max-request-bytes (1.5 MiB) or --max-txn-ops (128) on every member",
-        BackendKind::Zookeeper => "jute.maxbuffer (1 MiB) on every server and client",
-        BackendKind::Consul => "limits.kv_max_value_size or txn_max_req_len (512 KiB) on every agent",
-        BackendKind::Vault => "max_entry_size (1 MiB) on every server",
+    let (limit, default_bytes) = match evidence.backend {
+        BackendKind::Etcd => ("--max-request-bytes or --max-txn-ops on every member", 3 << 19),
+        BackendKind::Zookeeper => ("jute.maxbuffer on every server and client", 1 << 20),
+        BackendKind::Consul => ("limits.kv_max_value_size or txn_max_req_len on every agent", 1 << 19),
+        BackendKind::Vault => ("max_entry_size on every server", 1 << 20),
     };
+    let prefixes = evidence.activity.stored.iter().flat_map(|stored| &stored.keys.prefixes);
+    let largest = prefixes
+        .max_by_key(|prefix| prefix.totals.largest_bytes)
+        .filter(|prefix| prefix.totals.largest_bytes >= default_bytes / 10 * 9);
     let explanation = Explanation::new(
         "too-large",
         format!("{} sends requests that are too large", name_client(client.as_ref())),
@@ -50,11 +54,20 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         (lines.is_none() && sender.is_none())
             .then(|| "etcd gives the same status for other invalid requests.".to_owned()),
     )
-    .because(sender.map(|(_, each)| format!("It sends about {} for each refusal.", format_size(each))))
+    .because(largest.map(|largest| {
+        format!(
+            "The largest stored value is at {}, and has {}.",
+            largest.prefix,
+            format_size(largest.totals.largest_bytes as f64)
+        )
+    }))
+    .because(sender.map(|(_, bytes)| {
+        format!("It sends {} a second, which is most of what the members receive.", format_size(bytes))
+    }))
     .explaining(HarmKind::TooLarge, 0.9);
     Some(explanation.advising(
         "Make it split or compress the value.",
-        format!("If it must be so large, raise {limit}. Large writes delay all others."),
+        format!("If it must be so large, raise {limit}. The default size is {}, because large writes delay all others.", format_size(default_bytes as f64)),
         "The log of that client has the error.",
     ))
 }
