@@ -87,7 +87,7 @@ def see_ordinary_load(lab):
     with lab.write_meanwhile("/shop/carts/", 100):
         activity = lab.diagnose("--deep")["diagnosis"]
     assert not CAUSES_OF_LOAD & set(activity["causes"]), activity["causes"]
-    assert {unread["topic"] for unread in activity["unread"]} == ({"timing"} if lab.version.startswith("3.4.") else set()), activity["unread"]
+    assert {unread["topic"] for unread in activity["unread"]} == ({"timing"} if lab.version.startswith(("3.4.", "3.5.")) else set()), activity["unread"]
     for view in "writes", "stored":
         assert any("shop/carts" in row["prefix"] for row in activity[view]["prefixes"]), activity[view]
     for member in activity["members"]:
@@ -129,6 +129,12 @@ def find_killed_member(lab):
     assert len([member for member in activity["members"] if member["usage"]]) == 2, activity["unread"]
     lab.run("lab", "start", name)
     lab.find_member("leader")
+    # ZooKeeper logs nothing when it is told to stop, so one or two ends may have been planned.
+    if lab.system == "zookeeper":
+        assert not list_failures(lab.diagnose(), "restarts")
+        for command in ["kill", "start"] * 2:
+            lab.run("lab", command, name)
+            lab.find_member("leader")
     assert [finding["member"] for finding in list_failures(lab.diagnose(), "restarts")] == [name]
 
 

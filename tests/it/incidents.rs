@@ -7,7 +7,11 @@ use serde_json::Value;
 use std::path::{Path, PathBuf};
 
 /// Recordings that get another answer than the right one, with their state. A repair removes its line.
-const MISSES: &[(&str, &str)] = &[];
+const MISSES: &[(&str, &str)] = &[
+    // Consul 1.14 neither logs nor counts it.
+    ("consul-http-at-a-tls-port", "during"),
+    ("consul-http-at-a-tls-port", "after"),
+];
 
 /// The harmless busy client of every incident.
 const BYSTANDER: &str = "10.92.0.3";

@@ -3,6 +3,7 @@
 import http.client
 import json
 import socket
+import ssl
 import struct
 
 
@@ -25,7 +26,7 @@ class Client:
             raise OSError(error) from error
 
     def receive(self, length):
-        data = self.link.recv(length, socket.MSG_WAITALL) if length else b""
+        data = b""
         while len(data) < length:
             if not (more := self.link.recv(length - len(data))):
                 raise OSError("the server has closed the connection")
@@ -63,6 +64,11 @@ class EtcdClient(Client):
 
     def connect(self):
         self.link, self.stream, self.credit = self.dial(), -1, 65535
+        if self.cluster.context:
+            context = ssl.create_default_context(cafile=self.cluster.dir / "ca.crt")
+            context.load_cert_chain(self.cluster.dir / "client.pem")
+            context.set_alpn_protocols(["h2"])
+            self.link = context.wrap_socket(self.link, server_hostname=self.address)
         self.link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.send_frame(self.SETTINGS, 0, 0, struct.pack(">HI", 4, self.WIDE))
         self.send_frame(self.WINDOW, 0, 0, struct.pack(">I", self.WIDE))

@@ -66,7 +66,7 @@ def rate_limit(scene):
     cluster.shape.settings = (("limits", {"rpc_rate": 30, "rpc_max_burst": 30}),)
     cluster.configure(address, cluster.dir / address)
     cluster.processes[address].send_signal(signal.SIGHUP)
-    scene.load(lambda client, _: client.get("/shop/carts/1"), 0.02, address=address)
+    scene.load(lambda client, _: client.get("/shop/carts/1"), 0.02, clients=5, address=address)
     return [CULPRIT]
 
 

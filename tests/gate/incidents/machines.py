@@ -2,7 +2,9 @@
 
 import os
 import resource
+import ssl
 import time
+from contextlib import suppress
 
 from network import sh
 
@@ -32,7 +34,8 @@ def stalling_disk(scene):
     return [scene.name(address)]
 
 
-@incident(ALL, "pause")
+@incident("etcd zookeeper consul", "pause")
+@incident("vault", "pause", leads_to=("stale-leader",))
 def paused_leaders(scene):
     def pause_leader(_):
         scene.pause(scene.find_leader(), SILENCE[scene.cluster.name])
@@ -162,4 +165,14 @@ def connection_limit(scene):
     held = []
     scene.fault.callback(lambda: [getattr(client, "leave", client.close)() for client in held])
     scene.repeat(connect, 0.4 if scene.cluster.name == "consul" else 1)
+    return [CULPRIT]
+
+
+@incident("etcd vault", "failed-handshakes", tls=True)
+def client_lacks_the_ca(scene):
+    def greet(client, _):
+        with client.dial() as link, suppress(ssl.SSLError):
+            ssl.create_default_context().wrap_socket(link, server_hostname=client.address).close()
+
+    scene.load(greet, 0.5)
     return [CULPRIT]

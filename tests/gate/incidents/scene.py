@@ -51,18 +51,19 @@ class Incident:
     options: tuple
 
 
-def incident(systems, mechanism, *, is_traceless=(), later_as=(), options=(), **shape):
+def incident(systems, mechanism, *, is_traceless=(), later_as=(), leads_to=(), options=(), **shape):
     """Registers a function that starts a fault, and returns what the explanation has to name.
 
     `is_traceless`: True, or the systems that need not keep a sign of it once it is over.
     `later_as`: wider mechanisms that are true of it too, for when its own can no longer be measured.
+    `leads_to`: worse faults that it sometimes brings about in a server.
     """
 
     def register(provoke):
         for system in systems.split():
-            after = [mechanism, *later_as, *[None] * (is_traceless is True or system in is_traceless)]
+            after = [mechanism, *leads_to, *later_as, *[None] * (is_traceless is True or system in is_traceless)]
             name = f"{system}-{provoke.__name__.replace('_', '-')}"
-            INCIDENTS[name] = Incident(system, provoke, [mechanism], after, shape, options)
+            INCIDENTS[name] = Incident(system, provoke, [mechanism, *leads_to], after, shape, options)
         return provoke
 
     return register
