@@ -33,6 +33,8 @@ struct Range {
     shared_parts: usize,
     /// Whether the keys are known to differ in the next part.
     branches: bool,
+    /// How many directories have been cut off its beginning, one after the other.
+    steps: usize,
 }
 
 #[derive(Debug, Default)]
@@ -79,11 +81,16 @@ impl Range {
             return None;
         }
         let same = directory.iter().zip(&self.end).take_while(|(a, b)| a == b).count();
-        if let Some((low, high)) =
-            directory.get(same).zip(self.end.get(same)).filter(|_| self.branches || !is_directory)
-            && high.saturating_sub(*low) > 1
-        {
-            return Some([&directory[..same], &[low + (high - low) / 2]].concat());
+        // Names can have a common beginning, such as `/registry/` or `team-`. Finding its end takes many requests, but cheap ones.
+        let is_deep = !is_directory || self.steps >= 2;
+        let places =
+            same..directory.len().min(if is_deep { usize::MAX } else { same + usize::from(self.branches) });
+        for at in places {
+            let (low, high) =
+                (directory[at], if at == same { *self.end.get(at).unwrap_or(&0) } else { u8::MAX });
+            if high.saturating_sub(low) > 1 {
+                return Some([&directory[..at], &[low + (high - low) / 2]].concat());
+            }
         }
         *directory.last_mut().filter(|_| is_directory)? = b'/' + 1;
         Some(directory)
@@ -113,8 +120,9 @@ impl KeySampler {
             let weigh = |(at, range): (usize, &Range)| {
                 let share = (range.sample.count as f64 / count).max(range.estimate_bytes() as f64 / bytes);
                 // A few large values can hide among the directories at the top.
-                Some((share, at, range.find_split()?))
-                    .filter(|_| share >= SMALL_SHARE || range.shared_parts == 0)
+                Some((share, at, range.find_split()?)).filter(|_| {
+                    share >= SMALL_SHARE || range.shared_parts == 0 && range.take_parts(1).ends_with(b"/")
+                })
             };
             let (_, at, boundary) =
                 self.ranges.iter().enumerate().filter_map(weigh).max_by(|a, b| a.0.total_cmp(&b.0))?;
@@ -124,7 +132,7 @@ impl KeySampler {
                 self.split = Some((at, boundary));
                 return Some(asked);
             }
-            (range.shared_parts, range.branches) = (range.shared_parts + 1, false);
+            (range.shared_parts, range.branches, range.steps) = (range.shared_parts + 1, false, 0);
         }
         None
     }
@@ -132,7 +140,8 @@ impl KeySampler {
     pub fn add_sample(&mut self, sample: RangeSample) {
         self.requests += 1;
         self.sampled_bytes += sample.first_keys.iter().map(|(_, bytes)| bytes).sum::<u64>();
-        let mut upper = Range { sample, end: Self::LAST_END.to_vec(), shared_parts: 0, branches: false };
+        let mut upper =
+            Range { sample, end: Self::LAST_END.to_vec(), shared_parts: 0, branches: false, steps: 0 };
         if let Some((at, boundary)) = self.split.take() {
             let lower = &mut self.ranges[at];
             let limit = mark(&boundary);
@@ -143,6 +152,11 @@ impl KeySampler {
                 .saturating_sub(upper.sample.count)
                 .max(lower.sample.first_keys.len() as u64);
             lower.branches |= upper.sample.count > 0;
+            let directory = lower.take_parts(lower.shared_parts + 1);
+            let is_step = directory.strip_suffix(b"/").is_some_and(|name| boundary == [name, b"0"].concat());
+            if upper.sample.count > 0 {
+                upper.steps = (std::mem::take(&mut lower.steps) + 1) * usize::from(is_step);
+            }
             upper = Range {
                 end: std::mem::replace(&mut lower.end, boundary),
                 shared_parts: lower.shared_parts,
@@ -195,10 +209,11 @@ mod tests {
     fn estimate(groups: &[(String, u64, u64)]) -> (String, f64, f64) {
         let list = |(prefix, count, bytes): &(String, u64, u64)| {
             (0..*count)
-                .map(|at| (format!("{prefix}ns-{}/{at:x}", at % 40).into_bytes(), *bytes))
+                .map(|at| (format!("{prefix}ns-{}/{at}", at % 40).into_bytes(), *bytes))
                 .collect::<Vec<_>>()
         };
-        let store: BTreeMap<Vec<u8>, u64> = groups.iter().flat_map(list).collect();
+        let store: BTreeMap<Vec<u8>, u64> =
+            groups.iter().flat_map(list).chain([(b"/first".to_vec(), 9)]).collect();
         let (mut sampler, mut counted) = (KeySampler::default(), 0);
         while let Some((start, end)) = sampler.find_next_range() {
             let range = || store.range(start.clone()..end.clone());
@@ -234,6 +249,6 @@ mod tests {
         let more =
             [("/registry/events/".to_owned(), 20_000, 100), ("/registry/secrets/".to_owned(), 99, 200_000)];
         let (prefix, percent, _) = estimate(&[list_resources(), more.to_vec()].concat());
-        assert_eq!((prefix.as_str(), percent), ("/registry/secrets/", 90.0));
+        assert!(prefix.starts_with("/registry/secrets/") && percent == 90.0, "{prefix} {percent}");
     }
 }

@@ -324,7 +324,7 @@ impl KeyUse {
     pub fn find_top(&self, amount: fn(&KeyTotals) -> u64) -> Option<(&PrefixUse, f64)> {
         let top = self.prefixes.iter().rev().max_by_key(|prefix| amount(&prefix.totals))?;
         let share = amount(&top.totals) as f64 / amount(&self.total).max(1) as f64;
-        (share > 0.0).then_some((top, (share * 100.0).round()))
+        (share > 0.0 && !top.prefix.is_empty()).then_some((top, (share * 100.0).round()))
     }
 }
 
