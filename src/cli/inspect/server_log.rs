@@ -174,7 +174,7 @@ fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<Re
     let mut reader = LogReader::new(context.now()).map_err(fail)?;
     let mut tail = Tail::default();
     let ending = std::thread::scope(|scope| -> Result<io::Result<()>, Failure> {
-        let (sender, receiver) = mpsc::sync_channel(1);
+        let (sender, receiver) = mpsc::sync_channel(3);
         let digest = || receiver.into_iter().for_each(|lines| reader.read_parsed(&lines));
         std::thread::Builder::new().spawn_scoped(scope, digest)?;
         let mut splitter = LineSplitter::default();

@@ -63,7 +63,7 @@ fn write_screen(
     }
     writeln!(page);
     if answer.harms.is_empty() {
-        page.paragraph(&explain_no_harm(cluster, activity));
+        page.paragraph(&explain_no_harm(cluster, diagnosis));
     }
     write_answer(answer, detail, present, page);
     let is_explained = !answer.explanations.is_empty() && !answer.is_worst_unexplained();
@@ -131,7 +131,8 @@ pub(super) fn list_sentences(findings: &[&FindingReport]) -> Vec<String> {
     findings.chunk_by(|one, other| one.summary == other.summary).map(join).collect()
 }
 
-pub(super) fn explain_no_harm(cluster: &ClusterReport, activity: &Activity) -> String {
+pub(super) fn explain_no_harm(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> String {
+    let activity = &diagnosis.activity;
     if cluster.members.iter().all(|member| !member.reachable) {
         return "No member answers, so nothing could be measured.".to_owned();
     }
@@ -140,6 +141,11 @@ pub(super) fn explain_no_harm(cluster: &ClusterReport, activity: &Activity) -> S
         .iter()
         .any(|unread| matches!(unread.topic, Topic::Requests | Topic::Log | Topic::Process));
     let scope = if is_blind { " in what could be read" } else { "" };
+    if diagnosis.answer.has_symptom {
+        return format!(
+            "No harm found{scope}. The servers do not show that symptom: read the log of the client, and of any agent or proxy before them."
+        );
+    }
     format!(
         "No harm found{scope}. If clients have trouble, name it: --symptom slow, errors, sessions, elections, growth or memory."
     )

@@ -34,7 +34,7 @@ fn draw_diagnosis(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> Marku
     html! {
         h2 { (escape(&cluster.name)) " " (draw_badge(cluster.quorum.state.name())) }
         p.soft { (cluster.backend) " · " (diagnosis::describe_times(activity)) " · " (escape(&describe_quorum(&cluster.quorum))) }
-        @if answer.harms.is_empty() { p { (diagnosis::explain_no_harm(cluster, activity)) } }
+        @if answer.harms.is_empty() { p { (diagnosis::explain_no_harm(cluster, diagnosis)) } }
         @else { p { (escape(&describe_harms(answer, usize::MAX))) } }
         @for block in list_blocks(answer, present) { (draw_block(&block, "warning")) }
         @if !answer.ruled_out.is_empty() { p { b { "Ruled out: " } (escape(&answer.ruled_out.join(", "))) } }

@@ -16,6 +16,8 @@ pub struct Answer {
     pub unexplained: Vec<Unexplained>,
     /// What was measured and is not the cause, such as `network`.
     pub ruled_out: Vec<String>,
+    /// Whether the user has named a symptom.
+    pub has_symptom: bool,
     /// Mechanisms that are at work, and have done no harm that could be seen.
     pub risks: Vec<Explanation>,
 }

@@ -82,6 +82,7 @@ pub(super) fn choose_explanations(candidates: Vec<Explanation>, evidence: &Evide
             .collect(),
         ruled_out: unexplained::list_ruled_out(&explanations, evidence),
         harms: evidence.harms.clone(),
+        has_symptom: evidence.symptom.is_some(),
         explanations,
         risks,
     }

@@ -176,7 +176,7 @@ fn of_equal_clients_none_is_singled_out() {
     };
     assert_eq!(name_cause(&[95, 95, 95, 95, 3]).as_deref(), Some("4 clients keep too many connections open"));
     assert_eq!(name_cause(&[3, 400]).as_deref(), Some("the client 10.0.0.1 keeps too many connections open"));
-    assert_eq!(name_cause(&[25; 20]), None);
+    assert_eq!(name_cause(&[25; 20]).as_deref(), Some("the limit of open files of n1 is too low"));
 }
 
 #[test]

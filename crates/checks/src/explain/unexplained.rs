@@ -18,7 +18,7 @@ pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
         HarmKind::MemberOut
             if harm.span.goes_on() && harm.members.iter().all(|member| is_silent(member, evidence)) =>
         {
-            "Its process runs, so do not start it again or replace it yet. Read its log and its connections: `quorate diagnose -v`."
+            "Its process runs, so do not replace it yet. Read its log and its connections: `quorate diagnose -v`."
         }
         HarmKind::Outage | HarmKind::MemberOut => {
             let mut failures = ["quorum-lost", "quorum-margin", "raft-lag"]
@@ -37,7 +37,7 @@ pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
         HarmKind::Quota | HarmKind::Size | HarmKind::Heap | HarmKind::Memory
             if !evidence.activity.stored.as_ref().is_some_and(|stored| stored.covers_all()) =>
         {
-            "See what the data consists of: `quorate diagnose --deep`."
+            "See what the data consists of, in the tables of `quorate diagnose --deep --symptom growth -v`."
         }
         _ if lacks_machines => {
             "Run it again on a member's host, or set `host` and `data_dir` of the members in the config file."

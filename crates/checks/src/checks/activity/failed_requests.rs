@@ -83,7 +83,10 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
                 {
                     let problem = Problem::new(
                         Severity::Warning,
-                        "{count} {kind} requests ({percent}) failed in {window}, most with {error}",
+                        match kind.kind.as_str() {
+                            "request" => "{count} requests ({percent}) failed in {window}, most with {error}",
+                            _ => "{count} {kind} requests ({percent}) failed in {window}, most with {error}",
+                        },
                     )
                     .with_value("kind", kind.kind.as_str())
                     .with_value("percent", Value::Percent(percent))

@@ -200,7 +200,7 @@ fn describe_size(evidence: &Evidence<'_>) -> Option<Harm> {
     Some(
         Harm::new(
             HarmKind::Size,
-            format!("The data of {} takes {}.", member.name, format_size(bytes)),
+            format!("The files of {} take {}.", member.name, format_size(bytes)),
             (bytes, "bytes"),
         )
         .on_members([&member.name]),

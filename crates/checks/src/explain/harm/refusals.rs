@@ -176,11 +176,21 @@ pub(in crate::explain) fn classify_error(request: &RequestKind) -> Option<HarmKi
 
 fn list_counted(evidence: &Evidence<'_>) -> Vec<Harm> {
     let seconds = evidence.activity.find_highest(|usage| Some(usage.seconds)).unwrap_or_default();
+    /// Of a quiet server, this is harm although it is few requests.
+    const FAILING_SHARE: f64 = 0.1;
+    let all_per_second: f64 = evidence
+        .activity
+        .sum_requests()
+        .iter()
+        .filter(|kind| !kind.is_detail)
+        .map(|kind| kind.per_second)
+        .sum();
     let describe = |kind, per_second: f64, (noun, predicate): (&str, &str)| {
         let least = match kind {
             _ if evidence.is_named(Symptom::Errors) => 1.0,
             // A retry does not help.
             HarmKind::TooLarge => 2.0,
+            HarmKind::Errors if per_second >= FAILING_SHARE * all_per_second => 3.0,
             _ => LEAST_COUNTED,
         };
         let count = (per_second * seconds).round();
@@ -229,7 +239,7 @@ fn describe_connections(evidence: &Evidence<'_>) -> Option<Harm> {
         let (summary, size) = match find_used_up_files(member) {
             Some((open, limit)) => (
                 format!(
-                    "{} has {open} of {limit} open files, and is about to refuse connections.",
+                    "{} has {open} of {limit} open files, so new connections wait or soon will.",
                     member.name
                 ),
                 open,

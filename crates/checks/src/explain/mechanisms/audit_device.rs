@@ -19,7 +19,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         ),
         (Some(_), _) => (
             "the audit device fails",
-            "Repair the file, socket or syslog service that it writes to. Then send SIGHUP to Vault.",
+            "Repair the file, socket or syslog service that it writes to, and send SIGHUP to Vault. If only large answers fail, they do not fit a datagram: add a `file` device.",
         ),
         (None, Some(_)) => (
             "the audit device is slow",

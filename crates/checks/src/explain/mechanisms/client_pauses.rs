@@ -18,7 +18,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     )
     .by_client(Some(client))
     .because(format!(
-        "It came back {} after its timeout{timeout} had passed. Other clients kept their sessions.",
+        "It came back {} after its timeout{timeout} had passed.",
         count_times(lost.subjects.first()?.1)
     ))
     .although("The servers cannot tell a pause of the client from a fault of its network.".to_owned())
@@ -27,7 +27,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     .absorbing(&["client-sessions"]);
     Some(explanation.advising(
         "Look for garbage collection, swapping or a CPU limit on that client.",
-        "Give it more memory, or a session timeout above its longest pause (at most maxSessionTimeout).",
+        "Give it more memory, or a session timeout above its longest pause (at most maxSessionTimeout in ZooKeeper). Consul's clients have to renew a session themselves, twice in each TTL.",
         "The client's own log has a gap before each expiry.",
     ))
 }

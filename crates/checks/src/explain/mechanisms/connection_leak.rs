@@ -13,7 +13,7 @@ use crate::facts::history::SignKind;
 const MANY_CONNECTIONS: u64 = 50;
 
 /// The clients that use up its files, or else those at their own limit; the first has most.
-fn list_holders<'a>(member: &'a MemberActivity, evidence: &Evidence<'_>) -> Vec<&'a Client> {
+pub(super) fn list_holders<'a>(member: &'a MemberActivity, evidence: &Evidence<'_>) -> Vec<&'a Client> {
     let mut clients = Vec::from_iter(member.clients.iter().flat_map(|clients| &clients.addresses));
     clients.sort_by_key(|client| std::cmp::Reverse(client.connections));
     let most = clients.first().map_or(0, |client| client.connections);
@@ -57,7 +57,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let (title, aid) = match holders.len() {
         0 | 1 => (
             format!("{} keeps", name_client(client.as_ref())),
-            "Restart that client, which closes its connections.",
+            "Restart that client, which closes its connections. If the address is a gateway for many clients, raise the limit instead.",
         ),
         count => (
             format!("{count} clients keep"),

@@ -7,7 +7,7 @@ use crate::explain::evidence::Evidence;
 use crate::explain::harm::growth;
 use crate::explain::words::format_size;
 use crate::facts::BackendKind;
-use crate::facts::activity::{Counter, Gauge, KeyTotals};
+use crate::facts::activity::{Counter, Gauge, KeyTotals, PrefixUse};
 use crate::value::format_count;
 
 /// With its index, and with garbage that is not collected yet, data takes about so many times its size in memory.
@@ -62,6 +62,21 @@ fn find_source<'a>(prefix: &str, evidence: &Evidence<'a>) -> Option<Source<'a>> 
     })
 }
 
+/// Where the data cannot be read by prefix, the writes can still show where it grows.
+fn find_growing_pile<'a>(evidence: &Evidence<'a>) -> Option<&'a PrefixUse> {
+    const MANY_KEYS: f64 = 10_000.0;
+    const LEAST_CREATED: u64 = 10;
+    evidence.find_highest(Gauge::Keys).filter(|keys| *keys >= MANY_KEYS)?;
+    let (top, percent) = evidence
+        .activity
+        .writes
+        .as_ref()?
+        .keys
+        .find_top(|totals| totals.created.saturating_sub(totals.deleted))?;
+    (percent >= 70.0 && top.totals.created >= LEAST_CREATED.max(top.totals.deleted.saturating_mul(2)))
+        .then_some(top)
+}
+
 pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let space = find_space(evidence);
     let find_member = |kind| {
@@ -76,6 +91,8 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         (HarmKind::Heap, 1.3 * tree_share),
         (HarmKind::Memory, memory.map_or(0.0, |bytes| MEMORY_FACTOR * space.live / bytes as f64)),
     ]);
+    let pile = find_growing_pile(evidence).filter(|_| space.live == 0.0 && space.unknown == 0.0);
+    claims.extend(pile.map(|_| (HarmKind::Size, 0.5)));
     claims.iter().find(|(kind, share)| *share >= 0.35 && evidence.find_harm(*kind).is_some())?;
     if tree_share >= 0.5 {
         claims.extend(full_heap::claim_pauses(evidence));
@@ -90,8 +107,10 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         _ => (|totals| totals.bytes, "data"),
     };
     let top = stored.and_then(|keys| keys.find_top(amount)).filter(|(_, percent)| *percent >= 30.0);
-    let prefix =
-        top.map(|(top, _)| top.prefix.trim_end_matches("(other)")).filter(|prefix| !prefix.is_empty());
+    let prefix = top
+        .map(|(top, _)| top.prefix.trim_end_matches("(other)"))
+        .filter(|prefix| !prefix.is_empty())
+        .or(pile.map(|pile| pile.prefix.as_str()));
     let figure = top.map(|(top, percent)| {
         format!(
             "{} has {percent}% of the {what}: {} with {}.",
@@ -113,6 +132,12 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let explanation = Explanation::new("data-piles-up", title)
         .about(prefix)
         .because(figure)
+        .because(pile.map(|pile| {
+            format!(
+                "In the window, {} keys were created there, and {} deleted.",
+                pile.totals.created, pile.totals.deleted
+            )
+        }))
         .because(source.describe())
         .by_client(source.client)
         .because(znodes.map(|znodes| {
@@ -142,6 +167,10 @@ fn advise(prefix: &str, evidence: &Evidence<'_>) -> (&'static str, &'static str)
         BackendKind::Etcd => (
             "Have its owner delete the keys that are not needed. Then run `quorate defrag --compact`, which also clears the alarm.",
             "Make that application delete old keys, or give them a lease. If they are needed, raise --quota-backend-bytes on every member.",
+        ),
+        BackendKind::Zookeeper if evidence.find_harm(HarmKind::Heap).is_none() => (
+            "Have its owner delete what it does not need. Ephemeral znodes, such as locks, go when their client is restarted.",
+            CLEAN_UP,
         ),
         BackendKind::Zookeeper => (
             "Raise -Xmx within the host's memory, one server at a time. Then have the owner delete what it does not need.",

@@ -16,6 +16,7 @@ mod dns_recursor;
 mod effects;
 mod failed_check;
 mod failed_handshakes;
+mod file_limit;
 mod forwarding;
 mod free_space_in_file;
 mod full_heap;
@@ -75,6 +76,7 @@ pub(super) const MECHANISMS: &[fn(&Evidence<'_>) -> Option<Explanation>] = &[
     watch_leak::explain,
     lease_pile::explain,
     connection_leak::explain,
+    file_limit::explain,
     client_pauses::explain,
     refused_credentials::explain,
     too_large::explain,

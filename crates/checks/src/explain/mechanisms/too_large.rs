@@ -66,7 +66,12 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     }))
     .explaining(HarmKind::TooLarge, 0.9);
     Some(explanation.advising(
-        "Make it split or compress the value.",
+        match (evidence.backend, largest) {
+            (BackendKind::Zookeeper, None) => {
+                "Make it split the value or the multi. If it fails just after it connects, it sets too many watches again: raise jute.maxbuffer."
+            }
+            _ => "Make it split or compress the value.",
+        },
         format!("If it must be so large, raise {limit}. The default size is {}, because large writes delay all others.", format_size(default_bytes as f64)),
         "The log of that client has the error.",
     ))

@@ -15,7 +15,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let client = culprit.map(Client::label);
     let proof = culprit.map(|culprit| match culprit.watches {
         Some(watches) => format!("It holds {watches} of them."),
-        None => "No other client sends enough to create so many.".to_owned(),
+        None => "It is the only client that sends enough requests to open so many.".to_owned(),
     });
     let explanation = Explanation::new(
         "watch-leak",
