@@ -87,7 +87,9 @@ def see_ordinary_load(lab):
     with lab.write_meanwhile("/shop/carts/", 100):
         activity = lab.diagnose("--deep")["diagnosis"]
     assert not CAUSES_OF_LOAD & set(activity["causes"]), activity["causes"]
-    assert {unread["topic"] for unread in activity["unread"]} == ({"timing"} if lab.version.startswith(("3.4.", "3.5.")) else set()), activity["unread"]
+    # Old versions of etcd time no read, and the JVMs of a lab publish no counters.
+    lacking = {"etcd": {"timing"} if lab.version.startswith(("3.4.", "3.5.")) else set(), "zookeeper": {"collections"}, "consul": set()}
+    assert {unread["topic"] for unread in activity["unread"]} == lacking[lab.system], activity["unread"]
     for view in "writes", "stored":
         assert any("shop/carts" in row["prefix"] for row in activity[view]["prefixes"]), activity[view]
     for member in activity["members"]:
