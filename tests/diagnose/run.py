@@ -134,8 +134,9 @@ def find_killed_member(lab):
     # ZooKeeper logs nothing when it is told to stop, so one or two ends may have been planned.
     if lab.system == "zookeeper":
         assert not list_failures(lab.diagnose(), "restarts")
-        for command in ["kill", "start"] * 2:
-            lab.run("lab", command, name)
+        for _ in range(2):
+            lab.run("lab", "kill", name)
+            lab.run("lab", "start", name)
             lab.find_member("leader")
     assert [finding["member"] for finding in list_failures(lab.diagnose(), "restarts")] == [name]
 
