@@ -162,6 +162,7 @@ AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "
 
 LEFT_OUT = {
     "it arises only while the other members have no quorum without this one": "empty-member-waits init-limit",
+    "it needs a server before 3.8.4": "own-name-stale",
     "only a standalone server exits for it": "admin-server-port",
     "clients bring it about, with many connections": "open-files",
     "its data would stay in the ensemble, and be too large for the limits that later faults set": "heap-too-small",
