@@ -4,7 +4,7 @@
 use super::cursor::{Cursor, MAX_DEPTH};
 use super::meta::{Database, FREELIST_NOT_STORED, PAGE_HEADER_BYTES};
 use super::page::{BUCKET_FLAG, BucketRoot, PageKind, TreePage, parse_bucket_root};
-use super::writer::{branch_page, leaf_page, meta_pages, pad_to_page};
+use super::writer::{branch_page, freelist_page, leaf_page, meta_pages, pad_to_page};
 use crate::format::source::{Damage, Location};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -143,6 +143,18 @@ impl<W: Write> GrowingDatabase<W> {
 
     /// Returns the meta pages of the database as it is now, and its length. bbolt finds the free pages when it opens the file.
     pub fn commit(&mut self) -> io::Result<(Vec<u8>, u64)> {
+        self.commit_with(FREELIST_NOT_STORED)
+    }
+
+    /// The same for a file without free pages. The original Bolt, which older servers have, panics without a freelist.
+    pub fn commit_with_empty_freelist(&mut self) -> io::Result<(Vec<u8>, u64)> {
+        let id = self.next_page;
+        self.output.write_all(&pad_to_page(self.page_size, freelist_page(id, &[], 0)))?;
+        self.next_page += 1;
+        self.commit_with(id)
+    }
+
+    fn commit_with(&mut self, freelist: u64) -> io::Result<(Vec<u8>, u64)> {
         let mut tree = TreeBuilder::default();
         for (key, value) in self.buckets.clone() {
             self.add_element(&mut tree, 0, Element { flags: BUCKET_FLAG, key, value })?;
@@ -150,7 +162,7 @@ impl<W: Write> GrowingDatabase<W> {
         let root = self.close_tree(tree)?;
         self.output.flush()?;
         Ok((
-            meta_pages(self.page_size, root, FREELIST_NOT_STORED, self.next_page),
+            meta_pages(self.page_size, root, freelist, self.next_page),
             self.next_page * self.page_size as u64,
         ))
     }

@@ -32,6 +32,8 @@ pub struct Cursor<'d, 's> {
     spare: Vec<u8>,
     /// Bytes held by others that share the budget.
     reserved: usize,
+    /// Whether a page so far was edited by `bbolt surgery`.
+    pub(super) has_seen_surgery: bool,
 }
 
 impl<'d, 's> Cursor<'d, 's> {
@@ -73,7 +75,7 @@ impl<'d, 's> Cursor<'d, 's> {
     fn from_page(database: &'d Database<'s>, root: u64) -> Cursor<'d, 's> {
         let above = Vec::new();
         let spare = Vec::new();
-        Cursor { database, above, leaf: None, next: Some(root), spare, reserved: 0 }
+        Cursor { database, above, leaf: None, next: Some(root), spare, reserved: 0, has_seen_surgery: false }
     }
 
     /// Leaves room for `bytes` that are held elsewhere.
@@ -197,6 +199,7 @@ impl<'d, 's> Cursor<'d, 's> {
         let low = self.above.last().and_then(|(page, at)| page.element_key(*at));
         let high = self.above.iter().rev().find_map(|(page, at)| page.element_key(at + 1));
         page.check_key_bounds(low, high)?;
+        self.has_seen_surgery |= page.shows_surgery();
         match page.kind {
             PageKind::Branch => self.above.push((page, 0)),
             PageKind::Leaf => self.leaf = Some((page, 0)),

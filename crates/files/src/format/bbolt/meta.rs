@@ -47,11 +47,7 @@ impl<'s> Database<'s> {
     /// No valid meta, or the current one points outside the file.
     pub fn open(source: &'s dyn Source) -> Result<Database<'s>, Damage> {
         let mut remarks = Damages::default();
-        let first = read_meta(source, 0, 0, &mut remarks);
-        let second = match &first {
-            Ok(meta) => read_meta(source, u64::from(meta.page_size), 1, &mut remarks),
-            Err(_) => find_second_meta(source, &mut remarks),
-        };
+        let [first, second] = read_metas(source, &mut remarks);
         let meta = match (&first, &second) {
             (Ok(a), Ok(b)) => *if b.txid > a.txid { b } else { a },
             (Ok(only), Err(_)) | (Err(_), Ok(only)) => *only,
@@ -76,6 +72,15 @@ impl<'s> Database<'s> {
     pub fn used_bytes(&self) -> u64 {
         self.meta.high_water * u64::from(self.meta.page_size)
     }
+}
+
+pub(super) fn read_metas(source: &dyn Source, remarks: &mut Damages) -> [Result<MetaPage, Damage>; 2] {
+    let first = read_meta(source, 0, 0, remarks);
+    let second = match &first {
+        Ok(meta) => read_meta(source, u64::from(meta.page_size), 1, remarks),
+        Err(_) => find_second_meta(source, remarks),
+    };
+    [first, second]
 }
 
 fn read_meta(source: &dyn Source, offset: u64, id: u64, remarks: &mut Damages) -> Result<MetaPage, Damage> {

@@ -14,6 +14,7 @@ mod edit;
 mod append;
 mod head;
 mod scan;
+pub(in crate::format) mod loose;
 #[cfg(test)]
 pub(in crate::format) mod fixtures;
 

@@ -1,7 +1,7 @@
 //! One page (with its overflow): its kind, and its elements proven to lie inside of it, in order and without gaps.
 
 use super::meta::{Database, PAGE_HEADER_BYTES};
-use crate::format::source::{Damage, Location, read_exact, u16_at, u32_at, u64_at};
+use crate::format::source::{Damage, Location, position_of_nonzero, read_exact, u16_at, u32_at, u64_at};
 
 /// Bytes of an element of either kind.
 const ELEMENT_BYTES: usize = 16;
@@ -92,6 +92,16 @@ impl TreePage {
         self.bytes.len()
     }
 
+    pub(super) fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// Whether `bbolt surgery` has removed elements: it leaves their bytes behind, where bbolt itself writes zeros.
+    pub(super) fn shows_surgery(&self) -> bool {
+        let last = self.count.checked_sub(1).and_then(|last| self.element_extent(last));
+        position_of_nonzero(&self.bytes[last.map_or(PAGE_HEADER_BYTES, |(_, end, _)| end)..]).is_some()
+    }
+
     /// Gives the buffer back for the next page.
     pub(super) fn into_buffer(self) -> Vec<u8> {
         self.bytes
@@ -125,8 +135,14 @@ impl TreePage {
         }
     }
 
-    /// Checks the keys against the bounds that the pages above give: `low` ≤ first, last < `high`.
+    /// Checks the keys against the bounds that the pages above give: `low` = first, last < `high`.
     pub(super) fn check_key_bounds(&self, low: Option<&[u8]>, high: Option<&[u8]>) -> Result<(), Damage> {
+        if low.is_some_and(|low| self.element_key(0).is_none_or(|first| first > low)) && !self.shows_surgery()
+        {
+            let what =
+                "it does not begin with its key in the branch page: a lost write has left older content";
+            return Err(Damage::new(Location::Page(self.id), what));
+        }
         let (Some(first), Some(last)) = (self.element_key(0), self.element_key(self.count.saturating_sub(1)))
         else {
             return Ok(());
@@ -183,7 +199,7 @@ impl TreePage {
     }
 
     /// Start and end of an element's data, checked against the page, and a leaf element's flags.
-    fn element_extent(&self, at: usize) -> Option<(usize, usize, u32)> {
+    pub(super) fn element_extent(&self, at: usize) -> Option<(usize, usize, u32)> {
         let base = self.element_offset(at)?;
         let word = |offset: usize| u32_at(&self.bytes, base + offset).map(|v| v as usize);
         let (start, length, flags) = match self.kind {

@@ -34,6 +34,8 @@ pub struct WalkReport {
     pub damages: Damages,
     /// Names of buckets in which damage hides records. An empty name stands for the list of buckets.
     pub incomplete: BTreeSet<String>,
+    /// Whether `bbolt surgery` has removed records or pages.
+    pub has_surgery: bool,
 }
 
 impl WalkReport {
@@ -61,7 +63,7 @@ impl Database<'_> {
             match cursor.next_checked(&mut claim) {
                 Err(damage) => walked.add_hiding_damage(&path, damage),
                 Ok(None) => {
-                    cursors.pop();
+                    walked.has_surgery |= cursors.pop().is_some_and(|ended| ended.has_seen_surgery);
                     path.pop();
                 }
                 Ok(Some(item)) if !item.is_bucket => {
