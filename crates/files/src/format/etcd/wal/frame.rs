@@ -154,7 +154,7 @@ impl<'s> FrameReader<'s> {
         let end = self.buffer_at + self.buffer.len() as u64;
         if offset < self.buffer_at || offset + wanted > end {
             // what is wanted starts in the buffer or behind it: keep the part that is there, read on from its end
-            let keep = offset.clamp(self.buffer_at, end);
+            let keep = if offset < self.buffer_at { end } else { offset.min(end) };
             self.buffer.drain(..(keep - self.buffer_at) as usize);
             self.buffer_at = keep;
             if self.buffer.is_empty() {

@@ -14,7 +14,8 @@ mod reader;
 mod scan;
 mod replay;
 mod operation;
-mod request;
+pub(super) mod request;
+pub(super) mod rescue;
 #[doc(hidden)]
 pub mod fixtures;
 #[cfg(test)]
