@@ -7,6 +7,7 @@ mod etcd;
 mod etcd_database;
 mod etcd_log;
 mod landmarks;
+mod salvage;
 mod vault;
 mod zookeeper;
 
@@ -17,6 +18,7 @@ pub use etcd::*;
 pub use etcd_database::*;
 pub use etcd_log::*;
 pub use landmarks::*;
+pub use salvage::*;
 pub use vault::*;
 pub use zookeeper::*;
 

@@ -1,0 +1,115 @@
+//! What a snapshot that was salvaged from damaged files lacks.
+
+use crate::value::format_hex;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Further keys are only counted.
+const MAX_NAMED_KEYS: usize = 500_000;
+
+/// Every difference from the last state of the server lies within this, as far as the files can show.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct SalvageLoss {
+    /// Revisions of etcd whose writes are lost.
+    pub missing: Vec<MissingSpan>,
+    /// Ranges of Vault's storage paths in which entries may be missing.
+    pub missing_paths: Vec<MissingPaths>,
+    /// Why writes after the position of the snapshot may be missing; `null` if the files show none.
+    pub later_writes: Option<String>,
+    /// Keys that may differ.
+    pub keys: Vec<DoubtfulKey>,
+    /// Number of further such keys.
+    pub more_keys: u64,
+    /// Other losses, such as users or leases, as sentences.
+    pub other: Vec<String>,
+}
+
+/// Revisions whose writes are lost. A key that was last written at one of them is missing, or has an older value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct MissingSpan {
+    /// First revision.
+    pub first: u64,
+    /// Last revision.
+    pub last: u64,
+    /// If so, any key that was last written before them may have been changed or deleted.
+    pub may_hide_deletions: bool,
+}
+
+/// The paths between two that are there.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct MissingPaths {
+    /// The last path before them; `null` at the beginning.
+    pub after: Option<String>,
+    /// The first path after them; `null` at the end.
+    pub before: Option<String>,
+}
+
+/// A key that may differ from the last state of the server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct DoubtfulKey {
+    /// The key; in hex after `0x` if it is not UTF-8.
+    pub key: String,
+    /// Whether the snapshot has it. If so, it may be outdated or deleted; if not, it may have existed. `null` if that was not looked up.
+    pub in_snapshot: Option<bool>,
+    /// The reason.
+    pub why: KeyDoubt,
+}
+
+/// Why a key may differ.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeyDoubt {
+    /// It is from a page that was no longer in use, so it may have been changed or deleted since.
+    FreePage,
+    /// The log has a request for it, and nothing shows whether that succeeded.
+    UnclearRequest,
+    /// Its value may be damaged: its copies differ, or it has a whole page of zeros.
+    ChangedBytes,
+    /// It was changed or deleted, and that write is lost.
+    Replaced,
+    /// The log has a request for it after the place where the salvage had to stop.
+    LaterWrite,
+    /// It was last written before revisions that are missing.
+    OlderThanGap,
+}
+
+/// Marks a manifest: the snapshot is no backup of a cluster that served.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SalvageMark {
+    /// The damaged directories or files.
+    pub sources: Vec<String>,
+    /// What it lacks, as sentences; empty if no loss was found.
+    pub loss: Vec<String>,
+}
+
+impl SalvageMark {
+    pub fn describe(&self) -> String {
+        let loss = if self.loss.is_empty() { "No loss was found.".to_owned() } else { self.loss.join(" ") };
+        let sources = self.sources.join(", ");
+        format!(
+            "The snapshot was salvaged from {sources}. Its time is that of the salvage, not of its data. {loss}"
+        )
+    }
+}
+
+impl SalvageLoss {
+    pub fn is_empty(&self) -> bool {
+        *self == SalvageLoss::default()
+    }
+
+    pub fn count_keys(&self) -> u64 {
+        self.keys.len() as u64 + self.more_keys
+    }
+
+    pub fn add_key(&mut self, key: &[u8], in_snapshot: Option<bool>, why: KeyDoubt) {
+        match self.keys.len() < MAX_NAMED_KEYS {
+            true => self.keys.push(DoubtfulKey { key: name_key(key), in_snapshot, why }),
+            false => self.more_keys += 1,
+        }
+    }
+}
+
+/// The whole key, so that a script can ask for it.
+pub fn name_key(key: &[u8]) -> String {
+    std::str::from_utf8(key).map_or_else(|_| format!("0x{}", format_hex(key)), str::to_owned)
+}
