@@ -17,6 +17,7 @@ mod compaction;
 pub mod wal;
 mod snap;
 mod consistency;
+pub mod salvage;
 
 pub use accounts::{Account, Accounts, read_accounts};
 pub use appended_rows::{AppendedRows, encode_lease};
