@@ -4,9 +4,11 @@ mod data_dir;
 pub(super) mod keys;
 pub(super) mod log;
 mod peers_file;
+mod remains;
 
 pub use log::{PlaybackEnding, play_back_log};
 pub use peers_file::{read_node_id, read_peers_file, report_missing_data};
+pub use remains::{RaftLogFiles, find_sound_snapshot};
 
 use super::recognise::{
     Unrecognised, is_raft_log_store, list_names, refuse_other_products, unexpected_content, unreadable_path,

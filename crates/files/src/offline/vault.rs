@@ -22,7 +22,7 @@ pub const NO_SINGLE_KEYS: &str = "Vault encrypts each entry, so only an unsealed
     `quorate runbook show vault-old-snapshot`";
 
 /// The data directory that a path is, or is a part of. Its `raft` looks like that of Consul, and is nothing without the database.
-pub(super) fn find_data_dir(path: &Path) -> Option<PathBuf> {
+pub fn find_data_dir(path: &Path) -> Option<PathBuf> {
     let full = path.canonicalize().ok()?;
     // The longest path in it is raft/wal/FILE.
     let part = full.ancestors().take(3).find(|part| part.ends_with("raft") || part.ends_with(DATABASE_FILE));

@@ -18,11 +18,14 @@ mod usage;
 
 pub use super::raft::archive::NotASnapshot;
 pub(crate) use super::raft::archive::is_snapshot_file;
+pub use super::raft::configuration::find_last_servers;
 pub use super::raft::log_entries::COMMAND_PART;
 pub use super::raft::log_store::{LogCopy, LogStore, NewFile, build_empty_log, read_log_store};
+pub use super::raft::new_archive::NewArchive;
 pub use super::raft::peers::parse_peers;
 pub use super::raft::product::RaftProduct;
 pub(crate) use super::raft::product::identify_archive;
+pub use super::raft::rescue::{RescuedRaftLog, list_written_keys};
 pub use super::raft::snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};
 pub use super::raft::wal::{SegmentFiles, SegmentList, WAL_META_FILE, Wal, is_segment_name};
 pub use super::raft::{META_FILE, STATE_FILE, SUMS_FILE};

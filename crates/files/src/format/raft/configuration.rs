@@ -2,7 +2,9 @@
 
 use super::log_store::{LogStore, read_sound_log};
 use super::msgpack::{MsgpackError, MsgpackReader};
+use super::rescue::RescuedRaftLog;
 use crate::facts::ConsulStoredServer;
+use crate::format::source::Damage;
 
 /// Raft's own type of such an entry.
 const CONFIGURATION: u64 = 5;
@@ -23,6 +25,21 @@ pub fn read_last_configuration(
         }
     })?;
     Ok(servers)
+}
+
+/// The last configuration among the entries after the one index and up to the other.
+pub fn find_last_servers(
+    log: &RescuedRaftLog<'_>,
+    after: u64,
+    until: u64,
+) -> Result<Option<Vec<ConsulStoredServer>>, Damage> {
+    for index in (after + 1..=until).rev().filter(|index| !log.has_commands(index - 1, *index)) {
+        let entry = log.read(index)?;
+        if entry.kind == CONFIGURATION {
+            return Ok(parse_configuration(&entry.command).ok());
+        }
+    }
+    Ok(None)
 }
 
 fn parse_configuration(mut data: &[u8]) -> Result<Vec<ConsulStoredServer>, MsgpackError> {

@@ -13,6 +13,8 @@ const MAX_HOLES: usize = 8;
 const MAX_CANDIDATE_BYTES: usize = 256;
 /// Longer commands are cut; by default a value has at most 512 KiB.
 pub(super) const MAX_COMMAND_BYTES: usize = 4 << 20;
+/// Those of a part of a command have about 20.
+pub(super) const MAX_EXTENSION_BYTES: usize = 256;
 /// Key changes that are listed.
 const MAX_CHANGES: usize = 64;
 /// Longer keys are cut.
@@ -32,6 +34,7 @@ pub(in crate::format) struct StoredEntry {
     pub(in crate::format) command: Vec<u8>,
     /// Whether it is one part of a command that is too long for one entry.
     pub(in crate::format) chunk: bool,
+    pub(in crate::format) extensions: Vec<u8>,
 }
 
 impl StoredEntry {

@@ -270,7 +270,8 @@ pub(in crate::format) fn encode_number(number: u64) -> Vec<u8> {
 pub(in crate::format) fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
     let head = match bytes.len() {
         short @ 0..=31 => vec![0xa0 | short as u8],
-        long => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
+        long @ ..=0xffff => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
+        long => [vec![0xdb], (long as u32).to_be_bytes().to_vec()].concat(),
     };
     [head, bytes.to_vec()].concat()
 }

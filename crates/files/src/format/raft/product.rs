@@ -9,7 +9,7 @@ use std::io::Read;
 pub(in crate::format) const STATE_HEAD_BYTES: u64 = 64;
 
 /// The id of every snapshot of Vault (physical/raft/snapshot.go).
-const VAULT_SNAPSHOT_ID: &str = "bolt-snapshot";
+pub(in crate::format) const VAULT_SNAPSHOT_ID: &str = "bolt-snapshot";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RaftProduct {

@@ -1,7 +1,8 @@
 //! `raft.db`: raft's log, current term and vote, in bbolt (hashicorp/raft-boltdb v2).
 
 use super::log_entries::{
-    CURRENT_TERM, LogCollector, MAX_COMMAND_BYTES, NewEntry, StoredEntry, is_command_part,
+    CURRENT_TERM, LogCollector, MAX_COMMAND_BYTES, MAX_EXTENSION_BYTES, NewEntry, StoredEntry,
+    is_command_part,
 };
 use super::log_store::{LogCopy, NewFile};
 use super::msgpack::{MsgpackError, MsgpackReader, encode_bytes, encode_map, encode_number};
@@ -89,7 +90,7 @@ fn damage_at(item: &TreeItem<'_>, what: impl Into<String>) -> Damage {
     Damage::new(Location::Element { page: item.page, element: item.element }, what)
 }
 
-fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredEntry, String> {
+pub(super) fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredEntry, String> {
     let mut entry = StoredEntry::default();
     let read = MsgpackReader::new(&mut value).read_map(&mut |reader, name| {
         match name {
@@ -99,7 +100,10 @@ fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredEntry, Strin
             b"Data" if with_command => {
                 entry.command = reader.read_bytes(MAX_COMMAND_BYTES)?.unwrap_or_default()
             }
-            b"Extensions" => entry.chunk = is_command_part(&reader.read_bytes(8)?.unwrap_or_default()),
+            b"Extensions" => {
+                entry.extensions = reader.read_bytes(MAX_EXTENSION_BYTES)?.unwrap_or_default();
+                entry.chunk = is_command_part(&entry.extensions);
+            }
             _ => return Ok(false),
         }
         Ok(true)

@@ -14,10 +14,10 @@ use prost::Message;
 use std::io::{self, BufReader, Seek, Write};
 
 pub const DATABASE_FILE: &str = "vault.db";
-const CONFIG: &[u8] = b"config";
-const DATA: &[u8] = b"data";
-const LATEST_CONFIG: &[u8] = b"latest_config";
-const LATEST_INDEXES: &[u8] = b"latest_indexes";
+pub(super) const CONFIG: &[u8] = b"config";
+pub(super) const DATA: &[u8] = b"data";
+pub(super) const LATEST_CONFIG: &[u8] = b"latest_config";
+pub(super) const LATEST_INDEXES: &[u8] = b"latest_indexes";
 const PAGE_BYTES: usize = 4096;
 
 /// All zero in the database of a server that was never initialized.

@@ -6,7 +6,7 @@ use crate::format::sha256::Sha256;
 
 /// The key that quorate writes in the cubbyhole of its token. Stored paths do not name their engine, so the suffix tells it from a secret.
 pub const PROBE_KEY: &str = "quorate.probe-7c1e9f42b6d0";
-const KEYRING: &str = "core/keyring";
+pub(super) const KEYRING: &str = "core/keyring";
 const SEAL_CONFIG: &str = "core/seal-config";
 /// Encrypted by the seal.
 const ROOT_KEY: &str = "core/hsm/barrier-unseal-keys";

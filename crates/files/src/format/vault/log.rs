@@ -9,11 +9,11 @@ use crate::format::source::Damages;
 use prost::Message;
 
 /// Values of `op_type` (physical/raft/fsm.go).
-const DELETE: u32 = 1;
-const PUT: u32 = 2;
+pub(super) const DELETE: u32 = 1;
+pub(super) const PUT: u32 = 2;
 const GET: u32 = 8;
 /// The whole command of a checkpoint of log verification.
-const CHECKPOINT: [u8; 1] = [16];
+pub(super) const CHECKPOINT: [u8; 1] = [16];
 
 #[derive(Clone, PartialEq, Message)]
 struct LogData {

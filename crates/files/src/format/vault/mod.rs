@@ -3,6 +3,7 @@
 mod database;
 mod entries;
 mod log;
+mod salvage;
 mod settings;
 mod snapshot;
 #[cfg(test)]
@@ -14,5 +15,6 @@ pub use database::{
 };
 pub use entries::{PROBE_KEY, is_housekeeping};
 pub use log::{append_empty_command, play_back_entries, read_log_writes, scan_recent_entries};
+pub use salvage::VaultSalvage;
 pub use settings::{JoinTarget, TcpListener, VaultSettings};
 pub use snapshot::read_archive;

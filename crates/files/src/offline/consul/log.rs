@@ -182,7 +182,7 @@ fn place_in_log(store: ConsulLogStore, damage: Damage) -> Damage {
         Location::Offset(offset) => {
             Damage::new(Location::Inside { file: store.database_path().to_owned(), offset }, damage.what)
         }
-        Location::Page(_) | Location::Element { .. } if store == ConsulLogStore::Wal => Damage::new(
+        Location::File | Location::Page(_) | Location::Element { .. } => Damage::new(
             Location::Inside { file: store.database_path().to_owned(), offset: 0 },
             damage.to_string(),
         ),

@@ -1,7 +1,7 @@
 //! The bytes of a segment (raft-wal segment/format.go, codec.go). After the header come batches: entries, and a commit with the
 //! CRC-32C of all bytes since the commit before. The last batch of a sealed segment also has the offsets of all entries.
 
-use super::super::log_entries::{MAX_COMMAND_BYTES, StoredEntry, is_command_part};
+use super::super::log_entries::{MAX_COMMAND_BYTES, MAX_EXTENSION_BYTES, StoredEntry, is_command_part};
 use super::meta::SegmentInfo;
 use crate::format::source::{Damage, Location, Source, read_available, read_exact, u32_at};
 
@@ -132,8 +132,10 @@ impl<'s> FrameReader<'s> {
             read_exact(self.source, data, &mut command)?;
         }
         let (extensions, extension_bytes) = self.skip_field(&mut at, end)?;
-        let chunk = is_command_part(self.read_bytes(extensions, extension_bytes.min(8))?);
-        Ok(StoredEntry { index: Some(index), term: Some(term), kind, command, chunk })
+        let extensions =
+            self.read_bytes(extensions, extension_bytes.min(MAX_EXTENSION_BYTES as u64))?.to_vec();
+        let chunk = is_command_part(&extensions);
+        Ok(StoredEntry { index: Some(index), term: Some(term), kind, command, chunk, extensions })
     }
 
     /// Returns offset and length of the bytes.

@@ -8,6 +8,7 @@ mod tests;
 mod writer;
 
 pub use meta::{SegmentList, WAL_META_FILE, is_segment_name};
+pub(super) use segment::{read_entry_at, scan_segment};
 pub(super) use writer::build_empty_wal;
 
 use super::log_entries::{LogCollector, StoredEntry};

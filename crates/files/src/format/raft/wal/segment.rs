@@ -41,6 +41,37 @@ pub(super) fn read_segment(
     reader.end
 }
 
+/// Without the list of segments: each entry of a batch with a right checksum, with the offset and the length of its frame.
+pub(in crate::format::raft) fn scan_segment(
+    source: &dyn Source,
+    each: &mut dyn FnMut(&StoredEntry, u64, u32),
+) {
+    let mut frames = FrameReader::new(source);
+    let mut offset = HEADER_BYTES;
+    while let Ok(BatchScan::Committed(batch)) = frames.scan_batch(offset) {
+        while batch.has_right_checksum
+            && offset < batch.end
+            && let Ok(Some(frame)) = frames.read_frame(offset)
+        {
+            if let Some(Ok(entry)) =
+                (frame.kind == ENTRY_FRAME).then(|| frames.read_entry(offset, frame.value, false))
+            {
+                each(&entry, offset, frame.value);
+            }
+            offset += frame.total_bytes();
+        }
+        offset = batch.end;
+    }
+}
+
+pub(in crate::format::raft) fn read_entry_at(
+    source: &dyn Source,
+    offset: u64,
+    length: u32,
+) -> Result<StoredEntry, Damage> {
+    FrameReader::new(source).read_entry(offset, length, true)
+}
+
 struct SegmentReader<'a> {
     info: &'a SegmentInfo,
     frames: FrameReader<'a>,
