@@ -7,6 +7,7 @@ mod logs;
 mod layout;
 mod list_transactions;
 mod replay;
+mod salvage;
 mod snapshots;
 mod start_conditions;
 mod start_files;
@@ -24,6 +25,7 @@ use layout::ZookeeperLayout;
 pub use list_transactions::{
     LogEnding, ZookeeperLogLine, ZookeeperOperation, describe_record, is_on_prefix, play_back_logs,
 };
+pub use salvage::{ZookeeperRemains, find_zookeeper_remains};
 use start_files::ServerConfig;
 pub use start_files::{read_config_text, read_start_files};
 use std::path::Path;

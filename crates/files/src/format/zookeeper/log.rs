@@ -9,6 +9,8 @@ use simd_adler32::Adler32;
 const MAGIC: [u8; 4] = *b"ZKLG";
 /// Length of a file's head.
 pub const FILE_HEADER_BYTES: u64 = 16;
+/// The head of a new file: the magic number, version 2, and no id of a database.
+pub const LOG_HEADER: [u8; FILE_HEADER_BYTES as usize] = *b"ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0";
 /// Checksum and length before a record.
 pub(super) const RECORD_HEADER_BYTES: usize = 12;
 /// The last byte of every record.
@@ -43,6 +45,13 @@ pub struct LogRecord {
     pub txn: Option<Txn>,
 }
 
+impl LogRecord {
+    /// The offset after its last byte.
+    pub fn end(&self) -> u64 {
+        self.offset + RECORD_HEADER_BYTES as u64 + self.length + 1
+    }
+}
+
 /// The end of a log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LogFileEnd {
@@ -73,16 +82,7 @@ impl<'a> LogReader<'a> {
     pub fn open(source: &'a dyn Source) -> Result<(LogReader<'a>, LogHeader), Damage> {
         let mut head = [0; FILE_HEADER_BYTES as usize];
         let read = read_available(source, 0, &mut head)?;
-        let mut reader = LogReader {
-            source,
-            at: FILE_HEADER_BYTES,
-            held: Vec::new(),
-            held_from: 0,
-            torn: None,
-            over: false,
-            search: MAX_SEARCHED_BYTES,
-            refused: false,
-        };
+        let mut reader = LogReader::open_at_records(source);
         if read == 0 {
             reader.over = true;
             return Ok((reader, LogHeader::Empty));
@@ -100,6 +100,20 @@ impl<'a> LogReader<'a> {
             return Err(Damage::new(Location::Offset(4), "the version of the format is unknown"));
         }
         Ok((reader, LogHeader::Whole))
+    }
+
+    /// Whatever the head of the file has: each record has its own checksum.
+    pub fn open_at_records(source: &'a dyn Source) -> LogReader<'a> {
+        LogReader {
+            source,
+            at: FILE_HEADER_BYTES,
+            held: Vec::new(),
+            held_from: 0,
+            torn: None,
+            over: false,
+            search: MAX_SEARCHED_BYTES,
+            refused: false,
+        }
     }
 
     /// How it ends; complete once all was read.

@@ -4,6 +4,7 @@
 pub mod settings;
 mod unpack;
 mod usage;
+mod empty_snapshot;
 mod fuzzy;
 mod jute;
 mod key_replay;
@@ -18,11 +19,14 @@ mod stored_lists;
 mod summary;
 mod txn;
 
+pub use empty_snapshot::build_empty_snapshot;
 pub use fuzzy::FuzzySnapshot;
 pub(super) use key_replay::replay_transaction;
 pub use key_replay::{decode_lifetime, load_snapshot, replay_log};
 pub use landmarks::{may_write_node, sample_transaction};
-pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
+pub use log::{
+    FILE_HEADER_BYTES, LOG_HEADER, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES,
+};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
 pub use snappy::MAGIC as SNAPPY_MAGIC;

@@ -7,9 +7,9 @@ use crate::format::source::{Damage, Location, Source, read_exact};
 use flate2::Crc;
 
 /// `ZKSN`.
-const MAGIC: i32 = 0x5a4b_534e;
+pub(super) const MAGIC: i32 = 0x5a4b_534e;
 /// The one version of the format.
-const VERSION: i32 = 2;
+pub(super) const VERSION: i32 = 2;
 /// Longest path, scheme or identity: far more than a packet of the default size carries.
 const MAX_STRING_BYTES: u64 = 4 << 20;
 /// Bytes of a value that a visitor receives by default.

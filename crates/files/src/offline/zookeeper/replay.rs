@@ -308,7 +308,7 @@ fn report_copied_logs(layout: &ZookeeperLayout, reading: &mut FileReader) {
     }
 }
 
-fn find_first_of_root(operation: &TxnOperation) -> Option<i32> {
+pub(super) fn find_first_of_root(operation: &TxnOperation) -> Option<i32> {
     // A multi that failed is logged with the parts before the error, and none is applied.
     if operation.parts.iter().any(|part| part.kind == TxnKind::Error) {
         return None;
