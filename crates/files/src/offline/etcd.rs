@@ -1,6 +1,7 @@
 //! The files of one etcd member, read completely: `.snap` files, then the database and the log. A server can go on writing
 //! meanwhile, and the log must not be older than the database that it is compared with.
 
+mod completeness;
 mod database;
 mod discrepancies;
 mod entry;
@@ -9,6 +10,7 @@ mod layout;
 mod log;
 mod membership;
 mod rank;
+mod remains;
 mod snapshot_ahead;
 mod startable;
 
@@ -16,6 +18,7 @@ pub use database::{ComputedDigest, read_applied_index, read_stored_members, veri
 pub use entry::{EntryDetail, describe_entry, writes_prefix};
 pub use log::Playback;
 pub use rank::{EntryAtRisk, EntryFate, PossibleLoss, RankError, RankedCopy, Ranking, rank_copies};
+pub use remains::EtcdMemberFiles;
 
 use super::lock_holder::find_lock_holder;
 use super::recognise::{Unrecognised, recognise_etcd_path};
@@ -57,6 +60,8 @@ pub fn read_etcd_files(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles,
     membership::fill_membership(records.as_ref(), scan.as_ref(), snap.as_ref(), &mut facts);
     discrepancies::record_discrepancies(records.as_ref(), scan.as_ref(), snap.as_ref(), &mut facts);
     snapshot_ahead::find_newer_snapshots(records.as_ref(), scan.as_ref(), &mut facts);
+    completeness::check_log_start(records.as_ref(), scan.as_ref(), snap.as_ref(), &mut facts);
+    completeness::compare_writes(&parts, &mut facts);
     startable::limit_versions(scan.as_ref(), &mut facts);
     // No server runs on a snapshot.
     if let Err(why) = holder

@@ -57,6 +57,8 @@ pub struct KeySpace {
     pub prefixes: BTreeMap<String, PrefixSize>,
     /// Live keys attached to a lease that does not exist.
     pub without_lease: u64,
+    /// The first and the last revision of the latest run without a row.
+    pub last_gap: Option<(i64, i64)>,
 }
 
 /// Keys under a prefix. Bytes are of keys and values, without what etcd and bbolt add.
@@ -82,6 +84,15 @@ impl DatabaseSummary {
     pub fn compact_revision(&self) -> i64 {
         let meta = &self.records.meta;
         meta.scheduled_compaction.max(meta.finished_compaction).unwrap_or(-1)
+    }
+
+    /// The latest run of revisions above the compaction that has no rows.
+    pub fn find_missing_revisions(&self) -> Option<(i64, i64)> {
+        let compacted = self.compact_revision();
+        self.keys
+            .last_gap
+            .filter(|(_, last)| *last > compacted)
+            .map(|(first, last)| (first.max(compacted + 1), last))
     }
 
     /// Whether nothing is wrong with the structure or any record.
@@ -169,6 +180,11 @@ impl<'r> Summarizer<'r> {
         };
         let keys = &mut self.survey.keys;
         keys.revisions += 1;
+        // The first write has revision 2, and a restore that raises the revisions leaves a gap before its row.
+        let expected = keys.last.map_or(2, |last| last.main.saturating_add(1));
+        if row.revision.main > expected && !matches!(row.change, RowChange::Bump) {
+            keys.last_gap = Some((expected, row.revision.main - 1));
+        }
         keys.first.get_or_insert(row.revision);
         keys.last = Some(row.revision);
         if !matches!(row.change, RowChange::Bump) {
@@ -262,6 +278,13 @@ impl<'r> Summarizer<'r> {
                 "finishedCompactRev",
                 "a compaction finished that was never scheduled",
             );
+        }
+        // Other damage explains it.
+        if let Some((first, last)) = self.survey.find_missing_revisions().filter(|_| self.survey.is_sound())
+            && !self.survey.structure.has_surgery
+        {
+            let what = "no compaction has removed these revisions, and they have no rows: a lost write has left an older page";
+            self.report_damage("key", &format!("{first} to {last}"), what);
         }
         self.survey
     }

@@ -30,6 +30,9 @@ const BUCKETS: [&str; 9] =
 /// Kubernetes resources that are counted by name; further ones are counted together.
 const MAX_RESOURCES: usize = 1000;
 
+/// The kind of the note about a database that was edited by hand.
+pub(super) const SURGERY: &str = "surgery";
+
 const KEPT_CHANGING: Reason = Reason::KeptChanging;
 
 /// The digest of a snapshot, and the SHA-256 of the whole file in hex.
@@ -179,6 +182,16 @@ fn record_database(
     database.kubernetes = read.kubernetes;
     database.landmarks = read.landmarks;
     let nothing_read = database.incomplete.len() == BUCKETS.len();
+    if read.summary.structure.has_surgery {
+        let missing = read.summary.find_missing_revisions();
+        let missing = missing
+            .map(|(first, last)| format!("; revisions {first} to {last} have no rows"))
+            .unwrap_or_default();
+        let says = format!(
+            "`bbolt surgery` has removed parts of the database: their keys are missing or older{missing}"
+        );
+        facts.notes.push(FileNote { kind: SURGERY.to_owned(), weight: NoteSeverity::Warning, says });
+    }
     let DatabaseSummary { structure, damages, records, .. } = read.summary;
     if read.unchanged {
         for damage in structure.damages.first.iter().chain(&damages.first) {

@@ -23,9 +23,7 @@ pub(super) fn find_newer_snapshots(
     let newer = facts.snaps.iter().filter(|snap| snap.index > applied);
     let files: Vec<String> = newer.map(|snap| snap.file.clone()).collect();
     // A running server can have written its record after its database was read.
-    let by_marks = stored_minor(records).is_some_and(|minor| minor >= FIRST_MINOR_WITH_LOG_MARKS)
-        && newest_mark > applied
-        && facts.holder.is_none();
+    let by_marks = uses_log_marks(records) && newest_mark > applied && facts.holder.is_none();
     let received = facts.leftovers.iter().any(|name| name.ends_with(".snap.db"));
     if facts.kind != EtcdFilesKind::DataDirectory || received || (files.is_empty() && !by_marks) {
         return;
@@ -57,6 +55,10 @@ pub(super) fn find_newer_snapshots(
         () => None,
     };
     facts.snapshot_ahead = Some(SnapshotAhead { applied, snapshot, files, base, missing });
+}
+
+pub(super) fn uses_log_marks(records: &SystemRecords) -> bool {
+    stored_minor(records).is_some_and(|minor| minor >= FIRST_MINOR_WITH_LOG_MARKS)
 }
 
 fn stored_minor(records: &SystemRecords) -> Option<u32> {
