@@ -25,6 +25,9 @@ pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::
     for entry in scan_directory(dir)? {
         match &entry.content {
             Content::Backup(system) if *system == backend => match read_backup(&entry, now) {
+                Ok((_, Some(SnapshotManifest { salvaged: Some(_), .. }))) => {
+                    backups.passed_over.push(format!("{} (salvaged from damaged files)", entry.name))
+                }
                 Ok(backup) => found.push(backup),
                 // Gone since it was listed.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}

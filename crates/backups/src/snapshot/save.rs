@@ -344,6 +344,7 @@ impl SaveRun<'_> {
             history: None,
             fingerprint: None,
             lineage: None,
+            salvaged: None,
         }
     }
 }

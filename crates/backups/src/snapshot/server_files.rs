@@ -28,7 +28,7 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// The directory with snapshots and logs in a `dataDir` or `dataLogDir`.
-const VERSION_DIR: &str = "version-2";
+pub(super) const VERSION_DIR: &str = "version-2";
 const EPOCH_FILES: [&str; 2] = ["currentEpoch", "acceptedEpoch"];
 /// The name of the copied configuration.
 const CONFIG: &str = "zoo.cfg";
@@ -106,7 +106,7 @@ fn drop_unreadable_epochs(copy: &Path) -> Result<(), SaveError> {
         .try_for_each(|file| std::fs::remove_file(file).map_err(|error| file_error("remove", file, error)))
 }
 
-fn create_directory(dir: &Path) -> Result<TemporaryDirectory, SaveError> {
+pub(super) fn create_directory(dir: &Path) -> Result<TemporaryDirectory, SaveError> {
     let made =
         TemporaryDirectory::create(dir).map_err(|error| file_error("create a directory in", dir, error))?;
     let inside = made.path().join(VERSION_DIR);
@@ -259,7 +259,7 @@ impl<'a> FileCopy<'a> {
 }
 
 /// Verifies the directory as a server would read it, and makes it durable.
-fn finish_directory(made: TemporaryDirectory) -> Result<UnnamedSnapshot, SaveError> {
+pub(super) fn finish_directory(made: TemporaryDirectory) -> Result<UnnamedSnapshot, SaveError> {
     let root = made.path();
     // One waits for the disk while the other computes.
     let mut files = Ok(Vec::new());

@@ -107,7 +107,8 @@ fn read_stored_snapshot(dir: &Path, name: &str, now: Timestamp) -> io::Result<Op
 }
 
 impl StoredSnapshot {
-    /// `None` for a file that has neither a manifest nor the name of a snapshot.
+    /// `None` for a file that has neither a manifest nor the name of a snapshot, and for a salvaged one: it is no backup, so nothing
+    /// may be pruned or rebuilt for its sake.
     pub fn new(
         name: &str,
         size_bytes: u64,
@@ -119,7 +120,8 @@ impl StoredSnapshot {
             Err(error) if NewerFormat::find_in(&error).is_some() => (None, Some(error.to_string())),
             Err(error) => (None, Some(format!("its manifest cannot be used: {error}"))),
         };
-        if manifest.is_none() && trouble.is_none() && !name.ends_with(".db") {
+        let is_salvaged = manifest.as_ref().is_some_and(|manifest| manifest.salvaged.is_some());
+        if is_salvaged || manifest.is_none() && trouble.is_none() && !name.ends_with(".db") {
             return None;
         }
         if let Some((saved, _)) =

@@ -3,8 +3,8 @@
 
 use super::manifest::{SnapshotContent, SnapshotFile, SnapshotManifest, hash_listing, read_manifest};
 use crate::facts::{
-    ConsulFiles, ConsulFilesKind, EtcdFiles, EtcdFilesKind, FilesVerdict, ManifestAgreement, StoredDamage,
-    VaultFiles, ZookeeperFiles,
+    ConsulFiles, ConsulFilesKind, EtcdFiles, EtcdFilesKind, FileNote, FilesVerdict, ManifestAgreement,
+    NoteSeverity, StoredDamage, VaultFiles, ZookeeperFiles,
 };
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
@@ -18,7 +18,12 @@ pub(super) fn compare_etcd_file(path: &Path, files: &mut EtcdFiles) {
     }
     let damage = match read_manifest(path) {
         Ok(None) => return,
-        Ok(Some(SnapshotManifest { content, cluster_id, taken_at, .. })) => {
+        Ok(Some(SnapshotManifest { content, cluster_id, taken_at, salvaged, .. })) => {
+            files.notes.extend(salvaged.map(|mark| FileNote {
+                kind: "salvaged".to_owned(),
+                weight: if mark.loss.is_empty() { NoteSeverity::Info } else { NoteSeverity::Warning },
+                says: mark.describe(),
+            }));
             let stored = files.database.as_ref().and_then(|database| database.sha256.as_ref());
             let matches = content.size_bytes == files.size_bytes && stored == Some(&content.sha256);
             files.manifest = Some(ManifestAgreement { matches, cluster_id, taken_at });
@@ -85,7 +90,11 @@ fn read_saved_content(
     verdict: &mut FilesVerdict,
 ) -> Option<SnapshotContent> {
     let why = match read_manifest(path) {
-        Ok(manifest) => return Some(manifest?.content),
+        Ok(manifest) => {
+            let manifest = manifest?;
+            notes.extend(manifest.salvaged.map(|mark| mark.describe()));
+            return Some(manifest.content);
+        }
         Err(error) if NewerFormat::find_in(&error).is_some() => {
             *verdict = FilesVerdict::new(*verdict == FilesVerdict::Damaged, true);
             error.to_string()

@@ -97,6 +97,17 @@ fn lock_holder_with_name(pid: u32) -> LockHolder {
     LockHolder { pid: Some(pid), command }
 }
 
+/// The process that has locked a database at or below this path, such as `etcd (pid 7)`. ZooKeeper takes no lock.
+pub fn find_server_on(path: &Path) -> Option<String> {
+    let databases =
+        ["member/snap/db", "snap/db", "vault.db", "raft/raft.db", "raft/wal/wal-meta.db", "raft.db"];
+    let files: Vec<_> = databases.iter().map(|below| path.join(below)).chain([path.to_owned()]).collect();
+    let files: Vec<&Path> = files.iter().map(|file| file.as_path()).filter(|file| file.is_file()).collect();
+    let holder = find_lock_holder(&files).ok()??;
+    let name = holder.command.unwrap_or_else(|| "a process".to_owned());
+    Some(holder.pid.map_or_else(|| name.clone(), |pid| format!("{name} (pid {pid})")))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,7 +2,7 @@
 
 use super::lineage::Lineage;
 use super::origin::ClusterTraits;
-use crate::facts::{BackendKind, EtcdDatabase};
+use crate::facts::{BackendKind, EtcdDatabase, SalvageMark};
 use crate::format::sha256::Sha256;
 use crate::profile::Consensus;
 use crate::stored::{NewerFormat, StoredFormat};
@@ -15,7 +15,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 /// The highest one.
-pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v2";
+pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v3";
 const MANIFEST_FORMAT: StoredFormat = StoredFormat::with_schema("the manifest", MANIFEST_SCHEMA);
 
 pub const MAX_MANIFEST_BYTES: u64 = 1 << 20;
@@ -23,7 +23,7 @@ pub const MAX_MANIFEST_BYTES: u64 = 1 << 20;
 /// A saved snapshot. Ids are hex, times RFC 3339 UTC.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SnapshotManifest {
-    /// `quorate.snapshot/v1`; `v2` for Vault.
+    /// `quorate.snapshot/v1`; `v2` for Vault; `v3` for a salvaged snapshot.
     pub schema: String,
     /// Name of the snapshot's file, without directory.
     pub file: String,
@@ -78,6 +78,9 @@ pub struct SnapshotManifest {
     /// A hash of what `snapshot follow` cannot ship as changes: the users and members of etcd, the indexes of Consul.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fingerprint: Option<String>,
+    /// Absent unless `snapshot salvage` has made it from damaged files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub salvaged: Option<SalvageMark>,
 }
 
 /// A snapshot after zstd and age.
@@ -112,7 +115,11 @@ impl SnapshotManifest {
     /// It is not a manifest of a snapshot, or is newer: see [`NewerFormat::find_in`].
     pub fn parse(bytes: &[u8]) -> io::Result<SnapshotManifest> {
         let mut manifest: SnapshotManifest = MANIFEST_FORMAT.parse(bytes)?;
-        let schema = SnapshotManifest::name_schema(manifest.content.backend);
+        // An older release would take a salvaged snapshot for a backup, and prune sound ones for it.
+        let schema = match manifest.salvaged {
+            Some(_) => MANIFEST_SCHEMA.to_owned(),
+            None => SnapshotManifest::name_schema(manifest.content.backend),
+        };
         // One without a schema has been given the highest.
         if manifest.schema != schema && manifest.schema != MANIFEST_SCHEMA {
             let why = format!("schema {} instead of {schema}", manifest.schema);

@@ -19,12 +19,13 @@ pub mod zookeeper;
 
 pub use ancestry::{Ancestry, RECOVERY_JUMP, SharedPast, is_recovery_jump, judge_ancestry};
 pub use etcd::{
-    ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, Playback, PossibleLoss, RankError, RankedCopy,
-    Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files, read_stored_members,
-    verify_open_snapshot, writes_prefix,
+    ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, EtcdMemberFiles, Playback, PossibleLoss, RankError,
+    RankedCopy, Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files,
+    read_stored_members, verify_open_snapshot, writes_prefix,
 };
 pub use keys::{KeysError, ReadKeys};
 pub use lineage::{Lineage, StoredLandmarks};
+pub use lock_holder::find_server_on;
 pub use manifest::{
     MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest,
     StoredFile, find_newer_manifest, format_file_timestamp, format_position, hash_listing, manifest_path,

@@ -60,6 +60,12 @@ pub struct Declaration<'a> {
     pub place: Option<String>,
 }
 
+impl ClusterTraits {
+    pub fn from_peers<'a>(urls: impl Iterator<Item = &'a String>) -> ClusterTraits {
+        ClusterTraits { peers: collect_peers(urls), ..ClusterTraits::default() }
+    }
+}
+
 impl ClusterOrigin {
     /// Also for a cluster without a quorum or without any answer: its members are then those of the last run or of the
     /// config file. `machine` is the host name of the machine that observed it.
