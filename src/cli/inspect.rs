@@ -9,6 +9,7 @@ use super::{Context, OutputFormat};
 use crate::discovery::data_dir::find_foreign_dir;
 use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason};
 use crate::failure::{Failure, FailureKind};
+use crate::format::signature::Signature;
 use crate::offline::{
     self, EntryDetail, FilesReport, LogLine, Playback, PossibleLoss, ReadOptions, SurvivorsReport,
     describe_entry, rank_copies, writes_prefix,
@@ -16,6 +17,7 @@ use crate::offline::{
 use crate::quote::command_line;
 use crate::render::{self, FilesDetail, Page, escape};
 use crate::snapshot::OpenedBackup;
+use crate::snapshot::salvage::name_salvaged_file;
 use clap::Args;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -197,6 +199,7 @@ fn inspect_files(
     let files = read_all_files(backup, args.wal_dir.as_deref(), now)?;
     print_files(&files, &FilesReport::new(&files, now), FilesDetail::Full, args.output, context)?;
     warn_about_owner(path, context);
+    suggest_salvage(&files, args.wal_dir.as_deref(), context);
     Ok(verdict_exit_code(files.verdict()))
 }
 
@@ -244,6 +247,25 @@ pub(super) fn print_files(
     context.answer(output, document, |page| render::write_files(files, detail, page))?;
     print_hints(&files.unread_reasons(), context);
     Ok(())
+}
+
+/// Nothing can be taken from an archive that is damaged.
+pub(super) fn suggest_salvage(files: &FileFacts, log_dir: Option<&Path>, context: &Context) {
+    let path = Path::new(files.path());
+    let is_database = files.backend() == BackendKind::Etcd
+        && matches!(offline::read_signature(path), Ok(Signature::Bbolt | Signature::Unknown));
+    if files.verdict() != FilesVerdict::Damaged || !path.is_dir() && !is_database {
+        return;
+    }
+    if path.is_dir() {
+        context.notify("hint: keep the server from starting again: each failed start can destroy more");
+    }
+    let mut salvage =
+        command_line("quorate snapshot salvage", &[files.path(), name_salvaged_file(files.backend())]);
+    if let Some(dir) = log_dir {
+        salvage = format!("{salvage} {}", command_line("--wal-dir", &[&dir.display().to_string()]));
+    }
+    context.notify(&format!("hint: if no other member and no backup has a sound copy: `{salvage}`"));
 }
 
 fn print_hints(unread_reasons: &[&str], context: &Context) {

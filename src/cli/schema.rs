@@ -135,6 +135,11 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(snapshot::SaveReport),
     },
     KnownSchema {
+        name: "snapshot-salvage",
+        about: "quorate snapshot salvage -o json",
+        make: || schema_for!(crate::snapshot::salvage::SalvageReport),
+    },
+    KnownSchema {
         name: "snapshot-rebuild",
         about: "quorate snapshot rebuild -o json",
         make: || schema_for!(snapshot::RebuildReport),

@@ -23,6 +23,7 @@ mod prometheus;
 pub mod recover;
 pub mod upkeep;
 pub mod runbook;
+mod salvage;
 mod sarif;
 pub mod script;
 mod server_log;
@@ -45,6 +46,7 @@ pub use membership::{
 };
 pub use page::Page;
 pub use prometheus::write_prometheus;
+pub use salvage::{SalvageNextSteps, write_salvage};
 pub use server_log::write_server_log;
 pub use snapshot::{write_content, write_difference, write_manifest, write_stored_snapshots};
 pub use status::write_status;

@@ -44,7 +44,7 @@ pub fn write_content(manifest: &SnapshotManifest, page: &mut Page) {
     }
 }
 
-fn describe_position(content: &SnapshotContent) -> String {
+pub(super) fn describe_position(content: &SnapshotContent) -> String {
     let position = content.position();
     let keys = content.keys;
     match content.backend.profile().backups.format {
@@ -69,6 +69,7 @@ pub fn write_stored_snapshots(kept: &[StoredSnapshot], page: &mut Page) {
             (Some(trouble), _, _) => format!("NO: {}", escape(trouble)),
             (None, true, _) => "when saved".to_owned(),
             (None, false, None) => "no: no manifest".to_owned(),
+            (None, false, Some(SnapshotManifest { salvaged: Some(_), .. })) => "no: salvaged".to_owned(),
             (None, false, Some(_)) => "no".to_owned(),
         };
         vec![

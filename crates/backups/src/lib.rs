@@ -7,7 +7,7 @@
 use quorate_files::{files, format, input, offline, private, trust};
 use quorate_model::{address, consent, facts, failure, profile, quorum, quote, stored, value};
 use quorate_reach::{diagnostic, host, interrupt, suggest, target, transport};
-use quorate_systems::{backend, lock};
+use quorate_systems::{backend, lab, lock};
 
 pub mod snapshot;
 pub mod repository;

@@ -12,6 +12,7 @@ mod progress;
 mod prune;
 mod rebuild;
 mod restore;
+mod salvage;
 mod save;
 mod sealed;
 mod since;
@@ -34,6 +35,7 @@ pub(super) enum SnapshotCommand {
     Save(save::SaveArgs),
     Follow(follow::FollowArgs),
     Rebuild(rebuild::RebuildArgs),
+    Salvage(salvage::SalvageArgs),
     Verify(verify::VerifyArgs),
     Inspect(verify::InspectArgs),
     Diff(diff::DiffArgs),
@@ -48,6 +50,7 @@ pub(super) fn run_snapshot_command(snapshot: &SnapshotCommand, context: &Context
         SnapshotCommand::Save(args) => save::run_save(args, context),
         SnapshotCommand::Follow(args) => follow::run_follow(args, context),
         SnapshotCommand::Rebuild(args) => rebuild::run_rebuild(args, context),
+        SnapshotCommand::Salvage(args) => salvage::run_salvage(args, context),
         SnapshotCommand::Verify(args) => verify::run_verify(args, context),
         SnapshotCommand::Inspect(args) => verify::run_inspect(args, context),
         SnapshotCommand::Diff(args) => diff::run_diff(args, context),

@@ -1,7 +1,7 @@
 //! `quorate snapshot verify` and `inspect`: files of any system, read completely.
 
 use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs, NamedPlace};
-use crate::cli::inspect::{print_files, read_all_files, verdict_exit_code};
+use crate::cli::inspect::{print_files, read_all_files, suggest_salvage, verdict_exit_code};
 use crate::cli::{Context, OutputFormat};
 use crate::facts::FileFacts;
 use crate::failure::Failure;
@@ -94,6 +94,9 @@ fn verify_files(
         _ => FilesReport::new(&files, now),
     };
     print_files(&files, &document, detail, args.output, context)?;
+    if fetched.rebuilt.is_none() {
+        suggest_salvage(&files, args.wal_dir.as_deref(), context);
+    }
     if verifies && fetched.rebuilt.is_some() {
         warn_about_defects(&place, context)?;
     }

@@ -15,6 +15,7 @@ mod placement;
 mod receive;
 mod repair_fuzzy;
 mod retention;
+pub mod salvage;
 pub mod save;
 mod scan;
 pub mod server_disk;
