@@ -26,8 +26,9 @@ pub(super) const NEW_ADDRESSES: Remedy = Remedy {
 pub(super) const RECOVER_FROM_SURVIVORS: &str = "Too few voters have their data for a quorum. Recover from those that are left: \
     `quorate recover run` shows the plan and asks first.";
 
-pub(super) const RESTORE_BACKUP: &str = "No voter can start with its data. Restore a backup: `quorate recover run --snapshot FILE` \
-    shows the plan and asks first.";
+pub(super) const RESTORE_BACKUP: &str = "No voter can start with its data. Stop the restarts: each can destroy more. Restore a \
+    backup: `quorate recover run --snapshot FILE` shows the plan and asks first. Without a recent one, `quorate snapshot salvage \
+    DATA_DIR FILE` makes that file from a damaged directory.";
 
 /// Checks that only report the symptoms.
 const FOLLOWERS: [&str; 3] = ["leader-agreement", "linearizable-read", "peer-urls"];

@@ -8,16 +8,16 @@ use crate::advice::Advice;
 use crate::facts::{CommonFacts, EtcdFacts, Member};
 use crate::host::HostSpec;
 use crate::plan::identify_cluster;
+use crate::quorum;
 use crate::recover::destination::Destination;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
-    advise_to_use_backup, check_no_unmanaged_server, check_quorum_state, check_startable_members,
-    refuse_silent_server, refuse_starting_server, refuse_undecided, refuse_unproven_members,
-    resolve_assumed_dead,
+    advise_to_salvage, advise_to_use_backup, check_no_unmanaged_server, check_quorum_state,
+    check_startable_members, refuse_silent_server, refuse_starting_server, refuse_undecided,
+    refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::site::startable::{check_mount_owners, check_startable};
-use crate::{quorum, quote};
 use std::cmp::Reverse;
 
 pub(super) fn choose_recovery<'a>(
@@ -238,14 +238,7 @@ fn refuse_all_damaged(situation: &Situation, damaged: &[Survivor<'_>]) -> Refusa
             "the database of {name} is damaged ({}: {}), and no other voter is left: a snapshot of it would be damaged too",
             damage.place, damage.what
         ),
-        format!(
-            "If another disk is left, add host, data_dir and service of its member to the config file. If not, use \
-             a backup: `--snapshot FILE`. `{}` shows which data of {name} can still be read.",
-            quote::command_line(
-                "quorate inspect",
-                &[damage.file.strip_suffix("/member/snap/db").unwrap_or(&damage.file)]
-            )
-        ),
+        situation.sites.get(&name).map_or_else(|| advise_to_use_backup(""), advise_to_salvage),
     )
 }
 

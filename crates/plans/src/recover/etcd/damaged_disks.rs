@@ -1,5 +1,6 @@
 //! Disks that were read and that nothing can be recovered from: which, why, and what else there is.
 
+use super::super::lost_members::advise_to_salvage;
 use super::{Refusal, RefusalRule, Situation};
 use crate::offline::{EtcdFiles, IndexSpan, SnapshotAhead};
 use crate::quote::shell_join;
@@ -16,12 +17,7 @@ pub(super) fn refuse_damaged_disk(situation: &Situation) -> Option<Refusal> {
             "the disk of {name} is damaged, and no other voter is left: {} ({}): {}",
             damage.file, damage.place, damage.what
         );
-        let inspect = shell_join(&["quorate".into(), "inspect".into(), copy.path.clone()]);
-        let instead = format!(
-            "`{inspect}` shows which data can still be read. If another disk is left, add host, data_dir and \
-             service of its member to the config file. If not, use a backup: `--snapshot FILE`."
-        );
-        Some(Refusal::new(RefusalRule::NoSurvivor, why, instead))
+        Some(Refusal::new(RefusalRule::NoSurvivor, why, advise_to_salvage(site)))
     })
 }
 

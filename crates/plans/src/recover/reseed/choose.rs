@@ -17,8 +17,9 @@ use crate::recover::destination::Destination;
 use crate::recover::disks::DiskContent;
 use crate::recover::earlier_runs::UnfinishedRun;
 use crate::recover::lost_members::{
-    advise_to_use_backup, check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members,
-    refuse_silent_server, refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
+    advise_to_salvage, advise_to_use_backup, check_host_rights, check_hosts_answer, check_quorum_state,
+    check_startable_members, refuse_silent_server, refuse_starting_server, refuse_unproven_members,
+    resolve_assumed_dead,
 };
 use crate::recover::situation::Situation;
 use crate::site::Site;
@@ -299,10 +300,14 @@ fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
 fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {
     let damaged = situation.sites.iter().find_map(|(name, site)| match situation.judge_disk(name, site) {
         DiskContent::Damaged(why) => {
-            Some(format!("the files of {name} are damaged, and no other voter is left: {why}"))
+            let why = format!("the files of {name} are damaged, and no other voter is left: {why}");
+            Some(Refusal::new(RefusalRule::NoSurvivor, why, advise_to_salvage(site)))
         }
         DiskContent::Empty | DiskContent::Unread(_) | DiskContent::Intact => None,
     });
+    if let Some(refusal) = damaged {
+        return refusal;
+    }
     let is_empty = !situation.given_up.is_empty() || common.voters().any(|voter| voter.reachable);
     let why = if is_empty {
         "no voter that runs has data"
@@ -311,7 +316,7 @@ fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {
     };
     Refusal::new(
         RefusalRule::NoSurvivor,
-        damaged.unwrap_or(why.to_owned()),
+        why,
         advise_to_use_backup(
             "If a disk is left, add `host`, `data_dir` and `service` of its member to the config file.",
         ),

@@ -18,7 +18,7 @@ use crate::consent::Consent;
 use crate::facts::{BackendKind, FileFacts};
 use crate::failure::Failure;
 use crate::lab::servers::ServerSearch;
-use crate::offline::EtcdFiles;
+use crate::offline::{EtcdFiles, read_manifest};
 use crate::plan::{DataLoss, Plan, Statement};
 use crate::snapshot::{ClearTextDir, OpenedBackup};
 use crate::target::{Auth, Target};
@@ -72,6 +72,10 @@ impl Trial<'_> {
     pub async fn run(&self) -> Result<TrialReport, Failure> {
         let mut report = TrialReport::default();
         let Some(path) = self.find_backup() else { return Ok(report) };
+        if let Some(mark) = read_manifest(path).ok().flatten().and_then(|manifest| manifest.salvaged) {
+            let said = if mark.loss.is_empty() { &mut report.notes } else { &mut report.warnings };
+            said.push(mark.describe());
+        }
         if self.backup_login.is_some() {
             report.statements.push(NEEDS_BACKUP_LOGIN);
             report.notes.push(
