@@ -63,6 +63,7 @@ mod readers;
 mod recover;
 mod repository;
 mod runbook;
+mod salvage;
 mod single_keys;
 mod small_disk;
 mod snapshot;

@@ -46,6 +46,7 @@ fn a_guide_leads_to_its_result(name: &str) {
 cases!(a_guide_leads_to_its_result {
     backups("backups"),
     cluster_down("cluster-down"),
+    damaged_copy("damaged-copy"),
     gate_a_deploy("gate-a-deploy"),
     member_down("member-down"),
     monitor("monitor"),

@@ -1,0 +1,33 @@
+//! `snapshot salvage` on generated damage to the files of real servers (`tests/salvage/`).
+
+use crate::causes::{is_whole_matrix, run_python};
+use crate::needs;
+
+fn recordings_hold(system: &str, version: &str, cases: &str) {
+    run_python("salvage/run.py", &["replay", system, version, "--cases", cases]);
+}
+
+cases!(recordings_hold {
+    etcd_3_4("etcd", "3.4.23", "10"),
+    etcd_3_6("etcd", "3.6.16", "8"),
+    zookeeper("zookeeper", "3.9.5", "10"),
+    vault("vault", "2.0.1", "15"),
+});
+
+/// A release gets 2,000 cases for etcd, and 200 for each other system.
+fn loss_is_within_the_statement_as_root(system: &str, version: &str, cases_of_each_life: u32) {
+    needs::root();
+    let cases = if is_whole_matrix() { cases_of_each_life } else { cases_of_each_life / 6 };
+    run_python("salvage/run.py", &["live", system, version, "--cases", &cases.to_string()]);
+}
+
+cases!(loss_is_within_the_statement_as_root {} matrix {
+    etcd_3_4("etcd", "3.4.23", 72),
+    etcd_3_5("etcd", "3.5.35", 72),
+    etcd_3_6("etcd", "3.6.16", 72),
+    etcd_3_7("etcd", "3.7.3", 72),
+    zookeeper("zookeeper", "3.9.5", 100),
+    consul("consul", "1.14.11", 50),
+    consul_wal("consul", "1.14.11-wal", 50),
+    vault("vault", "2.0.1", 67),
+});

@@ -1,0 +1,345 @@
+"""etcd: records the last commits of a real server, damages its files, and holds the salvage against the true history."""
+
+import base64
+import contextlib
+import http.client
+import json
+import random as randomness
+import subprocess
+import time
+
+import damage
+from files import File, read_buckets, read_directory, read_message, select, write_directory
+from servers import Server, find_port, find_server, until
+
+DATABASE = "member/snap/db"
+LAST_COMMITS = 15
+# How the server has lived. Unless it says otherwise, the first file of its log is purged, and it was compacted twice.
+LIVES = ["usual", "compacting", "users", "uncompacted", "young", "restored", "three"]
+
+
+def encode(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def decode(text):
+    return base64.b64decode(text).decode()
+
+
+class Etcd(Server):
+    def __init__(self, version, home, name="m1"):
+        super().__init__(home)
+        self.tools, self.name, self.peer = find_server(f"etcd@{version}"), name, f"http://127.0.0.1:{find_port()}"
+        self.cluster = f"{name}={self.peer}"
+
+    def identify(self):
+        return [f"--name={self.name}", f"--data-dir={self.data}", f"--initial-cluster={self.cluster}", f"--initial-advertise-peer-urls={self.peer}"]
+
+    def start(self):
+        url = f"http://127.0.0.1:{self.port}"
+        options = ["--snapshot-count=100", "--max-request-bytes=3000000", "--backend-batch-interval=1h", "--bcrypt-cost=4"]
+        self.spawn([self.tools / "etcd", *self.identify(), f"--listen-peer-urls={self.peer}", f"--listen-client-urls={url}", f"--advertise-client-urls={url}", *options])
+
+    def wait(self):
+        """False if it has ended."""
+        until(lambda: self.process.poll() is not None or self.request("GET", "/health")["health"] == "true", "etcd")
+        return self.process.poll() is None
+
+    def restore(self, snapshot, *options):
+        tool = next(path for path in (self.tools / "etcdutl", self.tools / "etcdctl") if path.exists())
+        subprocess.run([tool, "snapshot", "restore", snapshot, *self.identify(), *options], check=True, capture_output=True)
+
+    def call(self, path, **body):
+        return self.request("POST", f"/v3/{path}", body)
+
+    def log_in(self, name, password="secret"):
+        self.headers = {}
+        self.headers = {"Authorization": self.call("auth/authenticate", name=name, password=password)["token"]}
+
+    def read_keys(self):
+        answer = self.call("kv/range", key="AA==", range_end="AA==")
+        assert "error" not in answer and "code" not in answer, answer
+        return {decode(one["key"]): describe(one) for one in answer.get("kvs", [])}
+
+    def commit(self):
+        self.call("maintenance/hash")
+        return File((self.data / DATABASE).read_bytes())
+
+
+def describe(one):
+    return [decode(one.get("value", "")), int(one["mod_revision"]), int(one.get("lease", 0))]
+
+
+class Client:
+    """Writes as Kubernetes does, and in all other ways."""
+
+    def __init__(self, server, random):
+        self.server, self.random, self.seen, self.revision, self.events = server, random, {}, 1, []
+        self.leases, self.count = [], 0
+
+    def make_value(self, size=None):
+        self.count += 1
+        size = size or self.random.choice([60, 300, 500, 900, 900, 900] * 9 + [9000])
+        return encode(f"{self.count:05}." * (size // 6))
+
+    def send(self, path, **body):
+        answer = self.server.call(path, **body)
+        self.revision = max(self.revision, int(answer.get("header", {}).get("revision", 0)))
+        return answer
+
+    def swap(self, key, deletes=False, lease=0, is_stale=False):
+        change = {"request_put": {"key": encode(key), "value": self.make_value(), "lease": lease}}
+        change = {"request_delete_range": {"key": encode(key)}} if deletes else change
+        seen = max(0, self.seen.get(key, 0) - is_stale)
+        compare = [{"key": encode(key), "target": "MOD", "mod_revision": seen}]
+        answer = self.send("kv/txn", compare=compare, success=[change], failure=[{"request_range": {"key": encode(key)}}])
+        if answer.get("succeeded"):
+            self.seen[key] = 0 if deletes else self.revision
+        elif "responses" in answer:
+            self.seen[key] = int(answer["responses"][0]["response_range"].get("kvs", [{}])[0].get("mod_revision", 0))
+
+    def work(self, steps):
+        random = self.random
+        for _ in range(steps):
+            busy, kind = f"/registry/pods/ns{random.randrange(3)}/p{random.randrange(15)}", random.randrange(40)
+            plain = encode(f"/plain/{random.randrange(8)}")
+            if kind < 22:
+                self.swap(busy, deletes=kind < 4, is_stale=kind in (4, 5), lease=random.choice([*self.leases, 99]) if kind > 18 else 0)
+            elif kind < 25:
+                self.swap(f"/registry/secrets/old/s{random.randrange(700):03}", deletes=kind == 22)
+            elif kind < 28:
+                self.swap(f"/registry/events/new/e{self.count}")
+            elif kind < 31:
+                self.send("kv/put", key=plain, value=self.make_value() if kind == 28 else encode("the same"))
+            elif kind == 31:
+                self.send("kv/put", key=plain, ignore_value=True)
+            elif kind == 32:
+                self.send("kv/deleterange", key=plain, range_end=random.choice(["", encode("/plain0")]))
+            elif kind == 33:
+                puts = [{"request_put": {"key": encode(f"/batch/{at}"), "value": self.make_value()}} for at in range(random.randint(2, 9))]
+                self.send("kv/txn", success=puts)
+            elif kind == 34:
+                put = [{"request_put": {"key": plain, "value": self.make_value()}}]
+                nested = {"compare": [{"key": encode("/batch/"), "range_end": encode("/batch0"), "result": "GREATER", "version": 2}], "failure": put}
+                self.send("kv/txn", compare=[{"key": plain, "target": "VALUE", "value": encode("the same")}], success=put, failure=[{"request_txn": nested}])
+            elif kind < 38:
+                self.leases.append(1000 + self.count)
+                self.send("lease/grant", ID=self.leases[-1], TTL=7200)
+                self.swap(f"/registry/leases/l{self.count}", lease=self.leases[-1])
+            elif self.leases:
+                self.send("lease/revoke", ID=self.leases.pop(0))
+
+    def note_events(self):
+        """What the server itself reports, before a compaction removes it."""
+        self.send("kv/range", key=encode("/"))
+        link = http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=60)
+        first = self.events[-1][1] + 1 if self.events else 2
+        watch = {"create_request": {"key": "AA==", "range_end": "AA==", "start_revision": max(first, getattr(self, "raised", 0))}}
+        link.request("POST", "/v3/watch", json.dumps(watch), self.server.headers)
+        stream = link.getresponse()
+        while not self.events or self.events[-1][1] < self.revision:
+            for event in json.loads(stream.readline())["result"].get("events", []):
+                one = event["kv"]
+                self.events.append([decode(one["key"]), int(one["mod_revision"]), None if event.get("type") else describe(one)])
+        link.close()
+
+    def compact(self):
+        self.note_events()
+        self.send("kv/compaction", revision=self.revision - 20, physical=True)
+
+    def add_users(self):
+        call = self.server.call
+        for name in ("root", "app", "gone"):
+            call("auth/user/add", name=name, password="secret")
+            call("auth/role/add", name=name)
+            call("auth/user/grant", user=name, role=name)
+        call("auth/role/grant", name="app", perm={"permType": "READWRITE", "key": encode("/registry/"), "range_end": encode("/registry/q")})
+        call("auth/role/grant", name="app", perm={"permType": "READ", "key": encode("/batch/"), "range_end": encode("/batch0")})
+        call("auth/enable")
+        self.server.log_in("app")
+        # Only newer servers deny it, and nothing in the files says which one this was.
+        self.send("kv/txn", success=[{"request_txn": {"success": [{"request_put": {"key": encode("/nested"), "value": self.make_value()}}]}}])
+        self.swap("/registry/pods/ns0/after-nested")
+        self.server.log_in("root")
+
+    def work_as_user(self, step):
+        call, permission = self.server.call, {"key": encode("/plain/"), "range_end": encode("/plain0")}
+        if step == 4:
+            call("auth/role/grant", name="app", perm={"permType": "READWRITE"} | permission)
+        elif step == 8:
+            call("auth/user/delete", name="gone")
+            call("auth/user/changepw", name="app", password="secret")
+        elif step == 12:
+            call("auth/role/revoke", role="app", **permission)
+        self.server.log_in("app")
+        self.send("kv/deleterange", key=encode("/registry/secrets/"), range_end=encode("/registry/secrets0"))
+        self.work(10)
+        self.server.headers = {}
+        self.send("kv/put", key=encode("/anonymous"), value=encode("denied"))
+        self.server.log_in("root")
+
+
+def record(version, life, home, seed):
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(Etcd(version, home / name, name)) for name in ["m1", "m2", "m3"][: 3 if life == "three" else 1]]
+        for server in servers:
+            server.cluster = ",".join(f"{one.name}={one.peer}" for one in servers)
+            server.start()
+        assert all(server.wait() for server in servers)
+        server, client = servers[0], Client(servers[0], randomness.Random(seed))
+        for number in range(700):
+            client.swap(f"/registry/secrets/old/s{number:03}")
+        client.send("kv/deleterange", key=encode("/registry/secrets/old/s2"), range_end=encode("/registry/secrets/old/s26"))
+        client.work(100)
+        if life == "restored":
+            client.note_events()
+            save = [server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "snapshot", "save", home / "saved.db"]
+            server.commit()
+            subprocess.run(save, check=True, capture_output=True)
+            server.kill()
+            server.data.rename(home / "before")
+            server.restore(home / "saved.db", *[] if version < "3.5" else ["--bump-revision=1000", "--mark-compacted"])
+            client.raised = client.revision + 1 + (version > "3.5") * 1000
+            server.start()
+            assert server.wait()
+        is_purged = life not in ("young", "restored")
+        # Refused for its lease, it fills the log and not the database.
+        while is_purged and any(len(list(one.data.glob("member/wal/*.wal"))) < 2 for one in servers):
+            put = [server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "put", "--lease=1", "/never"]
+            subprocess.run(put, input=b"x" * 2_000_000, capture_output=True)
+        for _ in range(2):
+            for _ in range(4):
+                client.work(30)
+                server.commit()
+            if life != "uncompacted":
+                client.compact()
+        client.work(20)
+        if life == "users":
+            client.add_users()
+        files = {}
+        for step in range(LAST_COMMITS):
+            files[f"moments/{step:02}"] = server.commit()
+            client.work_as_user(step) if life == "users" else client.work(8)
+            if life == "compacting" and step == 9:
+                client.compact()
+        client.swap("/registry/last")
+        client.note_events()
+        final = server.read_keys()
+        time.sleep(1)
+        for one in servers:
+            one.commit()
+        for one in servers:
+            one.kill()
+            own = read_directory(one.data)
+            files |= {f"{one.name}/{name}": file for name, file in own.items() if not (is_purged and "/0000000000000000-" in name)}
+    assert fold(client.events, client.revision) == final
+    return files, {"version": version, "life": life, "events": client.events}
+
+
+def fold(events, revision):
+    keys = {key: state for key, written, state in events if written <= revision}
+    return {key: state for key, state in keys.items() if state}
+
+
+def read_store(file):
+    buckets = read_buckets(file)
+    events = []
+    for revision, row in buckets["key"].items():
+        if fields := read_message(row):
+            state = [fields.get(5, b"").decode("latin1"), fields.get(3), fields.get(6, 0)]
+            events.append([fields[1].decode("latin1"), 0, None if len(revision) == 18 else state])
+    return fold(events, 0), buckets
+
+
+class Case:
+    def __init__(self, random, files, facts):
+        self.facts, self.sound = facts, files[f"m1/{DATABASE}"]
+        self.moments = [file for name, file in sorted(files.items()) if name.startswith("moments/")]
+        names = ["m1", "m2", "m3"] if facts["life"] == "three" else ["m1"]
+        self.members = {name: select(files, f"{name}/") for name in names}
+        self.done, self.must_be_exact, self.has_only_page_damage = [], False, True
+        self.kind = "other damage"
+        kind = random.randrange(10)
+        for name, member in self.members.items():
+            if kind < 3 and name == "m1":
+                self.lose_last_commits(random, member)
+            else:
+                self.damage(random, member, files[f"{name}/{DATABASE}"], kind)
+        self.source_is_file = kind == 3 and len(names) == 1
+
+    def lose_last_commits(self, random, member):
+        first = random.choice([LAST_COMMITS - 1, random.randrange(LAST_COMMITS)])
+        damage.lose_writes(random, member[DATABASE], self.moments[first:])
+        self.done.append(f"lose_writes since {first}")
+        # A compaction moves rows that are older than the log.
+        is_in_log = self.facts["life"] != "compacting" or first > 9
+        has_branches = damage.keeps_branches(member[DATABASE], [*self.moments[first:], self.sound])
+        self.must_be_exact = is_in_log and has_branches
+        self.kind = "last commits" if self.must_be_exact else "last commits, and a compaction or all copies of a branch"
+
+    def damage(self, random, member, sound, kind):
+        log = member[max(name for name in member if name.endswith(".wal"))]
+        for harm in random.choices(damage.PAGE_DAMAGES + [damage.zero_all] * (kind == 4), k=1 + (kind in (5, 6))) * (kind != 9):
+            harm(random, member[DATABASE], sound)
+            self.done.append(harm.__name__)
+        if kind >= 7:
+            self.has_only_page_damage = False
+            if kind == 9 and sound is self.sound:
+                member[DATABASE] = random.choice([sound, *self.moments]).copy()
+            for name in [name for name in member if name.endswith(".snap") and random.random() < 0.5]:
+                member[name].cut(0)
+            harm = random.choice([damage.scramble, damage.scramble, damage.cut])
+            harm(random, log)
+            self.done.append(f"{harm.__name__} of the log")
+
+    def write(self, home):
+        for name, member in self.members.items():
+            write_directory(home / name, member)
+        return [home / "m1" / DATABASE] if self.source_is_file else [home / name for name in self.members]
+
+    def judge(self, report, path):
+        """Returns whether it is exact."""
+        loss, revision, events = report["loss"], report["manifest"]["revision"], self.facts["events"]
+        last = events[-1][1]
+        keys, buckets = read_store(File(path.read_bytes()))
+        named = {one["key"] for one in loss["keys"]}
+        assert revision >= last or loss["later_writes"] or named, f"revisions after {revision} are lost in silence"
+        truth = fold(events, revision if loss["later_writes"] else last)
+        for key in (keys.keys() | truth.keys()) - named:
+            is_stated = key not in keys and any(span["first"] <= truth[key][1] <= span["last"] for span in loss["missing"])
+            assert keys.get(key) == truth.get(key) or is_stated, f"{key} is {str(keys.get(key))[-60:]}, not {str(truth.get(key))[-60:]}"
+        assert all(not lease or lease.to_bytes(8, "big") in buckets["lease"] for _, _, lease in keys.values()), "a lease is missing"
+        real = read_buckets(self.sound)
+        summarize = lambda of: (  # noqa: E731
+            of["auth"].get(b"authEnabled") == b"\1",
+            {name: read_message(user).get(3) for name, user in of["authUsers"].items()},
+            of["authRoles"],
+            sorted(of["lease"]),
+        )
+        has_settings = summarize(buckets) == summarize(real)
+        assert has_settings or loss["other"] or loss["later_writes"], f"users or leases differ: {summarize(buckets)}, {summarize(real)}"
+        is_exact = keys == fold(events, last) and has_settings and revision == last
+        assert is_exact or not report["complete"], "it is called complete"
+        assert is_exact or not self.must_be_exact, "only the last commits were lost"
+        return is_exact
+
+    def judge_sound_verdict(self, home, has_servers):
+        """`inspect` has found no damage in the first member."""
+        if self.has_only_page_damage:
+            file = self.members["m1"][DATABASE]
+            if not any(read_buckets(file) == read_buckets(moment) for moment in [self.sound, *self.moments]):
+                assert has_servers, "it is called sound, and is no state that the server has had"
+                self.expect_keys(home, fold(self.facts["events"], self.facts["events"][-1][1]), lambda server: write_directory(server.data, self.members["m1"]))
+
+    def load(self, path, home):
+        self.expect_keys(home, read_store(File(path.read_bytes()))[0], lambda server: server.restore(path))
+
+    def expect_keys(self, home, expected, prepare):
+        with Etcd(self.facts["version"], home / "server") as server:
+            prepare(server)
+            server.start()
+            assert server.wait(), f"etcd does not start: {(server.home / 'log').read_text()[-2000:]}"
+            if "kvs" not in server.call("kv/range", key="AA==", range_end="AA==") and expected:
+                server.log_in("root")
+            assert server.read_keys() == expected, "etcd serves other keys"
+            assert "header" in server.call("kv/put", key=encode("/new")), "etcd accepts no write"
