@@ -439,6 +439,9 @@ _quorate() {
             quorate__subcmd__help__subcmd__snapshot,restore)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__restore"
                 ;;
+            quorate__subcmd__help__subcmd__snapshot,salvage)
+                cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__salvage"
+                ;;
             quorate__subcmd__help__subcmd__snapshot,save)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__save"
                 ;;
@@ -694,6 +697,9 @@ _quorate() {
             quorate__subcmd__snapshot,restore)
                 cmd="quorate__subcmd__snapshot__subcmd__restore"
                 ;;
+            quorate__subcmd__snapshot,salvage)
+                cmd="quorate__subcmd__snapshot__subcmd__salvage"
+                ;;
             quorate__subcmd__snapshot,save)
                 cmd="quorate__subcmd__snapshot__subcmd__save"
                 ;;
@@ -726,6 +732,9 @@ _quorate() {
                 ;;
             quorate__subcmd__snapshot__subcmd__help,restore)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__restore"
+                ;;
+            quorate__subcmd__snapshot__subcmd__help,salvage)
+                cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__salvage"
                 ;;
             quorate__subcmd__snapshot__subcmd__help,save)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__save"
@@ -3510,7 +3519,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot)
-            opts="save follow rebuild verify inspect diff get restore list prune"
+            opts="save follow rebuild salvage verify inspect diff get restore list prune"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3622,6 +3631,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot__subcmd__restore)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__snapshot__subcmd__salvage)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -6932,7 +6955,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot)
-            opts="-v -h --config --color --verbose --help save follow rebuild verify inspect diff get restore list prune help"
+            opts="-v -h --config --color --verbose --help save follow rebuild salvage verify inspect diff get restore list prune help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7228,7 +7251,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__help)
-            opts="save follow rebuild verify inspect diff get restore list prune help"
+            opts="save follow rebuild salvage verify inspect diff get restore list prune help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7354,6 +7377,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__help__subcmd__restore)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__snapshot__subcmd__help__subcmd__salvage)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -7688,6 +7725,40 @@ _quorate() {
                     ;;
                 --timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__snapshot__subcmd__salvage)
+            opts="-o -v -h --wal-dir --output --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --wal-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
                     return 0
                     ;;
                 --config)

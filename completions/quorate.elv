@@ -771,6 +771,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand save 'Save a snapshot and verify it'
             cand follow 'Save snapshots, and every change between them'
             cand rebuild 'Write the snapshot of one moment of a repository'
+            cand salvage 'Rescue a damaged data directory as a snapshot'
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
@@ -848,6 +849,17 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --output 'Output: table or json'
             cand --to-time 'Moment of a repository [default: the newest]'
             cand --identity 'File with the private key of an encrypted backup'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;snapshot;salvage'= {
+            cand --wal-dir 'Log directory, if it is separate'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
@@ -1017,6 +1029,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand save 'Save a snapshot and verify it'
             cand follow 'Save snapshots, and every change between them'
             cand rebuild 'Write the snapshot of one moment of a repository'
+            cand salvage 'Rescue a damaged data directory as a snapshot'
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
@@ -1031,6 +1044,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;snapshot;help;follow'= {
         }
         &'quorate;snapshot;help;rebuild'= {
+        }
+        &'quorate;snapshot;help;salvage'= {
         }
         &'quorate;snapshot;help;verify'= {
         }
@@ -2049,6 +2064,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand save 'Save a snapshot and verify it'
             cand follow 'Save snapshots, and every change between them'
             cand rebuild 'Write the snapshot of one moment of a repository'
+            cand salvage 'Rescue a damaged data directory as a snapshot'
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
@@ -2062,6 +2078,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;snapshot;follow'= {
         }
         &'quorate;help;snapshot;rebuild'= {
+        }
+        &'quorate;help;snapshot;salvage'= {
         }
         &'quorate;help;snapshot;verify'= {
         }

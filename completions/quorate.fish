@@ -716,23 +716,24 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l yes -d 'Do n
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "save" -d 'Save a snapshot and verify it'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "follow" -d 'Save snapshots, and every change between them'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "get" -d 'Read keys and values from a backup'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "restore" -d 'Write chosen keys of a backup into the cluster'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff get restore list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "save" -d 'Save a snapshot and verify it'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "follow" -d 'Save snapshots, and every change between them'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "salvage" -d 'Rescue a damaged data directory as a snapshot'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "get" -d 'Read keys and values from a backup'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "restore" -d 'Write chosen keys of a backup into the cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
@@ -802,6 +803,15 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l wal-dir -d 'Log directory, if it is separate' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l wal-dir -d 'Log directory, if it is separate' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l to-time -d 'Moment of a repository [default: the newest]' -r
@@ -950,6 +960,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "save" -d 'Save a snapshot and verify it'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "follow" -d 'Save snapshots, and every change between them'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "salvage" -d 'Rescue a damaged data directory as a snapshot'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
@@ -1770,6 +1781,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "save" -d 'Save a snapshot and verify it'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "follow" -d 'Save snapshots, and every change between them'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "salvage" -d 'Rescue a damaged data directory as a snapshot'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
