@@ -15,6 +15,8 @@ const SEGMENT_BYTES: u64 = 64_000_000;
 const MAX_INDEX: u64 = 1 << 60;
 /// Bytes of records that are tried in vain in one file. Only crafted bytes claim so many.
 const MAX_TRIED_BYTES: u64 = 1 << 30;
+/// So far into a frame that cannot be read, other records are looked for.
+const MAX_SEARCHED_BYTES: u64 = 64 << 10;
 
 /// An entry without its data.
 #[derive(Clone, Copy)]
@@ -96,8 +98,14 @@ impl<'s> RescuedLog<'s> {
             }
             let is_zero = matches!(frame, Ok(Frame::End));
             let next = frames.at;
-            if is_in_step && at > 0 && self.is_end(&mut frames, at, &frame, is_last) {
+            let hides_records = is_in_step
+                && matches!(frame, Ok(Frame::Record { .. }))
+                && has_records_inside(segment, at, next);
+            if is_in_step && at > 0 && !hides_records && self.is_end(&mut frames, at, &frame, is_last) {
                 return;
+            }
+            if hides_records {
+                stored.clear();
             }
             (self.is_after_damage, is_in_step) = (true, false);
             at = if !stored.is_empty() {
@@ -172,4 +180,20 @@ impl<'s> RescuedLog<'s> {
             }
         }
     }
+}
+
+/// A damaged length makes a frame reach over later records, and into the zeros after them: like a write that a crash has torn.
+fn has_records_inside(segment: &LogSegment<'_>, start: u64, end: u64) -> bool {
+    let mut frames = FrameReader::new(segment.source, segment.sequence);
+    let mut read = |at: u64| {
+        frames.at = at;
+        let is_record = matches!(frames.next(), Ok(Frame::Record { .. }));
+        let raw = RawRecord::parse(frames.record_bytes()).ok().filter(|_| is_record)?;
+        Some((raw.crc, raw.data.to_vec(), frames.at))
+    };
+    let starts = (start + ALIGNMENT..end.min(start + MAX_SEARCHED_BYTES)).step_by(ALIGNMENT as usize);
+    starts.into_iter().any(|at| {
+        let Some((sum, _, next)) = read(at) else { return false };
+        read(next).is_some_and(|(crc, data, _)| !data.is_empty() && crc32c::crc32c_append(sum, &data) == crc)
+    })
 }
