@@ -99,7 +99,10 @@ impl TreePage {
     /// Whether `bbolt surgery` has removed elements: it leaves their bytes behind, where bbolt itself writes zeros.
     pub(super) fn shows_surgery(&self) -> bool {
         let last = self.count.checked_sub(1).and_then(|last| self.element_extent(last));
-        position_of_nonzero(&self.bytes[last.map_or(PAGE_HEADER_BYTES, |(_, end, _)| end)..]).is_some()
+        let rest = &self.bytes[last.map_or(PAGE_HEADER_BYTES, |(_, end, _)| end)..];
+        // A stray byte is no element.
+        position_of_nonzero(rest)
+            .is_some_and(|first| rest[first..].iter().filter(|byte| **byte != 0).nth(3).is_some())
     }
 
     /// Gives the buffer back for the next page.
