@@ -16,7 +16,7 @@ const LOG: &[u8] = include_bytes!("../../tests/data/etcd/0000000000000000-000000
 fuzz_target!(|bytes: &[u8]| {
     for (database, log) in [(bytes, LOG), (DATABASE, bytes)] {
         let logs = vec![vec![LogSegment { sequence: 0, first_index: 0, source: &log }]];
-        let remains = EtcdRemains { databases: vec![&database], logs, snap: None };
+        let remains = EtcdRemains { databases: vec![&database], logs, ..EtcdRemains::default() };
         let Ok(salvage) = EtcdSalvage::examine(&remains) else { continue };
         let mut file = Vec::new();
         if let Ok((metas, _)) = salvage.write_database(&mut file) {

@@ -62,7 +62,9 @@ pub(super) fn salvage(request: &SalvageRequest<'_>, dir: &Path) -> Result<Rescue
     let databases = members.iter().flat_map(|member| &member.databases);
     let databases: Vec<MeteredSource<'_>> =
         databases.map(|source| MeteredSource { source, meter: &meter }).collect();
+    let is_as_saved = are_as_saved(&members)?;
     let remains = EtcdRemains {
+        is_as_saved,
         databases: databases.iter().map(|source| source as &dyn Source).collect(),
         logs: members.iter().map(EtcdMemberFiles::list_segments).filter(|log| !log.is_empty()).collect(),
         snap: members.iter().filter_map(|member| member.snap.clone()).max_by_key(|snap| snap.index),
@@ -76,10 +78,11 @@ pub(super) fn salvage(request: &SalvageRequest<'_>, dir: &Path) -> Result<Rescue
     })?;
     let mut loss = salvage.loss().clone();
     if remains.logs.is_empty() {
-        judge_without_log(&members, &salvage, &mut loss)?;
+        judge_without_log(&members, &salvage, is_as_saved, &mut loss);
     }
     let cluster = salvage.list_members();
-    let mut notes = Vec::new();
+    let switch = if salvage.has_authentication() { "on" } else { "off" };
+    let mut notes = vec![format!("Authentication is {switch} in the snapshot.")];
     if salvage.count_replayed_rows() > 0 {
         let writes = format_count(salvage.count_replayed_rows(), "write");
         notes.push(format!("{writes} came from the write-ahead log, because no page had them."));
@@ -99,29 +102,38 @@ pub(super) fn salvage(request: &SalvageRequest<'_>, dir: &Path) -> Result<Rescue
     })
 }
 
+fn are_as_saved(members: &[EtcdMemberFiles]) -> Result<bool, SalvageError> {
+    if members.iter().any(|member| member.is_directory) {
+        return Ok(false);
+    }
+    for file in members.iter().flat_map(|member| &member.databases) {
+        if !has_digest(file.len()) || !matches!(read_digest(file)?.0, SnapshotDigest::Matches { .. }) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 /// A snapshot never had a log, and its digest says whether a byte has changed.
 fn judge_without_log(
     members: &[EtcdMemberFiles],
     salvage: &EtcdSalvage<'_>,
+    is_as_saved: bool,
     loss: &mut SalvageLoss,
-) -> Result<(), SalvageError> {
+) {
     if members.iter().any(|member| member.is_directory) {
         let why = "there is no write-ahead log; if the server has --wal-dir, give that option";
         loss.later_writes = Some(why.to_owned());
-        return Ok(());
-    }
-    let mut is_as_saved = false;
-    for file in members.iter().flat_map(|member| &member.databases).filter(|file| has_digest(file.len())) {
-        is_as_saved |= matches!(read_digest(file)?.0, SnapshotDigest::Matches { .. });
+        return;
     }
     loss.later_writes = (!salvage.has_whole_tree())
         .then(|| "the last pages of the file may be among the lost ones".to_owned());
     if !is_as_saved {
         loss.other.push(
-            "No digest proves that the file is as it was saved. A changed byte inside a value cannot be found.".to_owned(),
+            "No digest proves that the file is as it was saved. A changed byte inside a value cannot be found. If it is the database \
+             of a member, give the whole data directory: the log has the newest writes.".to_owned(),
         );
     }
-    Ok(())
 }
 
 fn write_snapshot(

@@ -1,6 +1,5 @@
 //! What a snapshot that was salvaged from damaged files lacks.
 
-use crate::value::format_hex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -111,5 +110,6 @@ impl SalvageLoss {
 
 /// The whole key, so that a script can ask for it.
 pub fn name_key(key: &[u8]) -> String {
-    std::str::from_utf8(key).map_or_else(|_| format!("0x{}", format_hex(key)), str::to_owned)
+    let in_hex = |_| key.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}"));
+    std::str::from_utf8(key).map_or_else(in_hex, str::to_owned)
 }

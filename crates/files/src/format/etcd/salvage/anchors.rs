@@ -89,13 +89,23 @@ impl LogSurvey {
     }
 
     /// The longest run that can be true: an entry adds at most one revision.
-    pub(super) fn take_anchors(&mut self) -> Vec<Anchor> {
+    ///
+    /// A client can write again what the store had before the log. So a row that the database had at `stored` is taken for the
+    /// row of a later entry only after an anchor that is not in this doubt.
+    pub(super) fn take_anchors(&mut self, stored: Option<Anchor>) -> Vec<Anchor> {
         let found = std::mem::take(&mut self.puts).into_values();
         let found = found.filter(|(index, revision)| *index > 0 && *revision > 0);
         let mut found: Vec<Anchor> = found.map(|(index, revision)| Anchor { index, revision }).collect();
         found.sort_unstable_by_key(|anchor| (anchor.revision, anchor.index));
         found.dedup_by_key(|anchor| anchor.revision);
-        let anchors = find_longest_run(&found);
+        let is_repeated = |anchor: &Anchor| {
+            stored.is_some_and(|stored| anchor.index > stored.index && anchor.revision <= stored.revision)
+        };
+        let mut anchors = find_longest_run(&found);
+        if anchors.first().is_some_and(is_repeated) {
+            found.retain(|anchor| !is_repeated(anchor));
+            anchors = find_longest_run(&found);
+        }
         // The log also has refused requests for a revision of the future.
         self.compactions.retain(|&(index, revision)| {
             let later = anchors.get(anchors.partition_point(|anchor| anchor.index < index));

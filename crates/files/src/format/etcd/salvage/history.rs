@@ -71,6 +71,8 @@ pub(super) struct History<'e, 's> {
     last_row: Revision,
     is_above_floor: bool,
     seen_after: u64,
+    /// Whether a log without damage has ended. Rows of free pages that follow may be of the cluster before a restore.
+    is_after_log: bool,
     /// So that every key that is older than a loss can be named.
     follows_all_keys: bool,
 }
@@ -93,6 +95,7 @@ impl<'e, 's> History<'e, 's> {
             last_row: Revision { main: 1, sub: 0 },
             is_above_floor: false,
             seen_after: 0,
+            is_after_log: false,
             follows_all_keys,
         }
     }
@@ -213,6 +216,9 @@ impl<'e, 's> History<'e, 's> {
             .unwrap_or_default();
         let next_row = self.coverage.lost_rows.range(after(last_row)..).next();
         let is_ended = self.coverage.is_whole || next_row == Some(&first_above(last_row.main));
+        self.is_after_log = !log.entries.is_empty()
+            && log.open_end.is_none()
+            && applied >= log.last_index().max(evidence.newest_index());
         self.copy_rows((last_row.main - i64::from(!is_ended)).max(self.floor), Requests::Lost)?;
         self.pass_floor();
         let left_out = self.rows.take_until(i64::MAX)?;
@@ -292,7 +298,8 @@ impl<'e, 's> History<'e, 's> {
             let is_old = revision.main <= self.floor;
             let is_garbage =
                 is_old && !signs.is_in_tree && (signs.is_compacted || !self.coverage.is_in_hole(revision));
-            let is_unsure = signs.is_compacted || signs.is_suspect || is_old && !signs.is_in_tree;
+            let is_unsure =
+                signs.is_compacted || signs.is_suspect || (is_old || self.is_after_log) && !signs.is_in_tree;
             let is_followed = !is_garbage && (is_unsure || is_special || self.follows_all_keys)
                 || self.evidence.survey.names(key)
                 || self.found.keys.get(key).is_some();
@@ -377,7 +384,7 @@ impl<'e, 's> History<'e, 's> {
             let mixture = if was_in_tree { Mixture::Possible } else { Mixture::None };
             self.found.mixture = self.found.mixture.max(if is_removed { Mixture::Certain } else { mixture });
         }
-        let is_loose = is_old && !signs.is_in_tree && !change.is_replayed;
+        let is_loose = (is_old || self.is_after_log) && !signs.is_in_tree && !change.is_replayed;
         let state = KeyState {
             revision: change.revision,
             stored: change.stored,

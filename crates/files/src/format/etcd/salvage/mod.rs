@@ -4,6 +4,7 @@ mod log;
 mod anchors;
 mod pages;
 mod trees;
+mod earlier_life;
 mod rows;
 mod keys;
 mod access;
@@ -22,6 +23,7 @@ use super::wal::{LogIdentity, LogSegment};
 use crate::facts::SalvageLoss;
 use crate::format::source::{Damage, Location, Source};
 use anchors::{Anchor, LogSurvey};
+use earlier_life::{find_stored_state, forget_earlier_life};
 use history::{Findings, History, Mixture};
 use keys::ValueAt;
 use log::{JoinedLog, list_puts, read_request};
@@ -44,6 +46,8 @@ pub struct EtcdRemains<'s> {
     pub logs: Vec<Vec<LogSegment<'s>>>,
     /// The newest sound `.snap` file.
     pub snap: Option<SnapFile>,
+    /// Whether each database is a snapshot whose digest matches.
+    pub is_as_saved: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -140,6 +144,11 @@ impl<'s> EtcdSalvage<'s> {
         self.outcome.index.saturating_sub(self.evidence.log.commit.max(self.evidence.newest_index()))
     }
 
+    pub fn has_authentication(&self) -> bool {
+        let switch = self.outcome.buckets.get("auth").and_then(|auth| auth.get(&b"authEnabled"[..]));
+        switch.is_some_and(|value| value == &[1])
+    }
+
     pub fn list_members(&self) -> Vec<MemberRecord> {
         let records = self.outcome.buckets.get("members").into_iter().flatten();
         records.filter_map(|(_, json)| serde_json::from_slice(json).ok()).collect()
@@ -162,8 +171,8 @@ pub fn find_disputed_write(
     let coverage = Coverage::of_tree(&evidence.files[0], list.rows, floor);
     let (found, _) = History::new(&evidence, &coverage, (floor, floor), false).run(None)?;
     let lacking = found.first_unstored.filter(|(index, _)| *index <= list.applied());
-    // A server would apply it a second time. One anchor alone can be an old row that a client has written again.
-    let early = found.last_stored.filter(|(index, _)| *index > list.applied() && evidence.anchors.len() > 1);
+    // A server would apply it a second time.
+    let early = found.last_stored.filter(|(index, _)| *index > list.applied());
     Ok(lacking.or(early).map(|(_, revision)| revision))
 }
 
@@ -181,9 +190,13 @@ impl<'s> Evidence<'s> {
         let mut survey = LogSurvey::read(&log)?;
         let sources = remains.databases.iter().copied();
         let sources = sources.chain(remains.databases.is_empty().then_some(&NO_FILE as &dyn Source));
-        let files: Vec<FilePages<'s>> =
+        let mut files: Vec<FilePages<'s>> =
             (0..).zip(sources).map(|(number, source)| FilePages::scan(number, source, &mut survey)).collect();
-        let anchors = survey.take_anchors();
+        let stored = files.iter().filter_map(find_stored_state).max_by_key(|stored| stored.index);
+        let anchors = survey.take_anchors(stored.filter(|_| !log.begins_empty));
+        for file in &mut files {
+            forget_earlier_life(file, &log, &anchors, remains.is_as_saved);
+        }
         let stored = StoredSettings::read(&files, &log, remains.snap.as_ref());
         Ok(Evidence { files, log, survey, anchors, stored })
     }

@@ -59,6 +59,12 @@ pub(super) fn conclude(evidence: &Evidence<'_>, mut found: Findings, settings: S
     loss.other.extend(found.contradiction.map(|revision| {
         format!("The log and the database contradict each other at revision {revision}. The snapshot follows the database.")
     }));
+    if found.disputed_rows > 0 {
+        loss.other.push(format!(
+            "The databases differ in {}. If one of them is from before a restore, salvage each by itself.",
+            format_count(found.disputed_rows, "row")
+        ));
+    }
     loss.missing = found.missing;
 
     let meta = buckets.entry("meta").or_default();

@@ -104,7 +104,8 @@ impl Replay<'_, '_, '_> {
                 };
                 let chosen = prediction.choose_writes()?;
                 is_permitted = chosen.is_some();
-                let changes = decide(&mut prediction, &chosen.unwrap_or_default(), found)?;
+                let changes =
+                    decide(&mut prediction, &chosen.unwrap_or_default(), found, evidence.log.begins_empty)?;
                 // After a guess, the rows of the next revision may be those of another request.
                 let is_decided = !found.is_empty() && stretch.first_guess.is_none();
                 let is_guess = prediction.is_guess && !is_decided;
@@ -158,12 +159,17 @@ fn decide<'r>(
     prediction: &mut Prediction<'_, 'r>,
     chosen: &[Write<'r>],
     found: &[Change],
+    has_whole_log: bool,
 ) -> Result<Option<Vec<Change>>, Damage> {
     let predicted = prediction.make_changes(chosen);
     if found.is_empty() || predicted.is_empty() && !prediction.is_guess {
         return Ok(Some(predicted));
     }
-    if prediction.explains(chosen, found, !prediction.is_guess) {
+    // Another value is damage only if the request has certainly written this row.
+    let is_damaged = found.iter().any(|row| row.signs.is_some_and(|signs| signs.is_suspect));
+    let allows_damage =
+        !prediction.is_guess && (has_whole_log || is_damaged || !prediction.may_be_repeated());
+    if prediction.explains(chosen, found, allows_damage) {
         return Ok(Some(join_rows(found, predicted)));
     }
     if !prediction.is_guess {

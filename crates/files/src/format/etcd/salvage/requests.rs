@@ -330,6 +330,14 @@ impl<'r> Prediction<'_, 'r> {
         }
     }
 
+    /// Whether its comparisons can hold again for a row from before the log, as those of "create if absent" seem to.
+    pub(super) fn may_be_repeated(&self) -> bool {
+        let names_revision =
+            |one: &Compare| (one.target, one.result) == (MODIFIED, EQUAL) && one.modified != 0;
+        let compares = self.request.txn.as_ref().map_or(&[][..], |txn| &txn.compare);
+        !compares.is_empty() && !compares.iter().any(names_revision)
+    }
+
     /// Whether these writes can have made all of these rows. A value of the same length may have been damaged on its page.
     pub(super) fn explains(&self, writes: &[Write<'_>], rows: &[Change], allows_damage: bool) -> bool {
         let makes = |write: &Write<'_>, row: &Change| match (write, &row.stored) {

@@ -18,6 +18,8 @@ use std::collections::{BTreeMap, HashSet};
 
 /// Lists whose small buckets are read, the newest ones.
 const MAX_LISTS: usize = 64;
+/// A server refuses a longer lease when it applies the entry (`MaxLeaseTTL` in lessor.go).
+const MAX_LEASE_TTL_S: i64 = 9_000_000_000;
 const CLUSTER_BUCKETS: [&str; 4] = ["cluster", "members", "members_removed", "meta"];
 
 /// What the lists of buckets still have.
@@ -201,7 +203,7 @@ impl<'a> Settings<'a> {
         self.index = entry.index;
         let has_alarm = |kind| matches!(&self.gate, Gate::Known(access) if access.has_alarm(kind));
         if let Some(grant) = &request.lease_grant {
-            if !has_alarm(NO_SPACE) && !has_alarm(CORRUPT) && grant.id != 0 {
+            if !has_alarm(NO_SPACE) && !has_alarm(CORRUPT) && grant.id != 0 && grant.ttl <= MAX_LEASE_TTL_S {
                 self.leases.entry(grant.id.to_be_bytes().into()).or_insert(encode_lease(grant.id, grant.ttl));
             }
         } else if let Some(revoke) = request.lease_revoke.as_ref().filter(|_| is_permitted) {

@@ -151,6 +151,11 @@ impl Coverage {
     }
 }
 
+/// The last row of a tree whose right edge is sound.
+pub(super) fn find_last_row(file: &FilePages<'_>, root: BucketPlace) -> Option<Revision> {
+    Walk::run(file, root, 0, (Revision { main: END.main - 1, sub: 0 }, END)).last_row
+}
+
 fn intersect(one: Span, other: Span) -> Option<Span> {
     Some((one.0.max(other.0), one.1.min(other.1))).filter(|(low, high)| low < high)
 }

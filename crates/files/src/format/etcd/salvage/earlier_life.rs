@@ -1,0 +1,47 @@
+//! A snapshot is a copy of a whole file, so its free pages have lists and rows of the cluster that sent it, even of commits after
+//! the snapshot. A restore keeps these pages, and starts to count entries anew: they can seem newer than all that followed.
+
+use super::anchors::Anchor;
+use super::log::JoinedLog;
+use super::pages::{BucketList, FilePages};
+use super::trees::{find_last_row, finished};
+
+/// Where the newest meta page says that the database is.
+pub(super) fn find_stored_state(file: &FilePages<'_>) -> Option<Anchor> {
+    find_state(file, file.lists.iter().find(|list| list.is_current)?)
+}
+
+fn find_state(file: &FilePages<'_>, list: &BucketList) -> Option<Anchor> {
+    let revision = find_last_row(file, list.rows)?.main.max(finished(list));
+    Some(Anchor { index: list.applied(), revision })
+}
+
+pub(super) fn forget_earlier_life(
+    file: &mut FilePages<'_>,
+    log: &JoinedLog<'_>,
+    anchors: &[Anchor],
+    is_as_saved: bool,
+) {
+    let current = file.lists.iter().find(|list| list.is_current).map(BucketList::applied);
+    // An entry is in the log before it is applied.
+    let last_index = current
+        .filter(|applied| log.open_end.is_none() && (1..=log.last_index()).contains(applied))
+        .map(|_| log.last_index());
+    let is_after_the_end =
+        |list: &BucketList| is_as_saved || last_index.is_some_and(|last| list.applied() > last);
+    let lacks_writes = |list: &BucketList| {
+        let applied = anchors[..anchors.partition_point(|anchor| anchor.index <= list.applied())].last();
+        applied.zip(find_state(file, list)).is_some_and(|(applied, state)| state.revision < applied.revision)
+    };
+    let is_foreign = |list: &&BucketList| {
+        !list.is_current && !log.begins_empty && (is_after_the_end(list) || lacks_writes(list))
+    };
+    let foreign: Vec<u64> = file.lists.iter().filter(is_foreign).map(|list| list.page).collect();
+    let is_restored = is_as_saved || file.lists.iter().filter(is_foreign).any(is_after_the_end);
+    file.lists.retain(|list| !foreign.contains(&list.page));
+    // The log has all that this cluster has written later.
+    if let Some(stored) = find_stored_state(file).filter(|_| is_restored) {
+        let last = anchors.last().map_or(0, |anchor| anchor.revision).max(stored.revision);
+        file.leaves.retain(|leaf| leaf.last.main <= last);
+    }
+}
