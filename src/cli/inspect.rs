@@ -14,6 +14,7 @@ use crate::offline::{
     self, EntryDetail, FilesReport, LogLine, Playback, PossibleLoss, ReadOptions, SurvivorsReport,
     describe_entry, rank_copies, writes_prefix,
 };
+use crate::profile::SnapshotFormat;
 use crate::quote::command_line;
 use crate::render::{self, FilesDetail, Page, escape};
 use crate::snapshot::OpenedBackup;
@@ -252,7 +253,7 @@ pub(super) fn print_files(
 /// Nothing can be taken from an archive that is damaged.
 pub(super) fn suggest_salvage(files: &FileFacts, log_dir: Option<&Path>, context: &Context) {
     let path = Path::new(files.path());
-    let is_database = files.backend() == BackendKind::Etcd
+    let is_database = files.backend().profile().backups.format == SnapshotFormat::Database
         && matches!(offline::read_signature(path), Ok(Signature::Bbolt | Signature::Unknown));
     if files.verdict() != FilesVerdict::Damaged || !path.is_dir() && !is_database {
         return;

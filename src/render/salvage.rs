@@ -4,7 +4,7 @@ use super::Page;
 use super::files::MAX_ROWS;
 use super::snapshot::describe_position;
 use super::text::escape;
-use crate::facts::{DoubtfulKey, KeyDoubt};
+use crate::facts::{BackendKind, DoubtfulKey, KeyDoubt};
 use crate::offline::format_position;
 use crate::quote::command_line;
 use crate::snapshot::salvage::{SalvageReport, describe_doubt, describe_loss};
@@ -63,6 +63,25 @@ pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut
     let recover =
         command_line("quorate recover run", &next.cluster.as_deref().into_iter().collect::<Vec<_>>());
     page.field("next", &format!("`{recover} {}`", command_line("--snapshot", &[&report.path])));
+    let by_hand = match content.backend {
+        BackendKind::Etcd => "restore it like any snapshot, with `etcdutl snapshot restore`",
+        BackendKind::Zookeeper => {
+            "move the server's version-2 directories away, and copy that of the snapshot into dataDir"
+        }
+        BackendKind::Consul => "start an empty server, and run `consul snapshot restore`",
+        BackendKind::Vault => {
+            "initialise an empty server, and run `vault operator raft snapshot restore -force`"
+        }
+    };
+    // A recovery does not support a standalone ZooKeeper.
+    let condition = match (content.backend, &next.cluster) {
+        (BackendKind::Zookeeper, Some(_)) => "For a standalone server",
+        (BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault, Some(_)) => return,
+        (_, None) => {
+            "That needs a config file with the host, data_dir and service of each member. Without one"
+        }
+    };
+    page.field("", &format!("{condition}, {by_hand}."));
 }
 
 fn write_keys(report: &SalvageReport, next: &SalvageNextSteps, page: &mut Page) {

@@ -8,7 +8,7 @@ use crate::lab::servers::ServerSearch;
 use crate::offline::{ClusterOrigin, OriginMatch, read_manifest};
 use crate::render::{self, Page};
 use crate::snapshot::backups::scan_backups;
-use crate::snapshot::salvage::{ComparedBackup, SalvageReport, SalvageRequest, SalvageStep};
+use crate::snapshot::salvage::{ComparedBackup, SalvageReport, SalvageRequest, SalvageStep, name_loss_file};
 use crate::snapshot::{Placement, SnapshotDestination, TemporaryFile};
 use crate::transport::Deadline;
 use crate::value::{format_bytes, format_rfc3339};
@@ -33,7 +33,7 @@ const EXIT_LOSS: u8 = 1;
 /// Stop the restarts of the server first: each failed start can destroy more.
 ///
 /// etcd: give the directories of several members to fill the holes of one from the others, or a damaged snapshot file. Consul:
-/// `consul` must be on PATH, and applies the log in a sandbox. Vault: no unseal key is needed.
+/// `consul` must be installed, and applies the log in a sandbox. Vault: no unseal key is needed.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot salvage /var/lib/etcd rescued.db\n  \
@@ -140,11 +140,10 @@ fn find_cluster(report: &mut SalvageReport, sources: &[PathBuf], context: &Conte
 
 /// A terminal shows only the first keys, and a second salvage can take long.
 fn save_report(report: &SalvageReport, snapshot: &Path, context: &Context) -> io::Result<String> {
-    let mut path = snapshot.as_os_str().to_owned();
-    path.push(".loss.json");
+    let path = name_loss_file(snapshot);
     let file = TemporaryFile::create(SnapshotDestination::File(snapshot.to_owned()).directory())?;
     file.file().write_all(&Page::draw(context.style(), |page| page.json(report))?)?;
-    match file.rename_to(Path::new(&path))? {
+    match file.rename_to(&path)? {
         Placement::Done => Ok(path.display().to_string()),
         Placement::Occupied => Err(io::Error::other(format!("{} already exists", path.display()))),
     }

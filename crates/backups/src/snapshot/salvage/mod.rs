@@ -20,7 +20,7 @@ use crate::format::source::Source;
 use crate::lab::servers::ServerSearch;
 use crate::offline::{
     ClusterTraits, MANIFEST_SCHEMA, SnapshotContent, SnapshotManifest, detect_backend, find_server_on,
-    verify_archive,
+    manifest_path, verify_archive,
 };
 use crate::profile::SnapshotFormat;
 use jiff::Timestamp;
@@ -66,6 +66,13 @@ pub fn name_salvaged_file(backend: BackendKind) -> &'static str {
     }
 }
 
+/// Where the command lists what is missing or doubtful.
+pub fn name_loss_file(snapshot: &Path) -> PathBuf {
+    let mut path = snapshot.as_os_str().to_owned();
+    path.push(".loss.json");
+    path.into()
+}
+
 impl SalvageRequest<'_> {
     pub async fn run(&self) -> Result<SalvageReport, SalvageError> {
         let place = SnapshotDestination::File(self.file.to_owned());
@@ -104,16 +111,21 @@ impl SalvageRequest<'_> {
             }
             // By its name alone, a damaged `snapshot.db` is one of ZooKeeper.
             let is_database = source.is_file() && source.extension().is_some_and(|ending| ending == "db");
-            let found =
-                detect_backend(source).filter(|found| !is_database || *found != BackendKind::Zookeeper);
+            let found = detect_backend(source).filter(|found| {
+                !is_database || found.profile().backups.format != SnapshotFormat::ServerFiles
+            });
             backends.push(found.unwrap_or(BackendKind::Etcd));
         }
-        if self.file.symlink_metadata().is_ok() {
-            return Err(SalvageError::Exists(self.file.to_owned()));
+        let written = [self.file.to_owned(), manifest_path(self.file), name_loss_file(self.file)];
+        if let Some(taken) = written.into_iter().find(|path| path.symlink_metadata().is_ok()) {
+            return Err(SalvageError::Exists(taken));
         }
         place.check_writable(false)?;
         let backend = backends.first().copied().unwrap_or(BackendKind::Etcd);
-        let are_of_etcd = backends.iter().take(self.sources.len()).all(|one| *one == BackendKind::Etcd);
+        let are_of_etcd = backends
+            .iter()
+            .take(self.sources.len())
+            .all(|one| one.profile().backups.format == SnapshotFormat::Database);
         if self.sources.len() != 1 && (!are_of_etcd || self.log_dir.is_some()) {
             return Err(SalvageError::SeveralSources);
         }

@@ -89,7 +89,9 @@ impl SalvageReport {
 
 fn list_limits(backend: BackendKind) -> Vec<&'static str> {
     let changed_bytes = match backend {
-        BackendKind::Etcd => Some("a changed byte inside a value that is older than the log"),
+        BackendKind::Etcd => Some(
+            "a changed byte inside a value that is older than the log, and a wrong version or create_revision of a key whose earlier rows are lost",
+        ),
         BackendKind::Consul => Some("a changed byte inside an entry of raft.db"),
         BackendKind::Vault => Some("a changed byte inside a value, until Vault decrypts it"),
         BackendKind::Zookeeper => None,
