@@ -31,3 +31,9 @@ cases!(loss_is_within_the_statement_as_root {} matrix {
     consul_wal("consul", "1.14.11-wal", 50),
     vault("vault", "2.0.1", 67),
 });
+
+fn a_misleading_past_changes_nothing(version: &str) {
+    run_python("salvage/run.py", &["histories", "etcd", version]);
+}
+
+for_each_etcd!(a_misleading_past_changes_nothing);

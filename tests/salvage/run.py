@@ -2,6 +2,7 @@
 """Damages the files of real servers, and holds `quorate snapshot salvage` against what the servers had.
 
 `replay` takes the recordings in recorded/, and needs no server. `live` makes new ones, and has real servers load a sample of the results.
+`histories` tries undamaged directories of etcd whose past is misleading.
 """
 
 import argparse
@@ -16,6 +17,7 @@ from pathlib import Path
 
 import etcd
 import hashicorp
+import histories
 import zookeeper
 from files import load_recording, save_recording, select, write_directory
 from servers import find_server
@@ -86,7 +88,7 @@ class Trial:
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("mode", choices=["replay", "live", "record"])
+    parser.add_argument("mode", choices=["replay", "live", "record", "histories"])
     parser.add_argument("system", choices=SYSTEMS)
     parser.add_argument("version", nargs="?", help="all that are recorded, unless it is given")
     parser.add_argument("--program", required=True)
@@ -98,6 +100,8 @@ def main():
     parser.add_argument("--keep", type=Path, help="with --only: a new directory for the files of the case")
     options = parser.parse_args()
     trial, system = Trial(options), SYSTEMS[options.system]
+    if options.mode == "histories":
+        return histories.try_all(options.version, trial.run_quorate)
     for life in options.life or system.LIVES:
         paths = sorted(options.recordings.glob(f"{options.system}-{options.version or '*'}-{life}.tar.xz"))
         is_reused = options.mode == "replay" or options.mode == "live" and options.recordings != RECORDED and paths

@@ -1,0 +1,101 @@
+"""Undamaged directories of etcd that look like something else. `inspect` calls them sound, and a salvage has what the server had."""
+
+import json
+import subprocess
+import tempfile
+from pathlib import Path
+
+from etcd import Etcd, encode, read_store
+from files import File
+
+
+def start(server):
+    server.start()
+    assert server.wait()
+
+
+def put(server, key, value, **options):
+    return server.call("kv/put", key=encode(key), value=encode(value), **options)
+
+
+def create(server, key, value):
+    absent = {"key": encode(key), "target": "CREATE", "create_revision": 0}
+    server.call("kv/txn", compare=[absent], success=[{"request_put": {"key": encode(key), "value": encode(value)}}])
+
+
+def restore(server):
+    """The old directory stays as `before`, with one more write."""
+    saved = server.home / "saved.db"
+    server.commit()
+    subprocess.run([server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "snapshot", "save", saved], check=True, capture_output=True)
+    put(server, "/only-before", "1")
+    server.commit()
+    server.kill()
+    server.data.rename(server.home / "before")
+    server.restore(saved)
+    start(server)
+    server.commit()
+
+
+def free_pages_have_higher_indexes(server):
+    for number in range(300):
+        put(server, f"/k{number % 50}", f"{number:04}" * 750)
+        server.commit()
+    server.call("kv/compaction", revision=301, physical=True)
+    restore(server)
+    server.call("auth/user/add", name="root", password="secret")
+    server.call("auth/role/add", name="root")
+    server.call("auth/user/grant", user="root", role="root")
+    server.call("auth/enable")
+    server.log_in("root")
+    put(server, "/new", "1")
+    server.commit()
+
+
+def the_same_values_are_put_again(server):
+    for number in range(10):
+        if number == 5:
+            restore(server)
+        put(server, f"/k{number % 5}", "the same")
+
+
+def keys_that_exist_are_created_again(server):
+    create(server, "/schema", "1")
+    create(server, "/id", "aaaa")
+    restore(server)
+    create(server, "/schema", "1")
+    create(server, "/id", "bbbb")
+    put(server, "/new", "1")
+    server.commit()
+
+
+def a_lease_is_too_long(server):
+    put(server, "/first", "1")
+    server.call("lease/grant", ID=7, TTL=9_000_000_001)
+    put(server, "/refused", "1", lease=7)
+    server.commit()
+
+
+def try_all(version, run_quorate):
+    for history in free_pages_have_higher_indexes, the_same_values_are_put_again, keys_that_exist_are_created_again, a_lease_is_too_long:
+        with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
+            home = Path(home)
+            start(server)
+            history(server)
+            keys, has_login = server.read_keys(), bool(server.headers)
+            server.kill()
+            inspected = run_quorate(home, "inspect", server.data)
+            assert inspected.returncode == 0, f"{history.__name__}: {inspected.stdout}"
+            ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")
+            # Nothing in the files says whether these requests were refused.
+            assert json.loads(ran.stdout)["complete"] or history is keys_that_exist_are_created_again, f"{history.__name__}: {ran.stdout}"
+            found, buckets = read_store(File((home / "out").read_bytes()))
+            assert (found, buckets["auth"].get(b"authEnabled") == b"\1") == (keys, has_login), history.__name__
+            if history is free_pages_have_higher_indexes:
+                ran = run_quorate(home, "snapshot", "salvage", server.data, home / "before", home / "both")
+                assert ran.returncode in (1, 4), f"two histories are joined in silence: {ran.stdout}"
+                for taken in "other.json", "other.loss.json":
+                    (home / taken).write_text("mine")
+                    assert run_quorate(home, "snapshot", "salvage", server.data, home / "other").returncode == 4
+                    assert (home / taken).read_text() == "mine"
+                    (home / taken).unlink()
