@@ -1,11 +1,11 @@
-"""Undamaged directories of etcd that look like something else. `inspect` calls them sound, and a salvage has what the server had."""
+"""Directories of etcd with a misleading past. `inspect` calls undamaged ones sound, and a salvage has what the server had."""
 
 import json
 import subprocess
 import tempfile
 from pathlib import Path
 
-from etcd import Etcd, encode, read_store
+from etcd import DATABASE, Etcd, encode, read_store
 from files import File
 
 
@@ -23,11 +23,15 @@ def create(server, key, value):
     server.call("kv/txn", compare=[absent], success=[{"request_put": {"key": encode(key), "value": encode(value)}}])
 
 
+def save(server, path):
+    server.commit()
+    subprocess.run([server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "snapshot", "save", path], check=True, capture_output=True)
+
+
 def restore(server):
     """The old directory stays as `before`, with one more write."""
     saved = server.home / "saved.db"
-    server.commit()
-    subprocess.run([server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "snapshot", "save", saved], check=True, capture_output=True)
+    save(server, saved)
     put(server, "/only-before", "1")
     server.commit()
     server.kill()
@@ -76,7 +80,26 @@ def a_lease_is_too_long(server):
     server.commit()
 
 
+def try_backup_with_log(version, run_quorate):
+    """The log does not reach back to the first write, and the database is gone."""
+    with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
+        home = Path(home)
+        start(server)
+        put(server, "/old", "1")
+        restore(server)
+        put(server, "/saved", "1")
+        save(server, home / "backup.db")
+        put(server, "/new", "1")
+        keys = server.read_keys()
+        server.kill()
+        (server.data / DATABASE).write_bytes(b"")
+        ran = run_quorate(home, "snapshot", "salvage", server.data, home / "backup.db", home / "out")
+        assert ran.returncode == 0, ran.stdout + ran.stderr
+        assert read_store(File((home / "out").read_bytes()))[0] == keys
+
+
 def try_all(version, run_quorate):
+    try_backup_with_log(version, run_quorate)
     for history in free_pages_have_higher_indexes, the_same_values_are_put_again, keys_that_exist_are_created_again, a_lease_is_too_long:
         with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
             home = Path(home)

@@ -58,7 +58,7 @@ impl From<SalvageError> for Failure {
             SalvageError::Save(error) => return error.into(),
             SalvageError::Nothing(_) | SalvageError::Unusable(_) => (
                 FailureKind::Failed,
-                "nothing was written. Keep these files, and look for a backup, a snapshot of the disk, or the files of another member",
+                "nothing was written. Keep these files, and look for a backup, a snapshot of the disk, or the files of another member. For etcd, give a backup as a further DATA_DIR: the log may go on where it ends",
             ),
             SalvageError::NotOneCluster(_) => (FailureKind::Refused, "salvage each directory by itself"),
             SalvageError::Exists(_) => (FailureKind::Refused, "give a new name as the last argument"),
