@@ -25,7 +25,7 @@ pub(super) fn compare_writes(parts: &EtcdLayout, facts: &mut EtcdFiles) {
         Ok(None) => {}
         Ok(Some(revision)) => {
             let what = format!(
-                "its rows and the entry that it has applied last disagree about revision {revision}, as the log shows: a lost \
+                "its rows disagree with the log or with earlier commits about revision {revision}: a lost \
                  write has left a page of another time, and a server would serve wrong data"
             );
             facts.add_damage(&path.display().to_string(), PARTS_TOGETHER, what);

@@ -30,7 +30,7 @@ use log::{JoinedLog, list_puts, read_request};
 use outcome::{Outcome, conclude};
 use pages::FilePages;
 use settings::StoredSettings;
-use trees::{Basis, Coverage, finished, list_loose_roots};
+use trees::{Basis, Coverage, find_lost_head, finished, list_loose_roots};
 
 /// Up to so many rows, every key that is older than a gap is named. Each needs about 200 bytes.
 const MAX_FOLLOWED_ROWS: u64 = 500_000;
@@ -155,7 +155,8 @@ impl<'s> EtcdSalvage<'s> {
     }
 }
 
-/// The revision of a write about which the rows of a database contradict its log, up to the entry that it claims to have applied.
+/// The revision of a write about which the rows of a database contradict its earlier commits, or its log up to the entry that it
+/// claims to have applied.
 pub fn find_disputed_write(
     database: &dyn Source,
     segments: &[LogSegment<'_>],
@@ -164,6 +165,12 @@ pub fn find_disputed_write(
     log.keep_last(RECENT_ENTRIES);
     let mut evidence =
         Evidence::gather(&EtcdRemains { databases: vec![database], ..EtcdRemains::default() }, log)?;
+    let file = &evidence.files[0];
+    if let Some(row) =
+        file.lists.iter().find(|list| list.is_current).and_then(|list| find_lost_head(file, list.rows))
+    {
+        return Ok(Some(row.main));
+    }
     // A server uses this list, and applies the later entries again.
     evidence.files[0].lists.retain(|list| list.is_current);
     let Some(list) = evidence.files[0].lists.first() else { return Ok(None) };

@@ -94,7 +94,8 @@ impl Coverage {
         // Only the open end is left.
         let has_newest = walk.holes.len() <= 1 && walk.last_row.is_some() && walk.last_row == newest_row;
         let is_listed = file.lists.iter().any(|list| list.rows == root);
-        let begins_in_time = walk.first_row <= Some(first_above(basis.floor.max(1)));
+        let begins_in_time =
+            walk.first_row <= Some(first_above(basis.floor.max(1))) && find_lost_head(file, root).is_none();
         let is_whole = has_newest && is_listed && begins_in_time && !basis.is_stale;
         let is_empty = matches!(root, BucketPlace::Inline(_)) && walk.last_row.is_none();
         self.is_whole = is_whole || is_empty && newest_row.is_none();
@@ -149,6 +150,26 @@ impl Coverage {
         // The first write has revision 2.
         self.list_holes((first_above(1), first_above(revision))).next().is_some()
     }
+}
+
+/// The row with which other commits since the same compaction begin, if this tree begins later: its top page is then a lower one.
+/// One such commit is no proof, because a lost write can have left an older tree in its place.
+pub(super) fn find_lost_head(file: &FilePages<'_>, root: BucketPlace) -> Option<Revision> {
+    let compaction =
+        |list: &BucketList| Some(finished(list)).filter(|at| list.meta.scheduled_compaction == Some(*at));
+    let top = |root: BucketPlace| match root {
+        BucketPlace::Root(page) => Some((find_first_row(file, page, false)?, page)),
+        BucketPlace::Inline(_) => None,
+    };
+    let own = compaction(file.lists.iter().find(|list| list.rows == root)?)?;
+    let (first, _) = top(root)?;
+    let others =
+        file.lists.iter().filter(|list| compaction(list) == Some(own)).filter_map(|list| top(list.rows));
+    let earlier: Vec<(Revision, u64)> =
+        BTreeSet::from_iter(others.filter(|(row, page)| *row < first && file.branches.contains_key(page)))
+            .into_iter()
+            .collect();
+    earlier.windows(2).find(|pair| pair[0].0 == pair[1].0).map(|pair| pair[0].0)
 }
 
 /// The last row of a tree whose right edge is sound.
