@@ -166,7 +166,7 @@ class Vault(Server):
 
     def unseal(self, key, token):
         self.headers = {"X-Vault-Token": token}
-        until(lambda: self.request("PUT", "/v1/sys/unseal", {"key": key}) and "data" in self.request("GET", "/v1/sys/mounts"), "the unsealed Vault")
+        until(lambda: self.request("PUT", "/v1/sys/unseal", {"key": key}) and "data" in (self.request("GET", "/v1/sys/mounts") or {}), "the unsealed Vault")
 
     def read_secrets(self):
         return {name: self.request("GET", f"/v1/app/{name}")["data"]["value"] for name in self.request("LIST", "/v1/app/")["data"]["keys"]}

@@ -293,6 +293,8 @@ impl<'s> Evidence<'s> {
                 let last_row = file.leaves.iter().map(|leaf| leaf.last.main).max().unwrap_or(1);
                 Anchor { index: list.applied(), revision: last_row.max(basis.floor) }
             });
+        // A later row of a key on a free page shows that a leaf which fills a hole is from before the compaction.
+        let follows_all_keys = follows_all_keys || coverage.is_patched && file.rows <= MAX_FOLLOWED_ROWS;
         let history = History::new(self, &coverage, (basis.floor, ceiling), follows_all_keys);
         let (found, settings): (Findings, _) = history.run(stored)?;
         if found.disputed_rows > MAX_DISPUTED_ROWS {

@@ -5,7 +5,7 @@ use super::super::revision::Revision;
 use super::pages::{BucketList, FilePages, LeafAt};
 use crate::format::bbolt::loose::BucketPlace;
 use std::cmp::Reverse;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 pub(super) const START: Revision = Revision { main: 0, sub: 0 };
 pub(super) const END: Revision = Revision { main: i64::MAX, sub: 0 };
@@ -67,7 +67,25 @@ impl Coverage {
         let border = first_above(basis.floor);
         let edge = coverage.find_hole(Revision { main: basis.floor, sub: 0 }).filter(|hole| hole.1 >= border);
         let low = if has_top { edge.map_or(border, |edge| edge.0) } else { START };
-        for root in list_fillers(own, basis, &mut tops, (low, border)) {
+        let fillers = list_fillers(own, basis, &mut tops, (low, border));
+        let believed: BTreeMap<Revision, Revision> = own
+            .leaves
+            .iter()
+            .filter(|leaf| !fillers.is_empty() && coverage.leaves.contains(&leaf.at))
+            .map(|leaf| (leaf.first, leaf.last))
+            .collect();
+        let is_removed = |row: Revision| {
+            let is_on_leaf = believed.range(..=row).next_back().is_some_and(|(_, last)| row <= *last);
+            row < border && !is_on_leaf && !coverage.is_in_hole(row)
+        };
+        // A branch that names a row which the compaction has removed is from before it.
+        let is_older = |root: &BucketPlace| match root {
+            BucketPlace::Root(page) => {
+                own.branches.get(page).into_iter().flatten().any(|(row, _)| is_removed(*row))
+            }
+            BucketPlace::Inline(_) => false,
+        };
+        for root in fillers.iter().copied().filter(|root| !is_older(root)).collect::<Vec<_>>() {
             coverage.fill_holes((low, border), own, root, basis.floor, tops.is_top(root));
         }
         // What a later compaction has left was alive at this one.
