@@ -86,13 +86,15 @@ impl<'s> RescuedRaftLog<'s> {
     /// `store` is the log as its list of segments gives it, if that can be read.
     pub fn from_segments(segments: &[&'s dyn Source], store: Option<&LogStore<'_>>) -> RescuedRaftLog<'s> {
         let mut log = RescuedRaftLog::default();
+        let mut is_cut = false;
         for &segment in segments {
-            scan_segment(segment, &mut |entry, offset, length| {
+            is_cut |= scan_segment(segment, &mut |entry, offset, length| {
                 log.add(entry, EntryPlace::Frame { segment, offset, length });
             });
         }
-        let read =
-            store.map(|store| read_log_store(store, u64::MAX)).filter(|(_, damages)| damages.is_empty());
+        let read = store
+            .map(|store| read_log_store(store, u64::MAX))
+            .filter(|(_, damages)| damages.is_empty() && !is_cut);
         let is_whole =
             |(read, _): &(crate::facts::ConsulLog, _)| read.wal.iter().all(|wal| wal.missing_tail.is_none());
         log.known_end = read.filter(is_whole).map(|(read, _)| read.last.unwrap_or(0));

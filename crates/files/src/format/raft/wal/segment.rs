@@ -42,12 +42,13 @@ pub(super) fn read_segment(
 }
 
 /// Without the list of segments: each entry of a batch with a right checksum, with the offset and the length of its frame.
+/// Returns whether the file is cut short: a server allocates a segment beyond its last batch, until it seals it.
 pub(in crate::format::raft) fn scan_segment(
     source: &dyn Source,
     each: &mut dyn FnMut(&StoredEntry, u64, u32),
-) {
+) -> bool {
     let mut frames = FrameReader::new(source);
-    let mut offset = HEADER_BYTES;
+    let (mut offset, mut is_sealed) = (HEADER_BYTES, false);
     while let Ok(BatchScan::Committed(batch)) = frames.scan_batch(offset) {
         while batch.has_right_checksum
             && offset < batch.end
@@ -60,8 +61,9 @@ pub(in crate::format::raft) fn scan_segment(
             }
             offset += frame.total_bytes();
         }
-        offset = batch.end;
+        (offset, is_sealed) = (batch.end, batch.index_start.is_some());
     }
+    !is_sealed && offset >= source.len()
 }
 
 pub(in crate::format::raft) fn read_entry_at(
