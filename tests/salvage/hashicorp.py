@@ -218,6 +218,12 @@ class VaultCase(RaftCase):
         self.is_exact = entries == final
         return self.is_exact
 
+    def judge_sound_verdict(self, *arguments):
+        """A log that ends before vault.db is also what a snapshot from the leader leaves. It has lost no data if all was applied."""
+        find_end = lambda file: int.from_bytes(max(read_buckets(file)["logs"], default=b""), "big")  # noqa: E731
+        if not find_end(self.files[LOG]) < find_end(self.sound[LOG]) == read_applied(self.files["vault.db"])[0]:
+            super().judge_sound_verdict(*arguments)
+
     def load(self, path, home):
         if not self.is_exact:
             return
