@@ -3,6 +3,7 @@
 //! executor is the only code that makes its changes; the journal is what a killed run leaves for the next. None of the three
 //! knows the system: that is in the variants `Etcd(…)` of conditions and operations.
 //!
+//! - `step.rs`, `places.rs`, `outcome.rs`: the parts of a plan.
 //! - `operation/`, `condition/`: one file for each. `model/` says what each does to a model, on which generated histories look for lost
 //!   writes.
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
@@ -41,8 +42,10 @@ mod leftovers;
 pub mod member_change;
 mod member_ref;
 pub(crate) mod operation;
+mod outcome;
 pub mod outline;
 pub(crate) mod part;
+mod places;
 pub(crate) mod position;
 mod prelude;
 mod purpose;
@@ -58,6 +61,7 @@ pub(crate) mod server_logs;
 mod service;
 pub mod shared;
 pub mod shell;
+mod step;
 mod step_list;
 pub mod supervisor;
 pub mod upkeep_lock;
@@ -80,20 +84,21 @@ pub(crate) use identity::parse_run_time;
 pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;
 pub use operation::*;
+pub use outcome::{DataLoss, MemberOutcome, MemberPlan, Statement};
+pub use places::{MemberDirs, Ownership, ProcessSpec, ServiceSpec};
 pub use purpose::Purpose;
 pub use schemas::*;
+pub use step::{Phase, Step, Undo};
 pub use step_list::StepList;
 
 use crate::facts::BackendKind;
 use crate::format::sha256::Sha256;
 use crate::host::HostSpec;
-use crate::service::{ServiceManager, ServiceState};
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 /// The host that is this machine.
 pub const LOCAL_HOST: &str = "localhost";
@@ -242,256 +247,6 @@ impl Plan {
 /// Stored plans are recognised by these two: they must not change.
 pub const REPLACES_DATA: &str = "the backup replaces newer data (--replace-data)";
 pub(crate) const SAVE_PRESENT: &str = "save-present";
-
-/// The bound on what is lost, stated before anything is done.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
-pub enum DataLoss {
-    /// Every acknowledged write is on the copy that is used.
-    Lossless {
-        /// Why that is certain: a sentence fragment.
-        why: String,
-    },
-    /// Writes may be lost.
-    AtRisk {
-        /// Why: a sentence fragment.
-        why: String,
-        /// Entries at risk, one line each: index, term, keys.
-        entries: Vec<String>,
-    },
-}
-
-impl DataLoss {
-    pub fn describe(&self) -> String {
-        match self {
-            DataLoss::Lossless { why } => format!("none, because {why}"),
-            DataLoss::AtRisk { why, .. } => format!("possible, because {why}"),
-        }
-    }
-
-    /// One line for each entry at risk.
-    pub fn entries(&self) -> &[String] {
-        match self {
-            DataLoss::Lossless { .. } => &[],
-            DataLoss::AtRisk { entries, .. } => entries,
-        }
-    }
-}
-
-/// A fact that the operator confirmed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Statement {
-    /// About which member; null if it is about the cluster.
-    pub member: Option<String>,
-    /// What, as a sentence.
-    pub says: String,
-}
-
-/// What becomes of one member.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct MemberPlan {
-    /// Its name.
-    pub name: String,
-    /// Its hex id in the lost cluster.
-    pub id: String,
-    /// What becomes of it.
-    pub becomes: MemberOutcome,
-    /// On which of the plan's hosts; `None` when it is not known.
-    pub host: Option<String>,
-    /// Its data directory there.
-    pub data_dir: Option<PathBuf>,
-    /// Its client and peer URLs: where it would be found again.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub urls: Vec<String>,
-    /// The command that adds it after the recovery, if it is left out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub add: Option<String>,
-}
-
-/// What becomes of a member.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum MemberOutcome {
-    /// Its data is what the new cluster begins with.
-    Seed,
-    /// It joins the new cluster, empty.
-    Rejoins,
-    /// It goes on as the only voter of its cluster.
-    Alone,
-    /// Its server starts with new data, as the same member of the same cluster.
-    Reseeded,
-    /// It is left out: its host is not known.
-    LeftOut,
-    /// It starts again with its own data, as a member of the same cluster.
-    Restarts,
-    /// Nothing is done to it.
-    Unchanged,
-    /// Its database is written again without its free pages.
-    Defragmented,
-}
-
-/// A server on its host: how it is started and stopped, and how it is recognised.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ServiceSpec {
-    /// The service manager.
-    pub manager: ServiceManager,
-    /// How it stood when the plan was made: what starting it again brings back.
-    pub standing: ServiceState,
-    /// What its process looks like, so that it can be seen that none is left.
-    pub trace: ProcessSpec,
-}
-
-/// What a process looks like: its program has this name, and its arguments or environment name this path.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ProcessSpec {
-    /// File name of the program.
-    pub program: String,
-    /// The path, as the process was given it.
-    pub path: PathBuf,
-    /// Its data directory on the host, where that has another name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub data_dir: Option<PathBuf>,
-}
-
-/// A data directory on a host.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct MemberDirs {
-    /// One of the plan's hosts.
-    pub host: String,
-    /// Absolute path there.
-    pub dir: PathBuf,
-    /// The directory of the log, where it is not inside.
-    pub wal_dir: Option<PathBuf>,
-}
-
-impl MemberDirs {
-    pub(crate) fn log_dir(&self) -> PathBuf {
-        self.wal_dir.clone().unwrap_or_else(|| self.dir.join("member/wal"))
-    }
-}
-
-/// Whom files belong to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Ownership {
-    /// User id.
-    pub uid: u32,
-    /// Group id.
-    pub gid: u32,
-    /// Permission bits of the directory.
-    pub mode: u32,
-}
-
-/// One step.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Step {
-    /// Stable and in order: `07-swap-in-n1`.
-    pub id: String,
-    /// Which part of the plan it belongs to.
-    pub phase: Phase,
-    /// On which of the plan's hosts.
-    pub host: String,
-    /// What is done, as a short sentence.
-    pub what: String,
-    /// Why it is needed.
-    pub why: String,
-    /// What must be so before.
-    pub pre: Vec<AnyCondition>,
-    /// What is done.
-    pub action: AnyOperation,
-    /// What is so afterwards. In a recovery it stays so to the end of the plan.
-    pub effect: Vec<AnyCondition>,
-    /// How long the effect may take to show, in seconds, once the action has returned.
-    pub settle_s: u32,
-    /// How it is undone.
-    pub undo: Undo,
-    /// What must be so for a rollback over this step.
-    pub undo_pre: Vec<AnyCondition>,
-    /// What could go wrong, as a sentence; `None` for a step that cannot hurt.
-    pub danger: Option<String>,
-    /// The same as argument vectors that a person would type on the host.
-    pub commands: Vec<Vec<String>>,
-}
-
-/// Parts of a plan, in order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Phase {
-    /// The cluster is still as the plan expects it.
-    Triage,
-    /// Copies that survive whatever comes.
-    Evidence,
-    /// Nothing of the old cluster can come back.
-    Fence,
-    /// The new data, beside the old.
-    Restore,
-    /// What was restored is what was meant.
-    Verify,
-    /// Old data aside, new data in place.
-    Swap,
-    /// The first member of the new cluster.
-    Start,
-    /// The others, one at a time.
-    Rejoin,
-    /// Work on one member at a time, while the others serve.
-    Upkeep,
-    /// The whole is verified and saved.
-    Finish,
-}
-
-impl Phase {
-    /// Its word.
-    pub fn name(self) -> &'static str {
-        match self {
-            Phase::Triage => "triage",
-            Phase::Evidence => "evidence",
-            Phase::Fence => "fence",
-            Phase::Restore => "restore",
-            Phase::Verify => "verify",
-            Phase::Swap => "swap",
-            Phase::Start => "start",
-            Phase::Rejoin => "rejoin",
-            Phase::Upkeep => "upkeep",
-            Phase::Finish => "finish",
-        }
-    }
-}
-
-/// How a step is undone.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Undo {
-    /// By an action, which is not carried out where its effect is there already.
-    By {
-        /// What undoes it.
-        action: Box<AnyOperation>,
-        /// What must be so right before it.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        pre: Vec<AnyCondition>,
-        /// What is so once it is undone, or was never done.
-        effect: Vec<AnyCondition>,
-    },
-    /// Nothing that was there is different; the reason.
-    NotNeeded(String),
-    /// It cannot be; the reason.
-    Impossible(String),
-}
-
-impl Undo {
-    pub fn by(
-        action: impl Into<AnyOperation>,
-        pre: Vec<AnyCondition>,
-        effect: impl Into<AnyCondition>,
-    ) -> Undo {
-        Undo::By { action: Box::new(action.into()), pre, effect: vec![effect.into()] }
-    }
-}
 
 #[cfg(test)]
 mod tests {

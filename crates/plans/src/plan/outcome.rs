@@ -1,0 +1,94 @@
+//! What a plan says of its result: the loss, what the operator has stated, and what becomes of each member.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+/// The bound on what is lost, stated before anything is done.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+pub enum DataLoss {
+    /// Every acknowledged write is on the copy that is used.
+    Lossless {
+        /// Why that is certain: a sentence fragment.
+        why: String,
+    },
+    /// Writes may be lost.
+    AtRisk {
+        /// Why: a sentence fragment.
+        why: String,
+        /// Entries at risk, one line each: index, term, keys.
+        entries: Vec<String>,
+    },
+}
+
+impl DataLoss {
+    pub fn describe(&self) -> String {
+        match self {
+            DataLoss::Lossless { why } => format!("none, because {why}"),
+            DataLoss::AtRisk { why, .. } => format!("possible, because {why}"),
+        }
+    }
+
+    /// One line for each entry at risk.
+    pub fn entries(&self) -> &[String] {
+        match self {
+            DataLoss::Lossless { .. } => &[],
+            DataLoss::AtRisk { entries, .. } => entries,
+        }
+    }
+}
+
+/// A fact that the operator confirmed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Statement {
+    /// About which member; null if it is about the cluster.
+    pub member: Option<String>,
+    /// What, as a sentence.
+    pub says: String,
+}
+
+/// What becomes of one member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberPlan {
+    /// Its name.
+    pub name: String,
+    /// Its hex id in the lost cluster.
+    pub id: String,
+    /// What becomes of it.
+    pub becomes: MemberOutcome,
+    /// On which of the plan's hosts; `None` when it is not known.
+    pub host: Option<String>,
+    /// Its data directory there.
+    pub data_dir: Option<PathBuf>,
+    /// Its client and peer URLs: where it would be found again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub urls: Vec<String>,
+    /// The command that adds it after the recovery, if it is left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub add: Option<String>,
+}
+
+/// What becomes of a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum MemberOutcome {
+    /// Its data is what the new cluster begins with.
+    Seed,
+    /// It joins the new cluster, empty.
+    Rejoins,
+    /// It goes on as the only voter of its cluster.
+    Alone,
+    /// Its server starts with new data, as the same member of the same cluster.
+    Reseeded,
+    /// It is left out: its host is not known.
+    LeftOut,
+    /// It starts again with its own data, as a member of the same cluster.
+    Restarts,
+    /// Nothing is done to it.
+    Unchanged,
+    /// Its database is written again without its free pages.
+    Defragmented,
+}
