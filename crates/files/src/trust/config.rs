@@ -135,9 +135,17 @@ impl SystemAccounts {
         SystemAccounts { passwd, group }
     }
 
-    fn read_accounts() -> SystemAccounts {
+    /// Of this machine. A file that cannot be read counts as empty.
+    pub fn read_accounts() -> SystemAccounts {
         let text = |path| files::read_text(path).unwrap_or_default();
         SystemAccounts::new(text("/etc/passwd"), text("/etc/group"))
+    }
+
+    /// The home directory of the first user with this id.
+    pub fn find_home(&self, uid: u32) -> Option<&Path> {
+        let uid = uid.to_string();
+        let user = self.passwd.lines().find(|user| find_field(user, 2) == Some(&uid))?;
+        find_field(user, 5).map(Path::new).filter(|home| home.is_absolute())
     }
 
     /// Whether the entry's group has no member but trusted users, as the group that many systems make for each user. An
@@ -178,6 +186,14 @@ mod tests {
 
     fn set_mode(path: &Path, mode: u32) {
         std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode)).expect("a mode");
+    }
+
+    #[test]
+    fn the_home_of_root_is_read_from_its_account() {
+        let passwd = "# User Database\nnobody:*:-2:-2:Nobody:/var/empty:/usr/bin/false\nroot:*:0:0:Admin:/var/root:/bin/sh\nx:*:7:7:::\n";
+        let accounts = SystemAccounts::new(passwd.to_owned(), String::new());
+        assert_eq!(accounts.find_home(0), Some(Path::new("/var/root")));
+        assert_eq!((accounts.find_home(7), accounts.find_home(8)), (None, None));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The user who has started quorate with sudo. The files of a member need root, and the keys for the other hosts are often only that
 //! user's. ssh then runs as that user: it must not read a user's configuration, which names commands, as root.
 
+use crate::trust::SystemAccounts;
 use std::path::Path;
 use std::sync::OnceLock;
 
@@ -17,7 +18,10 @@ pub(super) struct SudoCaller {
 /// It has no effect unless this process runs as root, for another user.
 pub fn note_sudo_caller(uid: u32, gid: u32) {
     if uid != 0 && rustix::process::geteuid().is_root() {
-        CALLER.get_or_init(|| SudoCaller { uid, gid, is_first: !has_ssh_settings(Path::new("/root/.ssh")) });
+        // ssh takes the home directory from the account too, and not from `HOME`.
+        let accounts = SystemAccounts::read_accounts();
+        let has_own = accounts.find_home(0).is_some_and(|home| has_ssh_settings(&home.join(".ssh")));
+        CALLER.get_or_init(|| SudoCaller { uid, gid, is_first: !has_own });
     }
 }
 
