@@ -7,7 +7,7 @@
 //! - `report`, `render`: the JSON documents, and their other formats
 //! - `survey`, `activity`, `fleet`: what only hosts know, the measurements of `diagnose`, and the query of many clusters
 //! - `observed`: the guards of a change that need the checks
-//! - `drill`, `snapshot_diff`, `exporter`: the work of `drill`, `snapshot diff` and `serve`
+//! - `drill`, `snapshot_diff`, `config_comparison`, `exporter`: the work of `drill`, `snapshot diff`, `config check` and `serve`
 //! - `file_stamps`, `log_files`: changed files, and compressed or rotated logs
 //! - `cli`: arguments and output
 
@@ -37,6 +37,7 @@ pub mod drill;
 pub mod survey;
 pub mod snapshot_diff;
 pub mod render;
+pub mod config_comparison;
 pub mod file_stamps;
 pub mod log_files;
 

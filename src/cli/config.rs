@@ -3,7 +3,6 @@
 mod check;
 mod init;
 mod show;
-mod toml_text;
 
 pub(super) use check::ConfigCheckReport;
 pub(super) use show::ConfigShowReport;

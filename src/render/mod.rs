@@ -36,6 +36,7 @@ mod status;
 mod survivors;
 mod table;
 mod text;
+pub mod toml_text;
 mod consul_files;
 mod vault_files;
 mod zookeeper_files;

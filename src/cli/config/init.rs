@@ -1,7 +1,6 @@
 //! `quorate config init`.
 
 use super::observe_cluster;
-use super::toml_text::{quote_key, quote_path, quote_string};
 use crate::address::redact_user;
 use crate::cli::files::check_destination;
 use crate::cli::settings::{hide_argument, load_settings};
@@ -12,7 +11,7 @@ use crate::facts::{Facts, Member};
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, HostSpec, Hosts};
 use crate::render::escape;
-use crate::service::ServiceManager;
+use crate::render::toml_text::{draw_service, quote_key, quote_path, quote_string};
 use crate::site::gather::check_sudo;
 use crate::site::member_servers::{
     MachineAnswer, find_machine_name, inspect_machines, replace_loopback_endpoints,
@@ -376,12 +375,6 @@ fn draw_host(host: &HostSpec) -> String {
             format!("{{ ssh = {} }}", quote_string(destination))
         }
     }
-}
-
-pub(super) fn draw_service(service: &ServiceManager) -> String {
-    let keys: Vec<String> =
-        service.to_keys().iter().map(|(key, value)| format!("{key} = {}", quote_string(value))).collect();
-    format!("{{ {} }}", keys.join(", "))
 }
 
 #[cfg(test)]

@@ -1,12 +1,12 @@
 //! `quorate config show`.
 
-use super::toml_text::quote_string;
 use crate::address::{redact_urls, redact_user};
 use crate::cli::settings::{find_config_file, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs};
 use crate::config::values::format_limit;
 use crate::failure::Failure;
 use crate::render::escape;
+use crate::render::toml_text::{draw_service, quote_string};
 use crate::{checks, trust};
 use clap::Args;
 use schemars::JsonSchema;
@@ -152,7 +152,7 @@ fn find_settings(context: &Context) -> Result<Vec<SettingReport>, Failure> {
             add(&format!("members.{name}.data_dir"), path(&member.data_dir));
             add(&format!("members.{name}.wal_dir"), path(&member.wal_dir));
             add(&format!("members.{name}.log"), path(&member.log));
-            add(&format!("members.{name}.service"), member.service.as_ref().map(super::init::draw_service));
+            add(&format!("members.{name}.service"), member.service.as_ref().map(draw_service));
         }
     }
     Ok(settings)

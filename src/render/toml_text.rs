@@ -1,11 +1,12 @@
 //! Names and paths as TOML. Each stays on one line, because it may be a key or part of a comment. The `toml` crate chooses a
 //! multi-line string for some.
 
-use crate::render::escape;
+use super::escape;
+use crate::service::ServiceManager;
 use std::fmt::Write as _;
 use std::path::Path;
 
-pub(super) fn quote_string(text: &str) -> String {
+pub fn quote_string(text: &str) -> String {
     let mut quoted = String::from('"');
     for c in text.chars() {
         match c {
@@ -19,17 +20,23 @@ pub(super) fn quote_string(text: &str) -> String {
     quoted + "\""
 }
 
-pub(super) fn quote_path(path: &Path) -> String {
+pub fn quote_path(path: &Path) -> String {
     quote_string(&path.display().to_string())
 }
 
 /// A key without quotes has only these characters.
-pub(super) fn quote_key(text: &str) -> String {
+pub fn quote_key(text: &str) -> String {
     if !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
         text.to_owned()
     } else {
         quote_string(text)
     }
+}
+
+pub fn draw_service(service: &ServiceManager) -> String {
+    let keys: Vec<String> =
+        service.to_keys().iter().map(|(key, value)| format!("{key} = {}", quote_string(value))).collect();
+    format!("{{ {} }}", keys.join(", "))
 }
 
 #[cfg(test)]
