@@ -4,7 +4,8 @@
 //! - `seal.rs` stores a backup, and `fetch.rs` brings back any that a user names. `follow/` ships changes as segments.
 //! - `coverage/` is pure, and says which moments can be rebuilt. `moment.rs`, `prune.rs` and `recovery_point.rs` ask it, and
 //!   `history.rs` reads what it needs.
-//! - `replay.rs` and `rebuild.rs` append the changes to a snapshot. `key_backup.rs` and `key_history.rs` read chosen keys.
+//! - `replay.rs` and `rebuild.rs` append the changes to a snapshot. `key_backup.rs`, `key_history.rs` and `key_moments.rs` read
+//!   chosen keys.
 //! - `bucket/`: S3, Google and Azure. `fault.rs` classifies an error, `retry.rs` decides, `client.rs` repeats, and `settings.rs` finds
 //!   the credentials.
 
@@ -18,6 +19,7 @@ mod history;
 mod key_backup;
 mod key_count;
 mod key_history;
+mod key_moments;
 mod keys;
 mod listing;
 mod moment;
@@ -37,6 +39,7 @@ pub use coverage::{CoveredSpan, Fall, Moment, ShortfallKind, Span, SpanEnd, Span
 pub use fetch::{BackupRequest, FetchedBackup, needs_fetching, open_backup};
 pub use key_backup::{BackupKeys, ClusterKeys, DeletionSearch, FoundMoment, KeyBackup};
 pub use key_history::{HistoryStart, KeyHistory};
+pub use key_moments::SelectedMoment;
 pub use keys::{Identities, Recipients};
 pub use listing::observe_backups;
 pub use moment::{NewestMoment, RebuiltMoment, Tolerance};
