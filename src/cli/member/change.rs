@@ -2,12 +2,13 @@
 
 use super::emptied::rejoin_emptied_member;
 use super::execute::{ChangeRequest, execute_changes};
-use super::machine::{MachineOptions, NewServer, change_with_machine, declare_containers};
+use super::machine::{MachineOptions, change_with_machine, declare_containers};
 use super::{ObservedCluster, member_operand, new_member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
 use crate::failure::Failure;
+use crate::maintain::new_server::NewServer;
 use crate::maintain::peer_urls::check_peer_urls;
 use crate::membership::MembershipChange;
 use crate::plan::member_change::RETRY_INTERVAL;

@@ -2,12 +2,13 @@
 //! has started the server itself, the script has emptied a voter, and etcd does not let that one join again. `promote` repairs this.
 
 use super::change::ChangeOptions;
-use super::machine::{MachineOptions, NewServer, change_with_machine};
+use super::machine::{MachineOptions, change_with_machine};
 use super::{ObservedCluster, split_member};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::maintain::new_server::NewServer;
 use crate::maintain::observe::{find_sites, read_member_files};
 use crate::membership::{MembershipChange, has_same_urls};
 use crate::plan::journal::{self, JOURNAL_FILE, JournalRecord};

@@ -7,21 +7,18 @@ use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun,
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::facts::Member;
 use crate::failure::Failure;
-use crate::host::Hosts;
 use crate::host::volumes::ContainerHold;
-use crate::maintain::members::{Joining, Machine, plan_joining};
-use crate::maintain::observe::{check_hold, find_sites, inspect_machine};
-use crate::membership::{ChangeOutcome, MembershipChange, has_same_urls};
+use crate::maintain::members::{Joining, plan_joining};
+use crate::maintain::new_server::{NewServer, NoMachines, find_machines};
+use crate::membership::ChangeOutcome;
 use crate::plan::driver::Timeouts;
-use crate::plan::refusal::Refusal;
 use crate::plan::{Plan, Purpose};
 use crate::profile::JoinMethod;
 use crate::render;
 use crate::report::membership::ChangeReport;
 use crate::report::upkeep::RunProgress;
-use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
-use crate::site::gather::{self, FileReading};
+use crate::site::gather;
 use clap::Args;
 
 #[derive(Debug, Default, Args)]
@@ -34,57 +31,6 @@ pub(super) struct MachineOptions {
     assume_paused: bool,
     #[command(flatten)]
     limits: MachineArgs,
-}
-
-/// The member that is added.
-pub(super) struct NewServer<'a> {
-    /// In the config file.
-    pub(super) name: &'a str,
-    /// In the member list.
-    pub(super) listed_name: &'a str,
-    pub(super) peer_urls: &'a [String],
-    pub(super) learner: bool,
-    /// The member that it replaces.
-    pub(super) old: Option<&'a Member>,
-}
-
-impl NewServer<'_> {
-    fn list_changes(&self, listed_name: &str) -> Vec<MembershipChange> {
-        let removal = self.old.map(|old| MembershipChange::Remove { id: old.id.clone() });
-        let name = Some(listed_name.to_owned());
-        let addition =
-            MembershipChange::Add { name, peer_urls: self.peer_urls.to_vec(), learner: self.learner };
-        removal.into_iter().chain([addition]).collect()
-    }
-
-    /// The member whose name and addresses it takes over.
-    fn find_same_member(&self) -> Option<&Member> {
-        self.old.filter(|old| old.name == self.name && has_same_urls(&old.peer_urls, self.peer_urls))
-    }
-}
-
-/// The machines that a change works on.
-struct Machines {
-    new: Machine,
-    /// That of the replaced member, if it is another one and answers.
-    old: Option<Machine>,
-    model: Option<Site>,
-    server_id: Option<String>,
-    /// Of pods and containers: the settings that their hold changes.
-    before_hold: Option<String>,
-}
-
-/// Why nothing can be done on the machines.
-enum NoMachines {
-    /// Only the member list is changed then.
-    Unusable(String),
-    Refused(Refusal),
-}
-
-impl From<String> for NoMachines {
-    fn from(why: String) -> NoMachines {
-        NoMachines::Unusable(why)
-    }
 }
 
 const LIST_ONLY_HINT: &str = "or change only the member list, with --list-only";
@@ -115,8 +61,11 @@ pub(super) fn change_with_machine(
         .members
         .get(new.name)
         .is_some_and(|member| member.host.is_some() && member.service.is_some());
+    let ObservedCluster { target, facts, .. } = subject;
     let found = (is_declared && !options.list_only)
-        .then(|| block_on(find_machines(subject, new, options)))
+        .then(|| {
+            block_on(find_machines(target, facts, new, options.limits.host_timeout, options.assume_paused))
+        })
         .transpose()?;
     let machines = match found.transpose() {
         Ok(Some(machines)) => machines,
@@ -231,80 +180,6 @@ fn advise_to_empty_by_hand(
         });
     }
     Ok(())
-}
-
-async fn find_machines(
-    subject: &ObservedCluster,
-    new: &NewServer<'_>,
-    options: &MachineOptions,
-) -> Result<Machines, NoMachines> {
-    let ObservedCluster { target, facts, .. } = subject;
-    let volumes = target.containers.as_ref().map(|containers| containers.volumes.clone());
-    let hosts = Hosts::new(options.limits.host_timeout).with_volumes(volumes);
-    let before_hold = match &target.containers {
-        Some(containers) => Some(check_hold(containers, options.assume_paused).await?),
-        None => None,
-    };
-    let old_name = new.old.map(|old| old.name.as_str()).filter(|old| *old != new.name);
-    let mut serving =
-        facts.common.reachable_members().filter(|member| new.old.is_none_or(|old| old.id != member.id));
-    let model = serving
-        .find(|member| target.members.get(&member.name).is_some_and(|declared| declared.service.is_some()));
-    let model_name = model.map(|member| member.name.as_str()).filter(|name| *name != new.name);
-    let names: Vec<&str> = [new.name].into_iter().chain(old_name).chain(model_name).collect();
-    let mut sites = find_sites(target, &names, &hosts, FileReading::None).await;
-    // The model is only read.
-    let used = sites.iter().filter(|(name, site)| Some(name.as_str()) != model_name || site.spec.uses_sudo());
-    crate::site::check_logins(used.map(|(_, site)| site)).map_err(NoMachines::Refused)?;
-    let site =
-        sites.remove(new.name).ok_or_else(|| format!("the config file has no `data_dir` of {}", new.name))?;
-    let endpoint = target.members.get(new.name).and_then(|member| member.endpoint.clone());
-    let addresses: Vec<String> = new.peer_urls.iter().cloned().chain(endpoint).collect();
-    let machine = inspect_machine(target, site, &addresses, &hosts).await;
-    if let Some(why) = machine.find_silence() {
-        return Err(why.to_owned().into());
-    }
-    let has_old_data = |old: &&Member| old.name == new.name && machine.identity.as_ref() == Some(&old.id);
-    if new.old.filter(has_old_data).is_some() && new.find_same_member().is_none() {
-        return Err(format!(
-            "it gets other peer URLs, but the config file still has the old machine of {}",
-            new.name
-        )
-        .into());
-    }
-    let server_id = match target.backend.profile().members.joining {
-        JoinMethod::AsLearner | JoinMethod::ByGossip | JoinMethod::ByRequest => None,
-        JoinMethod::ByNumber => {
-            let same = new.find_same_member().map(|old| old.id.clone());
-            let id = same.or_else(|| machine.find_server_id(new.peer_urls.first()?));
-            // Where only a start command names the zoo.cfg, the `myid` tells.
-            let id = id.or_else(|| {
-                machine.identity.clone().filter(|_| machine.site.zookeeper.config.known().is_none())
-            });
-            Some(id.ok_or_else(|| {
-                let file = machine.site.data_dir.join("myid");
-                format!(
-                    "its number is unknown: neither a zoo.cfg that its service names nor {} has it",
-                    file.display()
-                )
-            })?)
-        }
-    };
-    let is_elsewhere =
-        |old: &Site| (&old.host, &old.data_dir) != (&machine.site.host, &machine.site.data_dir);
-    let old = match old_name.and_then(|name| sites.remove(name)).filter(is_elsewhere) {
-        Some(site) => {
-            Some(inspect_machine(target, site, &[], &hosts).await).filter(|old| old.find_silence().is_none())
-        }
-        None => None,
-    };
-    Ok(Machines {
-        new: machine,
-        old,
-        model: model_name.and_then(|name| sites.remove(name)),
-        server_id,
-        before_hold,
-    })
 }
 
 struct MachineWork<'a> {

@@ -2,11 +2,12 @@
 //! voter next to a dead one only raises the number of voters that must agree.
 
 use super::change::ChangeOptions;
-use super::machine::{MachineOptions, NewServer, change_with_machine, declare_containers};
+use super::machine::{MachineOptions, change_with_machine, declare_containers};
 use super::{ObservedCluster, member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, TargetArgs};
 use crate::failure::Failure;
+use crate::maintain::new_server::NewServer;
 use crate::maintain::peer_urls::check_peer_urls;
 use crate::observed::replacement::{find_replaced_member, name_replacement, own_addresses};
 use crate::suggest::suggest_command;

@@ -5,6 +5,7 @@ pub mod defrag;
 pub mod keys;
 mod live_files;
 pub mod members;
+pub mod new_server;
 pub mod observe;
 pub mod peer_urls;
 pub mod restart;
