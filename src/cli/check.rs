@@ -239,8 +239,8 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
         survey::add_own_runs(target, &mut facts, context.state_dir());
         if facts.common.runs.len() > of_others {
             let run_dirs = crate::plan::runs::RunDirs::in_state_dir(context.state_dir())?;
-            let ended =
-                super::runs::takeover::SharedRuns::at_a_glance(target).learn_of_ends(&run_dirs, context);
+            let ended = crate::recover::shared_runs::SharedRuns::at_a_glance(target)
+                .learn_of_ends(&run_dirs, context);
             facts.common.runs.retain(|run| !ended.contains(&run.id));
         }
         facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());

@@ -8,9 +8,9 @@ use super::open_run::{FoundRun, find_run};
 use super::planning::resolve_target;
 use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand};
 use crate::cli::Context;
-use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
 use crate::cli::runs::{
     HelperGuard, RunMode, RunSession, journal_failure, name_consent, offer_on_run, open_driver,
+    write_run_report,
 };
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::Failure;
@@ -18,6 +18,7 @@ use crate::plan::driver::Timeouts;
 use crate::plan::runs::RunDirs;
 use crate::plan::{Purpose, journal, list_held_members};
 use crate::recover::narrowed_run::NarrowedRun;
+use crate::recover::shared_runs::{SharedRuns, declare_volumes};
 use crate::suggest::suggest_command;
 use crate::target::Target;
 use crate::{quote, render};
@@ -64,7 +65,8 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     let (mut journal, shared) = found.take(&run_dirs, context)?;
     journal.abandon(name_consent(args.yes), context.now()).map_err(journal_failure)?;
     if let Some(shared) = &shared {
-        copies.record_end((plan, &journal), shared, &run_dirs, &consent, context)?;
+        let driver = open_driver(plan, &target, Timeouts::default(), context)?;
+        copies.record_end(&driver, (plan, &journal), shared, &run_dirs, &consent, context)?;
     }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
     if !unfinished.is_empty() {
@@ -116,8 +118,11 @@ fn abandon_recovery(
     let work =
         RunSession { plan, driver: &driver, target, way, yes, shows_steps: true, shared: shared.as_ref() };
     work.execute(&mut journal, &consent, context, async {})?;
-    let mut text =
-        format!("{}\n{}", describe_abandoned(plan, journal.lines()), work.write_report(&journal, run_dirs)?);
+    let mut text = format!(
+        "{}\n{}",
+        describe_abandoned(plan, journal.lines()),
+        write_run_report(plan, &journal, run_dirs)?
+    );
     text.extend(
         offer_successor(&whole, journal.lines()).map(|next| context.phrase_advice(&next, target) + "\n"),
     );

@@ -2,7 +2,7 @@
 
 use crate::advice::{Advice, QuorateCommand};
 use crate::cli::Context;
-use crate::cli::runs::{RunMode, RunSession};
+use crate::cli::runs::{RunMode, RunSession, write_run_report};
 use crate::consent::Consent;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
@@ -13,149 +13,137 @@ use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::render;
 use crate::suggest::suggest_command;
 
-impl RunSession<'_> {
-    pub(super) fn run_to_end(
-        &self,
-        journal: &mut Journal,
-        consent: &Consent,
-        run_dirs: &RunDirs,
-        context: &Context,
-    ) -> Result<u8, Failure> {
-        let lost = journal::list_lost_members(journal.lines());
-        let finish = async {
-            let is_recovered = self.plan.purpose.is_recovery() && self.way != RunMode::Rollback;
-            let api_servers = if is_recovered {
-                self.driver.await_api_servers(self.plan, &lost, consent).await
-            } else {
-                Vec::new()
-            };
-            self.describe_end().await + &render::describe_api_servers(&api_servers)
+pub(super) fn run_to_end(
+    session: &RunSession<'_>,
+    journal: &mut Journal,
+    consent: &Consent,
+    run_dirs: &RunDirs,
+    context: &Context,
+) -> Result<u8, Failure> {
+    let lost = journal::list_lost_members(journal.lines());
+    let finish = async {
+        let is_recovered = session.plan.purpose.is_recovery() && session.way != RunMode::Rollback;
+        let api_servers = if is_recovered {
+            session.driver.await_api_servers(session.plan, &lost, consent).await
+        } else {
+            Vec::new()
         };
-        let mut text = self.execute(journal, consent, context, finish)?;
-        text.push_str(&self.write_report(journal, run_dirs)?);
-        if self.way != RunMode::Rollback {
-            for (members, command) in render::recover::list_commands_to_add(self.plan) {
-                text.push_str(&format!("To add {members}, which the recovery left out:\n  {command}\n"));
-            }
-        }
-        for name in lost.iter().filter(|_| self.way != RunMode::Rollback) {
-            let next = match self.target.backend {
-                BackendKind::Etcd => QuorateCommand::new("member add").with("--peer-urls", ["URL"]),
-                BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
-                    QuorateCommand::new("member replace")
-                }
-            };
-            let advice =
-                Advice::offer(format!("{name} is lost. When it has a new host: "), next.operand(name));
-            text.push_str(&(context.phrase_advice(&advice, self.target) + "\n"));
-        }
-        text.push_str(&format!(
-            "Report: {}\n",
-            run_dirs.run_dir(&self.plan.run_id).join("report.md").display()
-        ));
-        text.push_str(&self.list_next_steps(context));
-        context.print(render::escape_lines(&text).as_bytes())?;
-        Ok(0)
-    }
-
-    /// One line. After a rollback, the data is compared with what the plan saw.
-    async fn describe_end(&self) -> String {
-        let Plan { cluster, run_id, steps, purpose, source, .. } = self.plan;
-        if !purpose.is_recovery() {
-            let noun = purpose.noun();
-            return match self.way {
-                RunMode::Rollback if *purpose == Purpose::Keys => {
-                    format!("The {noun} of {cluster} is rolled back.\n")
-                }
-                RunMode::Rollback | RunMode::Abandon => {
-                    format!("The {noun} of {cluster} has ended. Members that it had stopped run again.\n")
-                }
-                RunMode::Run | RunMode::Resume => {
-                    format!("The {noun} of {cluster} is finished.\n{}", source.as_deref().unwrap_or_default())
-                }
-            };
-        }
-        if self.way != RunMode::Rollback {
-            let kept = self
-                .plan
-                .find_present_copy()
-                .map(|path| format!("Its data from before: {}\n", path.display()));
-            let id = self.plan.find_shown_cluster_id().map_or(String::new(), |id| format!(": cluster {id}"));
-            return format!("{cluster} is recovered{id}.\n{}", kept.unwrap_or_default());
-        }
-        let mut first_conditions = steps.iter().take(1).flat_map(|step| &step.pre);
-        let compared = match first_conditions.find(|condition| condition.condition().outdates_plan()) {
-            Some(unmoved) => self.driver.check(unmoved).await,
-            None => CheckResult::Yes,
-        };
-        match compared {
-            CheckResult::Yes if self.plan.keeps_gate() => {
-                format!("{cluster} has its data from before run {run_id}.\n")
-            }
-            CheckResult::Yes => format!("{cluster} is as it was before run {run_id}.\n"),
-            CheckResult::No(why) => {
-                format!(
-                    "Run {run_id} of {cluster} is undone. The data has changed meanwhile, and is kept: {why}.\n"
-                )
-            }
-            CheckResult::Unknown(why) => {
-                format!(
-                    "Run {run_id} of {cluster} is undone. The data was not compared with the plan: {why}.\n"
-                )
-            }
+        describe_end(session).await + &render::describe_api_servers(&api_servers)
+    };
+    let mut text = session.execute(journal, consent, context, finish)?;
+    text.push_str(&write_run_report(session.plan, journal, run_dirs)?);
+    if session.way != RunMode::Rollback {
+        for (members, command) in render::recover::list_commands_to_add(session.plan) {
+            text.push_str(&format!("To add {members}, which the recovery left out:\n  {command}\n"));
         }
     }
+    for name in lost.iter().filter(|_| session.way != RunMode::Rollback) {
+        let next = match session.target.backend {
+            BackendKind::Etcd => QuorateCommand::new("member add").with("--peer-urls", ["URL"]),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+                QuorateCommand::new("member replace")
+            }
+        };
+        let advice = Advice::offer(format!("{name} is lost. When it has a new host: "), next.operand(name));
+        text.push_str(&(context.phrase_advice(&advice, session.target) + "\n"));
+    }
+    text.push_str(&format!(
+        "Report: {}\n",
+        run_dirs.run_dir(&session.plan.run_id).join("report.md").display()
+    ));
+    text.push_str(&list_next_steps(session, context));
+    context.print(render::escape_lines(&text).as_bytes())?;
+    Ok(0)
+}
 
-    fn list_next_steps(&self, context: &Context) -> String {
-        let suggest = |verb: &str| {
-            let mut command = format!("`{}`", suggest_command(verb, self.target, &[]));
-            context.complete_advice(&mut command, self.target);
-            command
-        };
-        if self.way != RunMode::Rollback && self.plan.can_undo_keys() {
-            return format!(
-                "To take it back: {}\n",
-                suggest(&format!("recover rollback --run={}", self.plan.run_id))
-            );
-        }
-        if self.way == RunMode::Rollback && self.plan.keeps_gate() {
-            return "The StatefulSet keeps its scheduling gate, so empty members stay stopped.\n\
-                    Next: recover again with the same options, or see `quorate runbook show pods`.\n"
-                .to_owned();
-        }
-        if self.way == RunMode::Rollback || !self.plan.purpose.is_recovery() {
-            return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
-        }
-        let has_lost_members = self.plan.statements.iter().any(|statement| statement.member.is_some())
-            || self.plan.members.iter().any(|member| member.becomes == MemberOutcome::LeftOut);
-        let old = match &self.target.containers {
-            Some(containers) if !containers.url.starts_with("k8s://") => {
-                "Check that your clients connect again."
+/// One line. After a rollback, the data is compared with what the plan saw.
+async fn describe_end(session: &RunSession<'_>) -> String {
+    let Plan { cluster, run_id, steps, purpose, source, .. } = session.plan;
+    if !purpose.is_recovery() {
+        let noun = purpose.noun();
+        return match session.way {
+            RunMode::Rollback if *purpose == Purpose::Keys => {
+                format!("The {noun} of {cluster} is rolled back.\n")
             }
-            Some(_) => "Resume the operator, Argo CD or Flux, if you have paused one.",
-            None if self.plan.replaces_data() || !has_lost_members => {
-                "Check that your clients connect again."
+            RunMode::Rollback | RunMode::Abandon => {
+                format!("The {noun} of {cluster} has ended. Members that it had stopped run again.\n")
             }
-            None => "Keep the lost machines off until their old data is gone.",
+            RunMode::Run | RunMode::Resume => {
+                format!("The {noun} of {cluster} is finished.\n{}", source.as_deref().unwrap_or_default())
+            }
         };
-        let mut steps = vec![format!("Check the cluster: {}", suggest("check"))];
-        let chart = self
-            .target
-            .containers
-            .as_ref()
-            .and_then(|containers| containers.platform.describe().find_chart());
-        if chart == Some(crate::facts::KnownChart::HashicorpConsul) {
-            steps.push("With ACLs, a server on a new volume has no agent token.\n     `helm upgrade` runs the chart's job that sets it.".to_owned());
+    }
+    if session.way != RunMode::Rollback {
+        let kept = session
+            .plan
+            .find_present_copy()
+            .map(|path| format!("Its data from before: {}\n", path.display()));
+        let id = session.plan.find_shown_cluster_id().map_or(String::new(), |id| format!(": cluster {id}"));
+        return format!("{cluster} is recovered{id}.\n{}", kept.unwrap_or_default());
+    }
+    let mut first_conditions = steps.iter().take(1).flat_map(|step| &step.pre);
+    let compared = match first_conditions.find(|condition| condition.condition().outdates_plan()) {
+        Some(unmoved) => session.driver.check(unmoved).await,
+        None => CheckResult::Yes,
+    };
+    match compared {
+        CheckResult::Yes if session.plan.keeps_gate() => {
+            format!("{cluster} has its data from before run {run_id}.\n")
         }
-        // Before an operator is resumed, which would start the application.
-        steps.extend(self.plan.list_advice_after().map(|advice| advice.replace(": `", ":\n     `")));
-        steps.push(old.to_owned());
-        steps.push(
-            "Restart clients that cache, and take a backup:\n     `quorate runbook show after-recovery`"
-                .to_owned(),
+        CheckResult::Yes => format!("{cluster} is as it was before run {run_id}.\n"),
+        CheckResult::No(why) => {
+            format!(
+                "Run {run_id} of {cluster} is undone. The data has changed meanwhile, and is kept: {why}.\n"
+            )
+        }
+        CheckResult::Unknown(why) => {
+            format!("Run {run_id} of {cluster} is undone. The data was not compared with the plan: {why}.\n")
+        }
+    }
+}
+
+fn list_next_steps(session: &RunSession<'_>, context: &Context) -> String {
+    let suggest = |verb: &str| {
+        let mut command = format!("`{}`", suggest_command(verb, session.target, &[]));
+        context.complete_advice(&mut command, session.target);
+        command
+    };
+    if session.way != RunMode::Rollback && session.plan.can_undo_keys() {
+        return format!(
+            "To take it back: {}\n",
+            suggest(&format!("recover rollback --run={}", session.plan.run_id))
         );
-        let lines: Vec<String> =
-            steps.iter().zip(1..).map(|(step, number)| format!("  {number}. {step}\n")).collect();
-        format!("Next:\n{}", lines.concat())
     }
+    if session.way == RunMode::Rollback && session.plan.keeps_gate() {
+        return "The StatefulSet keeps its scheduling gate, so empty members stay stopped.\n\
+                    Next: recover again with the same options, or see `quorate runbook show pods`.\n"
+            .to_owned();
+    }
+    if session.way == RunMode::Rollback || !session.plan.purpose.is_recovery() {
+        return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
+    }
+    let has_lost_members = session.plan.statements.iter().any(|statement| statement.member.is_some())
+        || session.plan.members.iter().any(|member| member.becomes == MemberOutcome::LeftOut);
+    let old = match &session.target.containers {
+        Some(containers) if !containers.url.starts_with("k8s://") => "Check that your clients connect again.",
+        Some(_) => "Resume the operator, Argo CD or Flux, if you have paused one.",
+        None if session.plan.replaces_data() || !has_lost_members => "Check that your clients connect again.",
+        None => "Keep the lost machines off until their old data is gone.",
+    };
+    let mut steps = vec![format!("Check the cluster: {}", suggest("check"))];
+    let chart =
+        session.target.containers.as_ref().and_then(|containers| containers.platform.describe().find_chart());
+    if chart == Some(crate::facts::KnownChart::HashicorpConsul) {
+        steps.push("With ACLs, a server on a new volume has no agent token.\n     `helm upgrade` runs the chart's job that sets it.".to_owned());
+    }
+    // Before an operator is resumed, which would start the application.
+    steps.extend(session.plan.list_advice_after().map(|advice| advice.replace(": `", ":\n     `")));
+    steps.push(old.to_owned());
+    steps.push(
+        "Restart clients that cache, and take a backup:\n     `quorate runbook show after-recovery`"
+            .to_owned(),
+    );
+    let lines: Vec<String> =
+        steps.iter().zip(1..).map(|(step, number)| format!("  {number}. {step}\n")).collect();
+    format!("Next:\n{}", lines.concat())
 }

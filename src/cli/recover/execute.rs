@@ -2,15 +2,15 @@
 
 use super::ResumeArgs;
 use super::confirmation::{ask_consent, ask_consent_to_upkeep};
+use super::ending::run_to_end;
 use super::fetched::remove_unused_copies;
 use super::lost_host::replace_run;
 use super::open_run::find_run;
 use super::planning::{PlannedRecovery, resolve_target};
 use crate::cli::Context;
-use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
 use crate::cli::runs::{
     HelperGuard, RunMode, RunSession, journal_failure, offer_on_run, open_driver, read_back_key_restore,
-    require_none_deleted,
+    require_none_deleted, warn_about_sudo, write_run_report,
 };
 use crate::failure::Failure;
 use crate::host::Hosts;
@@ -20,6 +20,7 @@ use crate::plan::open_runs::{begin_journal, refuse_unfinished_recovery};
 use crate::plan::runs::RunDirs;
 use crate::plan::{AnyOperation, Plan, Purpose};
 use crate::recover::narrowed_run::{NarrowedRun, drop_repeated_names};
+use crate::recover::shared_runs::{SharedRuns, declare_volumes};
 use crate::recover::trial::needs_backup_login;
 use crate::render;
 use crate::site::gather::check_sudo;
@@ -47,7 +48,7 @@ pub(super) fn execute_new_run(
         shows_steps: true,
         shared: None,
     };
-    let ended = work.run_to_end(&mut journal, &consent, run_dirs, context);
+    let ended = run_to_end(&work, &mut journal, &consent, run_dirs, context);
     remove_unused_copies(&made.target, context);
     ended
 }
@@ -61,7 +62,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     let copies =
         SharedRuns { target: &target, host_timeout: args.hosts.host_timeout, dead: &args.assume_dead };
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)
-        .inspect_err(|_| copies.warn_about_sudo(context))?;
+        .inspect_err(|_| warn_about_sudo(&copies, context))?;
     let open = |plan: &Plan| open_driver(plan, &target, Timeouts::default(), context);
     let lost = drop_repeated_names(&args.assume_dead, (&found.plan, found.lines()), &target, &open)?;
     let narrowed = NarrowedRun::new(&found.plan, found.lines(), &lost)?;
@@ -121,12 +122,12 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     };
     let ended = match way {
         RunMode::Abandon => work.execute(&mut journal, &consent, context, async {}).and_then(|()| {
-            work.write_report(&journal, &run_dirs)?;
+            write_run_report(plan, &journal, &run_dirs)?;
             context.notify(&render::escape(&describe_abandoned(plan, journal.lines())));
             replace_run((&whole, journal.lines()), &target, args, &run_dirs, context)
         }),
         RunMode::Run | RunMode::Resume | RunMode::Rollback => {
-            work.run_to_end(&mut journal, &consent, &run_dirs, context)
+            run_to_end(&work, &mut journal, &consent, &run_dirs, context)
         }
     };
     if way == RunMode::Resume && ended.is_ok() {

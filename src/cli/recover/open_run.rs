@@ -1,13 +1,14 @@
 //! Finds the run that `resume`, `rollback` or `abandon` means: in the journals of this machine, or in the copies that the cluster has.
 
 use crate::cli::Context;
-use crate::cli::runs::takeover::{SharedRuns, describe_takeover};
+use crate::cli::runs::describe_takeover;
 use crate::failure::{Failure, FailureKind};
 use crate::plan::Plan;
 use crate::plan::journal::{self, JOURNAL_FILE, Journal, JournalLine};
 use crate::plan::open_runs::{has_own_run, is_held_elsewhere, open_run};
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::StoredRun;
+use crate::recover::shared_runs::SharedRuns;
 use crate::site::takeover::{AdoptedRun, write_adopted_run};
 
 pub(super) struct FoundRun {

@@ -1,7 +1,7 @@
 //! Runs that were begun, and how far they came.
 
 use super::{StatusArgs, StatusFormat, planning};
-use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
+use crate::cli::runs::warn_about_sudo;
 use crate::cli::runs::{HelperGuard, offer_on_run};
 use crate::cli::suggest::complete_commands;
 use crate::cli::{Context, TargetArgs, block_on, settings};
@@ -13,6 +13,7 @@ use crate::plan::shared::StoredRun;
 use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::quote;
 use crate::recover::old_members::{self, OldMember, OldMemberState};
+use crate::recover::shared_runs::{SharedRuns, declare_volumes};
 use crate::render::{self, Page, escape};
 use crate::report::upkeep::{StepReport, list_steps, name_run_state, progress_name};
 use crate::target::Target;
@@ -77,7 +78,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     let copies = target.as_ref().map(|target| SharedRuns { target, host_timeout: STATUS_TIMEOUT, dead: &[] });
     let mut foreign = copies.as_ref().map(|copies| copies.list(None)).transpose()?.unwrap_or_default();
     if let Some(copies) = copies.as_ref().filter(|_| foreign.is_empty()) {
-        copies.warn_about_sudo(context);
+        warn_about_sudo(copies, context);
     }
     foreign.retain(|stored| {
         is_held_elsewhere(stored, &run_dirs)

@@ -1,13 +1,11 @@
 //! What all commands share that carry out a plan.
 
 mod key_progress;
-mod session;
 mod supervisor;
-pub(super) mod takeover;
 mod upkeep;
 
+pub(super) use crate::plan::session::{RunSession, name_consent};
 pub(super) use crate::plan::ways_on::{RunMode, journal_failure, offer_on_run};
-pub(super) use session::{RunSession, name_consent};
 pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
 use super::observed::observe_options;
@@ -15,14 +13,46 @@ use super::{Context, block_on};
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::keys::{LiveCluster, list_deleted_again, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
+use crate::plan::executor::StepEvent;
+use crate::plan::journal::Journal;
 use crate::plan::keys::list_some_keys;
 use crate::plan::open_runs::find_open_upkeep;
+use crate::plan::operator::Operator;
 use crate::plan::runs::RunDirs;
+use crate::plan::shared::StoredRun;
 use crate::plan::{Plan, Purpose};
+use crate::private;
 use crate::recover::planning;
+use crate::recover::shared_runs::SharedRuns;
+use crate::render::{self, Page, Style};
 use crate::target::{Containers, Target};
 use crate::transport::Deadline;
+use jiff::Timestamp;
+use std::path::PathBuf;
 use std::rc::Rc;
+use std::time::Duration;
+
+impl Operator for Context {
+    fn name(&self) -> String {
+        self.name_operator()
+    }
+
+    fn now(&self) -> Timestamp {
+        Context::now(self)
+    }
+
+    fn state_dir(&self) -> Option<PathBuf> {
+        Context::state_dir(self)
+    }
+
+    fn tell(&self, line: &str) {
+        self.notify(&render::escape(line));
+    }
+
+    fn show_step(&self, plan: &Plan, event: &StepEvent) {
+        self.notify(&render::recover::progress_line(plan, event));
+    }
+}
 
 /// Removes the helpers that have worked on the volumes of the target, when it is dropped.
 pub(super) struct HelperGuard(Option<Containers>);
@@ -59,7 +89,7 @@ pub(super) fn open_driver(
     let driver =
         LiveDriver::new(plan, target, look, limits).map_err(|error| Failure::failed(error.to_string()))?;
     let terminal = context.clone();
-    let driver = driver.with_notifier(move |line| terminal.notify(&crate::render::escape(line)));
+    let driver = driver.with_notifier(move |line| terminal.tell(line));
     Ok(if is_recovery {
         driver
     } else {
@@ -113,4 +143,46 @@ pub(super) fn warn_about_open_upkeep(target: &Target, context: &Context) {
             .iter()
             .for_each(|way| context.notify(&format!("  hint: {}", context.phrase_advice(way, target))));
     }
+}
+
+/// Writes the report of a run that has ended. Returns the lines that say what it has left on hosts.
+pub(super) fn write_run_report(
+    plan: &Plan,
+    journal: &Journal,
+    run_dirs: &RunDirs,
+) -> Result<String, Failure> {
+    let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
+    private::write_private_file(&run_dirs.run_dir(&plan.run_id).join("report.md"), &report)?;
+    let mut text = String::new();
+    let aside = render::recover::list_leftovers(journal.lines());
+    if !aside.is_empty() {
+        text.push_str("Nothing was deleted. To delete the old data when you no longer need it:\n");
+    }
+    for left in aside {
+        text.push_str(&format!("  {}\n", render::recover::removal_command(plan, &left)));
+    }
+    for why in render::recover::unseen_reasons(journal.lines()) {
+        text.push_str(&format!("There may be more that could not be read: {why}\n"));
+    }
+    Ok(text)
+}
+
+pub(super) fn warn_about_sudo(copies: &SharedRuns<'_>, context: &Context) {
+    for reason in copies.find_sudo_refusal().iter().flat_map(|refusal| refusal.list_reasons()) {
+        let instead = context.phrase_advice(&reason.instead, copies.target);
+        context.tell(&format!("warning: runs of other operators may be missing: {}. {instead}", reason.why));
+    }
+}
+
+/// Sentences for the confirmation.
+pub(super) fn describe_takeover(stored: &StoredRun, context: &Context) -> String {
+    let entry = &stored.entry;
+    let age = context.now().duration_since(entry.written_at).as_secs().max(0).cast_unsigned();
+    let (holder, age) = (&entry.holder.operator, humantime::format_duration(Duration::from_secs(age)));
+    render::escape(&format!(
+        "Run {} was begun by {}. {holder} last worked on it {age} ago. This machine takes it over: if that process still runs, the \
+         hosts refuse its steps.",
+        entry.run, entry.begun_by
+    ))
+    .to_string()
 }

@@ -1,8 +1,9 @@
 //! The course of a plan of upkeep: guards, dry run, confirmation, run.
 
 use super::supervisor::Checks;
-use super::takeover::SharedRuns;
-use super::{RunMode, RunSession, journal_failure, name_consent, open_driver, warn_about_open_upkeep};
+use super::{
+    RunMode, RunSession, journal_failure, name_consent, open_driver, warn_about_open_upkeep, write_run_report,
+};
 use crate::advice::Advice;
 use crate::cli::observed::{ObservedCluster, observe_options};
 use crate::cli::recover::build_etcdctl_call;
@@ -21,6 +22,7 @@ use crate::plan::runs::RunDirs;
 use crate::plan::upkeep_lock::require_lock;
 use crate::plan::{AnyCondition, Plan, Purpose, identify_cluster, kerberos, new_run_id};
 use crate::recover::planning::check_credentials;
+use crate::recover::shared_runs::SharedRuns;
 use crate::render;
 use crate::report::upkeep::UpkeepReport;
 use clap::{Args, ValueEnum};
@@ -230,7 +232,7 @@ impl<'a> UpkeepRun<'a> {
         }
         let mut journal = begin_journal(session.plan, &self.run_dirs, self.context.now())?;
         let ended = session.execute(&mut journal, consent, self.context, async {});
-        let left = ended.and_then(|()| session.write_report(&journal, &self.run_dirs));
+        let left = ended.and_then(|()| write_run_report(session.plan, &journal, &self.run_dirs));
         Ok((journal, left))
     }
 

@@ -7,6 +7,7 @@
 //! - `operation/`, `condition/`: one file for each. `model/` says what each does to a model, on which generated histories look for lost
 //!   writes.
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
+//! - `session.rs`: one process at work on a run, for the user that `operator.rs` describes.
 //! - The gates before each step: `upkeep_lock.rs`, and `shared/`, which keeps a copy of the journal with the cluster.
 //! - `supervisor.rs`: what upkeep needs of the checks. `watch.rs`: the cluster during a step. `safe_start.rs`: the last look before a
 //!   start.
@@ -42,6 +43,7 @@ mod leftovers;
 pub mod member_change;
 mod member_ref;
 pub(crate) mod operation;
+pub mod operator;
 mod outcome;
 pub mod outline;
 pub(crate) mod part;
@@ -59,6 +61,7 @@ mod safe_start;
 mod schemas;
 pub(crate) mod server_logs;
 mod service;
+pub mod session;
 pub mod shared;
 pub mod shell;
 mod step;

@@ -6,7 +6,7 @@
 //! - `reseed/shape.rs` chooses between the old places and a rebuilt cluster. `reseed/vault/` starts one voter, which the others join.
 //! - `position_guards.rs` ties each step to the data that the plan saw. `containers/` puts a hold around either plan.
 //! - `present_data.rs`: a backup in the place of newer data. `trial/` proves that a backup serves, and says what it changes.
-//! - `narrowed_run.rs`, `successor.rs`: a run that has lost a host, and the plan after it.
+//! - `narrowed_run.rs`, `successor.rs`: a run that has lost a host, and the plan after it. `shared_runs.rs`: runs of other machines.
 //! - `readiness/` plans for supposed losses of a cluster that serves.
 
 pub mod narrowed_run;
@@ -45,6 +45,7 @@ mod present_data;
 pub mod readiness;
 pub mod reseed;
 mod restarted_empty;
+pub mod shared_runs;
 pub mod situation;
 pub mod old_members;
 #[cfg(test)]

@@ -1,35 +1,37 @@
 //! Runs of other machines: finds the copies of their journals, and makes one the run of this machine.
 
-use super::offer_on_run;
 use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand};
 use crate::backend::upkeep_mark::MarkHolder;
-use crate::cli::{Context, block_on};
 use crate::consent::Consent;
 use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::plan::Plan;
+use crate::plan::driver::LiveDriver;
 use crate::plan::journal::{self, Journal};
 use crate::plan::open_runs::is_held_elsewhere;
+use crate::plan::operator::Operator;
+use crate::plan::refusal::Refusal;
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun, open_store};
+use crate::plan::ways_on::offer_on_run;
 use crate::recover::planning::{QUERY_TIMEOUT, observe_options};
 use crate::site::gather::{check_sudo, declare_containers};
 use crate::site::takeover::{AdoptedRun, OwnCluster, adopt_run, write_adopted_run};
 use crate::target::Target;
-use crate::transport::Deadline;
+use crate::transport::{Deadline, block_on};
 use std::path::Path;
 use std::time::Duration;
 
 /// Where the copies of journals are.
-pub(in crate::cli) struct SharedRuns<'a> {
-    pub(in crate::cli) target: &'a Target,
-    pub(in crate::cli) host_timeout: Duration,
+pub struct SharedRuns<'a> {
+    pub target: &'a Target,
+    pub host_timeout: Duration,
     /// Members that the operator calls dead: their hosts are not asked.
-    pub(in crate::cli) dead: &'a [String],
+    pub dead: &'a [String],
 }
 
 /// Gives each member its container as its machine, where the copies are on their volumes.
-pub(in crate::cli) fn declare_volumes(target: &mut Target) -> Result<(), Failure> {
+pub fn declare_volumes(target: &mut Target) -> Result<(), Failure> {
     if let Some(containers) = target.containers.clone() {
         block_on(declare_containers(target, &containers))?;
     }
@@ -40,7 +42,7 @@ pub(in crate::cli) fn declare_volumes(target: &mut Target) -> Result<(), Failure
 const GLANCE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl<'a> SharedRuns<'a> {
-    pub(in crate::cli) fn at_a_glance(target: &'a Target) -> SharedRuns<'a> {
+    pub fn at_a_glance(target: &'a Target) -> SharedRuns<'a> {
         SharedRuns { target, host_timeout: GLANCE_TIMEOUT, dead: &[] }
     }
 
@@ -50,7 +52,7 @@ impl<'a> SharedRuns<'a> {
     }
 
     /// Oldest first. With a plan, only its hosts are asked.
-    pub(in crate::cli) fn list(&self, plan: Option<&Plan>) -> Result<Vec<StoredRun>, Failure> {
+    pub fn list(&self, plan: Option<&Plan>) -> Result<Vec<StoredRun>, Failure> {
         let deadline = Deadline::after(self.host_timeout * 2);
         let mut target = self.target.clone();
         target.members.retain(|name, _| !self.dead.contains(name));
@@ -58,34 +60,24 @@ impl<'a> SharedRuns<'a> {
     }
 
     /// Copies on a host whose sudo refuses are not listed.
-    pub(in crate::cli) fn warn_about_sudo(&self, context: &Context) {
+    pub fn find_sudo_refusal(&self) -> Option<Refusal> {
         let declared = self.target.members.values().filter_map(|member| member.host.as_ref());
-        let Ok(Err(refusal)) = block_on(async { check_sudo(&self.open_hosts(), declared).await }) else {
-            return;
-        };
-        for reason in refusal.list_reasons() {
-            let warning = format!(
-                "warning: runs of other operators may be missing: {}. {}",
-                reason.why,
-                context.phrase_advice(&reason.instead, self.target)
-            );
-            context.notify(&crate::render::escape(&warning));
-        }
+        block_on(async { check_sudo(&self.open_hosts(), declared).await }).ok()?.err()
     }
 
     /// Only to be shown.
-    pub(in crate::cli) fn read_plan(&self, stored: &StoredRun) -> Result<Result<Plan, String>, Failure> {
+    pub fn read_plan(&self, stored: &StoredRun) -> Result<Result<Plan, String>, Failure> {
         let read =
             block_on(async { open_store(self.target, &self.open_hosts(), None).read_plan(stored).await })?;
         Ok(read.and_then(|bytes| stored.parse_plan(&bytes)))
     }
 
     /// Changes nothing.
-    pub(in crate::cli) fn adopt(
+    pub fn adopt(
         &self,
         stored: &StoredRun,
         run_dirs: &RunDirs,
-        context: &Context,
+        operator: &dyn Operator,
     ) -> Result<AdoptedRun, Failure> {
         let entry = &stored.entry;
         let refuse = |why: String| {
@@ -105,7 +97,7 @@ impl<'a> SharedRuns<'a> {
             return Err(refuse(why).advise(Advice::offer("if they are lost for good: ", without)));
         }
         let plan = self.read_plan(stored)?.map_err(refuse)?;
-        let options = observe_options(context.state_dir(), context.now());
+        let options = observe_options(operator.state_dir(), operator.now());
         let options = crate::backend::ObserveOptions {
             timeout: self.target.extend_timeout(QUERY_TIMEOUT / 2),
             ..options
@@ -115,25 +107,25 @@ impl<'a> SharedRuns<'a> {
     }
 
     /// For a run that ends without a step.
-    pub(in crate::cli) fn record_end(
+    pub fn record_end(
         &self,
+        driver: &LiveDriver,
         (plan, journal): (&Plan, &Journal),
         stored: &StoredRun,
         run_dirs: &RunDirs,
         consent: &Consent,
-        context: &Context,
+        operator: &dyn Operator,
     ) -> Result<(), Failure> {
         let dir = run_dirs.run_dir(&plan.run_id);
-        let holder = MarkHolder { operator: context.name_operator(), token: shared::keep_token(Some(&dir))? };
-        let driver = super::open_driver(plan, self.target, Default::default(), context)?;
-        let clock = || context.now();
-        let copy = SharedJournal::new(&driver, (plan, journal, &dir), holder, Some(stored), &clock);
+        let holder = MarkHolder { operator: operator.name(), token: shared::keep_token(Some(&dir))? };
+        let clock = || operator.now();
+        let copy = SharedJournal::new(driver, (plan, journal, &dir), holder, Some(stored), &clock);
         block_on(copy.record(journal.lines(), consent))?.map_err(|error| Failure::refused(error.to_string()))
     }
 
     /// Brings the unfinished journals of this machine to the end that a colleague has given them. Returns those runs. What fails is
     /// left as it is.
-    pub(in crate::cli) fn learn_of_ends(&self, run_dirs: &RunDirs, context: &Context) -> Vec<String> {
+    pub fn learn_of_ends(&self, run_dirs: &RunDirs, operator: &dyn Operator) -> Vec<String> {
         let unfinished = run_dirs.find_unfinished().unwrap_or_default().intact.into_iter();
         let own = unfinished.filter(|(run, plan)| {
             plan.is_of(self.target) && plan.is_shared() && run_dirs.find_busy_process(run, plan, "").is_none()
@@ -142,35 +134,35 @@ impl<'a> SharedRuns<'a> {
             let stored = self.list(Some(&plan)).ok()?.into_iter().find(|stored| stored.entry.run == run)?;
             let has_ended =
                 journal::is_over(&stored.entry.list_lines()) && is_held_elsewhere(&stored, run_dirs);
-            let adopted = has_ended.then(|| self.adopt(&stored, run_dirs, context).ok())??;
-            write_adopted_run(&adopted, run_dirs, context.now()).ok().map(|_| run)
+            let adopted = has_ended.then(|| self.adopt(&stored, run_dirs, operator).ok())??;
+            write_adopted_run(&adopted, run_dirs, operator.now()).ok().map(|_| run)
         };
         own.filter_map(learn).collect()
     }
 
     /// Refuses beside upkeep of another machine that keeps a member stopped: its command may be at work there, or half done. A run
     /// that this machine could not end blocks nothing.
-    pub(in crate::cli) fn refuse_open_upkeep(
+    pub fn refuse_open_upkeep(
         &self,
         runs: &[StoredRun],
         is_down: impl Fn(&String) -> bool,
         run_dirs: &RunDirs,
-        context: &Context,
+        operator: &dyn Operator,
     ) -> Result<(), Failure> {
         let open = runs.iter().filter(|run| {
             !run.entry.purpose.is_recovery() && !run.is_over() && run.entry.stopped.iter().any(&is_down)
         });
         let Some(open) = open
             .filter(|run| is_held_elsewhere(run, run_dirs))
-            .find(|run| self.adopt(run, run_dirs, context).is_ok())
+            .find(|run| self.adopt(run, run_dirs, operator).is_ok())
         else {
             return Ok(());
         };
         let entry = &open.entry;
-        let (work, run, operator) = (entry.purpose.noun(), &entry.run, &entry.holder.operator);
+        let (work, run, holder) = (entry.purpose.noun(), &entry.run, &entry.holder.operator);
         let offer = |words, verb| offer_on_run(words, verb, run);
         Err(Failure::refused(format!(
-            "the {work} {run} of {operator} is not finished, and has stopped {}",
+            "the {work} {run} of {holder} is not finished, and has stopped {}",
             entry.stopped.join(", ")
         ))
         .hint("wait for its end, or ask that operator")
@@ -180,7 +172,7 @@ impl<'a> SharedRuns<'a> {
     }
 
     /// Refuses while the copy of a journal says that a recovery is not at its end.
-    pub(in crate::cli) fn refuse_open_recovery(&self, runs: &[StoredRun]) -> Result<(), Failure> {
+    pub fn refuse_open_recovery(&self, runs: &[StoredRun]) -> Result<(), Failure> {
         let Some(open) = runs.iter().rfind(|run| run.entry.purpose.is_recovery() && !run.is_over()) else {
             return Ok(());
         };
@@ -189,17 +181,4 @@ impl<'a> SharedRuns<'a> {
             .advise(offer_on_run("to take it over and continue it: ", "resume", run))
             .advise(offer_on_run("or roll it back: ", "rollback", run)))
     }
-}
-
-/// Sentences for the confirmation.
-pub(in crate::cli) fn describe_takeover(stored: &StoredRun, context: &Context) -> String {
-    let entry = &stored.entry;
-    let age = context.now().duration_since(entry.written_at).as_secs().max(0).cast_unsigned();
-    let (holder, age) = (&entry.holder.operator, humantime::format_duration(Duration::from_secs(age)));
-    crate::render::escape(&format!(
-        "Run {} was begun by {}. {holder} last worked on it {age} ago. This machine takes it over: if that process still runs, the \
-         hosts refuse its steps.",
-        entry.run, entry.begun_by
-    ))
-    .to_string()
 }

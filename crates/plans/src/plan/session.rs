@@ -2,53 +2,53 @@
 
 use crate::backend::last_run::{keep_last_run, restore_last_run};
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
-use crate::cli::{Context, block_on};
 use crate::consent::Consent;
 use crate::failure::Failure;
+use crate::interrupt;
 use crate::plan::Plan;
 use crate::plan::driver::LiveDriver;
 use crate::plan::executor::Driver;
 use crate::plan::executor::{ExecutionError, Executor, Gate, GateError, StepEvent};
 use crate::plan::journal::{Journal, JournalRecord};
 use crate::plan::open_runs::has_ended_here;
+use crate::plan::operator::Operator;
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
 use crate::plan::upkeep_lock::UpkeepLock;
 use crate::plan::ways_on::{RunMode, StoppedRun, journal_failure};
-use crate::render::{self, Page, Style};
 use crate::target::Target;
-use crate::{interrupt, private};
+use crate::transport::block_on;
 
 /// How a run was agreed to, for its journal.
-pub(in crate::cli) fn name_consent(yes: bool) -> &'static str {
+pub fn name_consent(yes: bool) -> &'static str {
     if yes { "--yes" } else { "typed" }
 }
 
-pub(in crate::cli) struct RunSession<'a> {
-    pub(in crate::cli) plan: &'a Plan,
-    pub(in crate::cli) driver: &'a LiveDriver,
-    pub(in crate::cli) target: &'a Target,
-    pub(in crate::cli) way: RunMode,
-    pub(in crate::cli) yes: bool,
+pub struct RunSession<'a> {
+    pub plan: &'a Plan,
+    pub driver: &'a LiveDriver,
+    pub target: &'a Target,
+    pub way: RunMode,
+    pub yes: bool,
     /// Whether each step is reported when it begins and ends.
-    pub(in crate::cli) shows_steps: bool,
+    pub shows_steps: bool,
     /// The copy of its journal, as it was when this process was confirmed.
-    pub(in crate::cli) shared: Option<&'a StoredRun>,
+    pub shared: Option<&'a StoredRun>,
 }
 
 impl RunSession<'_> {
     /// Takes the steps, and then `finish`: connections to hosts do not outlive their runtime.
-    pub(in crate::cli) fn execute<T>(
+    pub fn execute<T>(
         &self,
         journal: &mut Journal,
         consent: &Consent,
-        context: &Context,
+        operator: &dyn Operator,
         finish: impl Future<Output = T>,
     ) -> Result<T, Failure> {
         let begun =
             JournalRecord::Begun { verb: self.way.name().into(), consent: name_consent(self.yes).into() };
         journal
-            .append(begun, context.now())
+            .append(begun, operator.now())
             .map_err(|error| StoppedRun { plan: self.plan, way: self.way }.journal_write_failure(error))?;
         let is_upkeep = !self.plan.purpose.is_recovery();
         if is_upkeep {
@@ -57,18 +57,17 @@ impl RunSession<'_> {
         }
         let mut emit = |event: StepEvent| {
             if self.shows_steps && !(is_upkeep && matches!(event, StepEvent::Skipped { .. })) {
-                context.notify(&render::recover::progress_line(self.plan, &event));
+                operator.show_step(self.plan, &event);
             }
         };
-        let clock = || context.now();
-        let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok();
+        let clock = || operator.now();
+        let run_dirs = RunDirs::in_state_dir(operator.state_dir()).ok();
         let run_dir = run_dirs.as_ref().map(|dirs| dirs.run_dir(&self.plan.run_id));
-        let memory = context.state_dir().zip(run_dir.clone());
+        let memory = operator.state_dir().zip(run_dir.clone());
         if let Some((dir, run_dir)) = memory.as_ref().filter(|_| self.way == RunMode::Run && !is_upkeep) {
             keep_last_run(dir, self.target, run_dir);
         }
-        let holder =
-            MarkHolder { operator: context.name_operator(), token: shared::keep_token(run_dir.as_deref())? };
+        let holder = MarkHolder { operator: operator.name(), token: shared::keep_token(run_dir.as_deref())? };
         let lock = UpkeepLock::new(self.driver, self.plan, holder.clone(), &clock);
         let copy = run_dir.filter(|_| self.plan.is_shared());
         let copy = copy.map(|dir| {
@@ -113,7 +112,7 @@ impl RunSession<'_> {
             lock.keep_during(consent, Box::pin(steps)).await
         };
         let ended = block_on(async {
-            let ended = if self.shows_steps { announce_ctrl_c(steps, context).await } else { steps.await };
+            let ended = if self.shows_steps { announce_ctrl_c(steps, operator).await } else { steps.await };
             if let Err(stop) = ended {
                 let silent = if stop.may_mean_lost_host() {
                     self.driver.find_silent_hosts(self.plan).await
@@ -130,8 +129,10 @@ impl RunSession<'_> {
             Ok((self.driver.find_leftovers(self.plan).await, finish.await, lost))
         })?;
         let ((left, unseen), end, lost) =
-            ended.map_err(|(stop, silent)| self.explain_stop(stop, &silent, journal, context))?;
-        journal.append(JournalRecord::LeftBehind { left, unseen }, context.now()).map_err(journal_failure)?;
+            ended.map_err(|(stop, silent)| self.explain_stop(stop, &silent, journal, operator))?;
+        journal
+            .append(JournalRecord::LeftBehind { left, unseen }, operator.now())
+            .map_err(journal_failure)?;
         let Some(why) = lost else { return Ok(end) };
         let check = crate::suggest::suggest_command("check", self.target, &[]);
         let message = format!("the run is rolled back, but QUORUM LOST, clients cannot write: {why}");
@@ -144,30 +145,8 @@ impl RunSession<'_> {
             return Err(Failure::failed(message).hint(hint));
         }
         // Scripts of 0.2.0 rely on this: a rollback that only ends a hold needs no quorum.
-        context.notify(&render::escape(&format!("warning: {message}; {hint}")));
+        operator.tell(&format!("warning: {message}; {hint}"));
         Ok(end)
-    }
-
-    /// Writes the report of a run that has ended. Returns the lines that say what it has left on hosts.
-    pub(in crate::cli) fn write_report(
-        &self,
-        journal: &Journal,
-        run_dirs: &RunDirs,
-    ) -> Result<String, Failure> {
-        let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
-        private::write_private_file(&run_dirs.run_dir(&self.plan.run_id).join("report.md"), &report)?;
-        let mut text = String::new();
-        let aside = render::recover::list_leftovers(journal.lines());
-        if !aside.is_empty() {
-            text.push_str("Nothing was deleted. To delete the old data when you no longer need it:\n");
-        }
-        for left in aside {
-            text.push_str(&format!("  {}\n", render::recover::removal_command(self.plan, &left)));
-        }
-        for why in render::recover::unseen_reasons(journal.lines()) {
-            text.push_str(&format!("There may be more that could not be read: {why}\n"));
-        }
-        Ok(text)
     }
 
     fn explain_stop(
@@ -175,25 +154,25 @@ impl RunSession<'_> {
         stop: ExecutionError,
         silent: &[String],
         journal: &mut Journal,
-        context: &Context,
+        operator: &dyn Operator,
     ) -> Failure {
         if let ExecutionError::Gate(GateError::TakenOver(_)) = stop {
             let status = crate::suggest::suggest_command("recover status", self.target, &[]);
             return Failure::refused(format!("{stop}; this process has stopped"))
                 .hint(format!("see its progress: `{status}`"));
         }
-        StoppedRun { plan: self.plan, way: self.way }.explain(stop, silent, journal, context.now())
+        StoppedRun { plan: self.plan, way: self.way }.explain(stop, silent, journal, operator.now())
     }
 }
 
 /// The executor looks for Ctrl-C between steps, and a step can take minutes.
-async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, context: &Context) -> T {
+async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, operator: &dyn Operator) -> T {
     tokio::pin!(steps);
     tokio::select! {
         biased;
         () = interrupt::wait_for_ctrl_c() => {}
         ended = &mut steps => return ended,
     }
-    context.notify("stopping after this step; press Ctrl-C again to stop now");
+    operator.tell("stopping after this step; press Ctrl-C again to stop now");
     steps.await
 }
