@@ -10,19 +10,18 @@ use crate::cli::recover::build_etcdctl_call;
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
-use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::guards::RestartObstacle;
 use crate::maintain::Upkeep;
+use crate::maintain::run_guards::{AdmittedUpkeep, admit_upkeep, check_still_listed};
 use crate::plan::driver::Timeouts;
 use crate::plan::journal::{Journal, JournalFile};
-use crate::plan::open_runs::{begin_journal, find_open_upkeep, refuse_unfinished_recovery};
+use crate::plan::open_runs::{begin_journal, find_open_upkeep};
 use crate::plan::rehearse::{RehearsalResult, rehearse};
 use crate::plan::runs::RunDirs;
 use crate::plan::upkeep_lock::require_lock;
-use crate::plan::{AnyCondition, Plan, Purpose, identify_cluster, kerberos, new_run_id};
+use crate::plan::{AnyCondition, Plan, Purpose, new_run_id};
 use crate::recover::planning::check_credentials;
-use crate::recover::shared_runs::SharedRuns;
 use crate::render;
 use crate::report::upkeep::UpkeepReport;
 use clap::{Args, ValueEnum};
@@ -109,7 +108,6 @@ pub(in crate::cli) struct UpkeepRun<'a> {
 }
 
 impl<'a> UpkeepRun<'a> {
-    /// Refuses beside an unfinished recovery, and beside an unfinished run of the same kind that a new run would not complete.
     pub(in crate::cli) fn begin(
         subject: &'a ObservedCluster,
         purpose: Purpose,
@@ -119,34 +117,8 @@ impl<'a> UpkeepRun<'a> {
     ) -> Result<UpkeepRun<'a>, Failure> {
         let ObservedCluster { target, facts, .. } = subject;
         let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-        let cluster_id = identify_cluster(&facts.common);
-        let copies = SharedRuns::at_a_glance(target);
-        copies.learn_of_ends(&run_dirs, context);
-        refuse_unfinished_recovery(&run_dirs, target, Some(&cluster_id), is_dry_run)?;
-        if purpose.uses_machines()
-            && let Some(Err(why)) = block_on(kerberos::request_ticket(target))??
-        {
-            return Err(Failure::refused(format!("a server that is stopped may not start again. {why}"))
-                .hint(kerberos::REPAIR_KERBEROS));
-        }
-        // The hold of a recovery in containers shows by itself.
-        if purpose.uses_machines() && target.containers.is_none() {
-            let runs = copies.list(None)?;
-            copies.refuse_open_recovery(&runs)?;
-            // A replacement may be the repair that such a run is waiting for.
-            if purpose == Purpose::Restart {
-                let is_down =
-                    |name: &String| facts.common.reachable_members().all(|member| member.label() != *name);
-                copies.refuse_open_upkeep(&runs, is_down, &run_dirs, context)?;
-            }
-        }
-        let lock = (!is_dry_run).then(|| run_dirs.lock_cluster(&cluster_id)).transpose()?;
-        let must_end =
-            |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().completes_earlier_step());
-        let open = find_open_upkeep(&run_dirs, target);
-        if let Some(open) = open.iter().find(|open| open.plan.purpose == purpose && must_end(&open.plan)) {
-            return Err(open.ways_on.iter().cloned().fold(Failure::refused(&open.state), Failure::advise));
-        }
+        let AdmittedUpkeep { lock, open } =
+            admit_upkeep((target, facts), purpose, is_dry_run, &run_dirs, context)?;
         if open.iter().any(|open| open.plan.purpose != purpose || purpose == Purpose::Keys) {
             warn_about_open_upkeep(target, context);
         }
@@ -307,24 +279,6 @@ impl<'a> UpkeepRun<'a> {
         report.add_result(&after, plan, journal.lines());
         ended.and_then(|_| check_still_listed(plan, &after))
     }
-}
-
-/// A server with `--force-new-cluster` behind a script comes back as the only member, and has caught up at once. Consul removes dead
-/// servers by itself.
-fn check_still_listed(plan: &Plan, after: &Facts) -> Result<(), Failure> {
-    let common = &after.common;
-    if common.backend.profile().members.removes_dead_servers
-        || common.members.len() != 1
-        || plan.members.len() == 1
-    {
-        return Ok(());
-    }
-    let name = common.members[0].label();
-    Err(Failure::failed(format!(
-        "{name} now lists itself as the only member: it has left the cluster, and serves alone"
-    ))
-    .hint("look for --force-new-cluster, or for missing `server.N` lines, in what starts it")
-    .hint("keep the data of the other members: it may be newer. Do not add them again before you have compared it with `quorate inspect`"))
 }
 
 /// What a command says about its plan.

@@ -10,6 +10,7 @@ pub mod observe;
 pub mod peer_urls;
 pub mod restart;
 pub mod restart_containers;
+pub mod run_guards;
 
 use crate::facts::{Facts, Member, Role};
 use crate::plan::refusal::{Refusal, RefusalRule};
