@@ -21,11 +21,14 @@ class Diagnosed(Clusters):
         """Of a healthy cluster. `unread` has the topics that may be missing."""
         def attempt():
             found = self.diagnose("--deep")["diagnosis"]
-            assert {one["topic"] for one in found["unread"]} <= set(unread), found["unread"]
+            assert {one["topic"] for one in found["unread"]} <= {*unread, "traffic"}, found["unread"]
             return found
 
         # Consul has no metrics for its first 20 s.
         found = wait("all views", attempt, 30)
+        # The images have no `ss`. Without a shell, it is not even tried.
+        lacks_ss = ["the program ss" in one["why"] for one in found["unread"] if one["topic"] == "traffic"]
+        self.assertEqual(lacks_ss, [] if "process" in unread else [True] * 3, found["unread"])
         self.run_here(f"quorate diagnose {self.target} --window 1s {SLOW}", codes=(0, 2, 3))
         self.assertEqual(CAUSES_OF_LOAD & set(found["causes"]), set())
         if "log" in unread:
