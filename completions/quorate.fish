@@ -64,7 +64,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l endpoints -d '
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -114,7 +114,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l endpoints -
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -166,7 +166,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand status" -l endpoints -d 
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -397,7 +397,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -458,7 +458,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -484,7 +484,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -520,7 +520,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -550,7 +550,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -581,7 +581,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -618,7 +618,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -649,7 +649,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -688,7 +688,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l endpoints -d 
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -723,7 +723,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l endpoints -d
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -778,7 +778,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -812,7 +812,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -886,7 +886,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -940,7 +940,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1025,7 +1025,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l endpoints -d 
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand backup" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1072,7 +1072,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1122,7 +1122,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1171,7 +1171,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1207,7 +1207,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1243,7 +1243,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1300,7 +1300,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1328,7 +1328,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1355,7 +1355,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1396,7 +1396,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1424,7 +1424,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1578,7 +1578,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1616,7 +1616,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1709,7 +1709,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
@@ -1739,7 +1739,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l key -d 'Client key, if it is not in the file of --cert' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r

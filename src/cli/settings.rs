@@ -63,7 +63,7 @@ pub struct TargetArgs {
     /// Client key, if it is not in the file of --cert
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
     pub key: Option<PathBuf>,
-    /// File that contains the password of --cert or --key, or - for stdin
+    /// File that contains the password of --cert or its key, or - for stdin
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
     pub keystore_password_file: Option<PathBuf>,
     /// File that contains the password of --cacert, if that is another
