@@ -9,6 +9,8 @@ from test_docker import OnPodman, Project
 CAUSES_OF_LOAD = {"write-load", "client-load", "memory-use", "restarts", "settings-drift", "peer-links", "repeated-errors", "certificate-names"}
 # The image of etcd has no shell.
 NO_SHELL = ["process", "clients"]
+# The JVM of the pods keeps no counters. That of the containers does.
+NO_COUNTERS = ["collections"]
 
 
 class Diagnosed(Clusters):
@@ -61,7 +63,7 @@ class InPods(Pods, Diagnosed):
         self.assertEqual([finding["member"] for finding in failures(self.diagnose(), "restarts")], ["etcd-1"])
 
     def test_zookeeper_with_a_writer(self):
-        self.see_a_writer("zookeeper")
+        self.see_a_writer("zookeeper", NO_COUNTERS)
 
     def test_consul_with_a_writer(self):
         self.see_a_writer("consul")
@@ -84,7 +86,7 @@ class InPods(Pods, Diagnosed):
         self.kubectl("create secret generic login --from-file=jaas.conf=/dev/stdin", stdin=test_secured.JAAS)
         self.apply("zookeeper", *test_secured.ZOOKEEPER)
         self.wait_until_healthy()
-        self.assert_all_views()
+        self.assert_all_views(NO_COUNTERS)
 
     def test_consul_with_tls_and_a_token(self):
         self.create_certificates("consul-server")

@@ -9,6 +9,8 @@ x-zookeeper: &zookeeper
   - -ec
   - |
     mkdir -p /conf
+    # A JVM keeps its counters only for a user with a name.
+    echo root:x:0:0::/:/bin/sh >>/etc/passwd
     echo "$$ZOO_MY_ID" >/data/myid
     printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 dataDir=/data dataLogDir=/datalog clientPort=2181 preAllocSize=1024 \
       admin.enableServer=false 4lw.commands.whitelist=srvr,mntr,ruok $$ZOO_SERVERS >/conf/zoo.cfg
