@@ -2,7 +2,7 @@
 import json
 
 from harness import MANIFESTS, SLOW, Pods, failures, status
-from test_diagnose import NO_SHELL, Diagnosed
+from test_diagnose import NO_COUNTERS, NO_SHELL, Diagnosed
 
 
 class OtherOwners(Pods, Diagnosed):
@@ -57,4 +57,4 @@ class OtherOwners(Pods, Diagnosed):
         self.assertEqual(self.wait_until_healthy()["name"], f"{self.target}/shop-zookeeper")
         self.wait_for("the zoo.cfg is read", lambda cluster: failures(cluster, "autopurge"))
         self.assertNotIn("critical", [one["severity"] for one in failures(self.check(), "client-tls")])
-        self.assert_only_read(["writes"])
+        self.assert_only_read(["writes", *NO_COUNTERS])
