@@ -11,6 +11,7 @@ use crate::quorum::{self, QuorumState};
 use crate::quote::shell_join;
 use crate::service::ServiceState;
 use crate::site::Site;
+use crate::site::gather::BOOT_TIME_S;
 use crate::snapshot::salvage::name_salvaged_file;
 use crate::start::{ExpectedData, StartProblem};
 
@@ -281,16 +282,19 @@ pub(super) fn refuse_starting_server(
     name: &String,
     (site, booted_s): (&Site, u64),
 ) -> Refusal {
-    let words = match site.backend.profile().members.can_adopt_empty_history
-        && matches!(site.disk.known(), Some(None))
-    {
-        true => {
-            "It has no data, and empty servers can elect each other. If its disk is lost, the recovery keeps it stopped until it \
-                 has data: "
-        }
-        false => {
-            "Wait until its server runs, and make the plan again. If it does not start, its log says why. If it cannot start: "
-        }
+    let is_empty = matches!(site.disk.known(), Some(None));
+    let instead = if site.backend.profile().members.can_adopt_empty_history && is_empty {
+        let words = "It has no data, and empty servers can elect each other. If its disk is lost, the recovery keeps it stopped until it \
+                     has data: ";
+        Advice::offer(words, situation.repeat_with_dead([name])).say(".")
+    } else {
+        // It may have the only copy, and the step that is offered must not give that up.
+        let left_s = BOOT_TIME_S.saturating_sub(booted_s);
+        Advice::offer(
+            format!("Wait until its server runs, for {left_s} s at most, and try again: "),
+            Repeat::default(),
+        )
+        .say(". If it does not start, its log says why.")
     };
     Refusal::new(
         RefusalRule::CanBeStarted,
@@ -298,7 +302,7 @@ pub(super) fn refuse_starting_server(
             "the machine of {name} started {booted_s} s ago, and {} starts by itself: its server may be about to start",
             site.service.describe()
         ),
-        Advice::offer(words, situation.repeat_with_dead([name])).say("."),
+        instead,
     )
 }
 

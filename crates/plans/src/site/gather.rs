@@ -16,6 +16,7 @@ mod server;
 mod stopped;
 mod rights;
 
+pub(crate) use boot::BOOT_TIME_S;
 pub use consul::{read_consul_landmarks, read_consul_survivor};
 pub use contained::declare_containers;
 pub use copies::read_copies;

@@ -224,7 +224,9 @@ fn a_silent_server_with_data_is_not_stopped() {
     assert!(silent.instead.to_string().contains("Check its network"), "{silent}");
     let starting =
         refused(&|site| (site.running, site.about_to_start_s) = (Observed::Known(false), Some(20)));
-    assert!(starting.instead.to_string().contains("Wait until its server runs"), "{starting}");
+    let advice = starting.instead.to_string();
+    assert!(advice.contains("Wait until its server runs, for 280 s at most"), "{starting}");
+    assert!(!advice.contains("--assume-dead"), "{starting}");
     let too_deep = refused(&|site| site.other_data_dir = Some("/data/n2".into()));
     assert!(too_deep.instead.to_string().contains("data_dir = \"/data/n2\""), "{too_deep}");
 }

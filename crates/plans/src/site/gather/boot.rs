@@ -6,7 +6,7 @@ use crate::transport::Deadline;
 use std::path::Path;
 
 /// How long after its start a machine may take to start its services. A kubelet starts its pods after about a minute.
-const BOOT_TIME_S: u64 = 300;
+pub(crate) const BOOT_TIME_S: u64 = 300;
 
 /// Clock ticks of `/proc/PID/stat` in a second, on all architectures of today.
 const TICKS_PER_S: u64 = 100;
