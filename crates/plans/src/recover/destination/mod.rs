@@ -188,6 +188,20 @@ impl Destination {
         self.places.iter().filter(|place| place.change == PlaceChange::New).map(|place| &place.member)
     }
 
+    /// New members with a directory of their own. One that takes over the directory of the member that it replaces shares it with
+    /// nobody, and what is in it may be of that member.
+    pub(super) fn list_new_elsewhere<'a>(
+        &'a self,
+        situation: &'a Situation,
+    ) -> impl Iterator<Item = &'a Member> {
+        let locate = |name: &String| situation.sites.get(name).map(|site| (&site.host, &site.data_dir));
+        self.list_new().filter(move |new| {
+            let mut replaced =
+                situation.replacements.iter().filter(|one| one.new.name == new.name && one.old != new.name);
+            !replaced.any(|one| locate(&one.old) == locate(&new.name))
+        })
+    }
+
     /// Members that have moved, at their old addresses, unless another place has those now.
     fn list_former(&self) -> impl Iterator<Item = &Member> {
         let old = self.places.iter().filter_map(|place| match &place.change {

@@ -2,6 +2,7 @@ use super::*;
 use crate::facts::Observed;
 use crate::recover::situation::Replacement;
 use crate::recover::testing::sample_situation;
+use crate::site::declarations::check_declarations;
 
 fn find_destination(situation: &Situation) -> Destination {
     situation.find_destination(&mut situation.facts.common.clone())
@@ -97,6 +98,28 @@ fn a_running_server_with_data_is_not_taken_by_replace() {
     assert!(refusal.instead.to_string().contains("--assume-dead=n4"), "{}", refusal.instead);
     situation.assumed_dead.push("n4".into());
     assert_eq!(find_destination(&situation).list_new().count(), 1);
+}
+
+#[test]
+fn only_its_replacement_may_have_the_directory_of_a_member() {
+    let check = |old: &str| {
+        let mut situation = sample_situation();
+        declare_n4(&mut situation, false);
+        let lost = situation.sites["n3"].clone();
+        let site = situation.sites.get_mut("n4").expect("a site");
+        (site.host, site.data_dir) = (lost.host, lost.data_dir);
+        let new = Member { name: "n4".into(), ..Member::default() };
+        situation.replacements.push(Replacement { old: old.into(), new, given: String::new() });
+        let destination = find_destination(&situation);
+        check_declarations(
+            &situation.sites,
+            &situation.facts.common,
+            destination.list_new_elsewhere(&situation),
+        )
+    };
+    check("n3").expect("n4 takes the place of n3");
+    let refusal = check("n2").expect_err("n3 stays");
+    assert!(refusal.to_string().contains("n3 and n4 have the same data directory"), "{refusal}");
 }
 
 #[test]

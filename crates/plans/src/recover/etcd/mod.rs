@@ -45,7 +45,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     if situation.replaces_data || !quorum::assess_quorum(&common).state.is_serving() {
         check_host_rights(situation)?;
         check_hosts_answer(situation)?;
-        check_declarations(&situation.sites, &common, destination.list_new())?;
+        check_declarations(&situation.sites, &common, destination.list_new_elsewhere(situation))?;
         other_runs::refuse_second_run(situation)?;
     }
     if !destination.is_reshaped()

@@ -80,7 +80,7 @@ pub(super) fn choose_members<'a>(
     // Before the members: while the kubelet pauses, the server that is left looks lost.
     check_liveness_probes(situation)?;
     refuse_second_run(situation)?;
-    check_declarations(&situation.sites, common, destination.list_new())?;
+    check_declarations(&situation.sites, common, destination.list_new_elsewhere(situation))?;
     let assumed = resolve_assumed_dead(situation, common)?;
     let mut survivors: Vec<&Member> =
         common.voters().filter(|member| situation.answers_with_data(member)).collect();
