@@ -110,8 +110,8 @@ fn with_only_a_damaged_survivor_what_else_there_is_is_said_and_a_backup_will_do(
         cluster.run(&["recover", verb]).exits(4).says(&[
             "the database of n1 is damaged",
             "no other voter is left",
-            "--snapshot FILE",
-            "quorate inspect",
+            "quorate snapshot salvage",
+            "--snapshot=rescued.db",
         ]);
     }
     cluster.run(&["recover", "run", "--yes", "--snapshot", &backup]).exits(0);
