@@ -1,5 +1,6 @@
 """Recoveries of StatefulSets, from the laptop. The clients run on the node."""
 import json
+import re
 
 from harness import ROOT, Pods, on, status, wait
 
@@ -280,8 +281,25 @@ class Traps(Recovery):
         self.wait_until_healthy()
         self.assertIn("zk-2 has the old volume", self.recover("plan", f"--snapshot {saved}", codes=[4]).stderr)
         self.assertIn("--assume-dead=zk-0,zk-1`", self.recover("plan", codes=[4]).stderr)
-        self.recover("run", "--assume-dead=zk-0,zk-1 --yes")
+        ran = self.recover("run", "--assume-dead=zk-0,zk-1 --yes", codes=[0, 4])
+        # A snapshot that was written during writes has a part of them, and the truncated log no longer has the rest.
+        if ran.returncode == 4:
+            self.assertRegex(ran.stderr, "the files of zk-2 are damaged: .* transactions after 0x\\w+ are missing")
+            self.follow_salvage(ran.stderr)
         self.assert_recovered(keys)
+
+    def test_a_zookeeper_survivor_with_a_damaged_log_is_salvaged(self):
+        self.start("zookeeper")
+        keys = self.write()()
+        options = self.lose_two()
+        self.kubectl("exec zk-2 -- sh -c 'cd /volume/data/version-2 && echo x > log.200000fff'")
+        self.follow_salvage(self.recover("run", f"{options} --yes", codes=[4]).stderr)
+        self.assert_recovered(keys)
+
+    def follow_salvage(self, refusal):
+        salvage, repeat = re.findall("`([^`]*quorate [^`]*)`", refusal)
+        self.run_here(f"mkdir /var/tmp/{self.namespace} && cd /var/tmp/{self.namespace} && {salvage}", codes=[0, 1])
+        self.run_here(f"cd /var/tmp/{self.namespace} && {repeat}")
 
     def test_a_claim_that_is_being_deleted_keeps_its_pod(self):
         self.start("etcd")

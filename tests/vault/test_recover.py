@@ -54,7 +54,13 @@ class Recover(VaultTest):
 
     def test_refuses_a_survivor_with_a_damaged_page(self):
         self.start_cluster()
+        self.quorate("snapshot", "save", "--to", "a.snap")
         self.lose_quorum(self.servers[:2])
+        # Once it is unsealed, it may crash on that page.
+        self.holds_keys = False
+        self.servers[2].kill()
+        self.servers[2].start()
+        until("it answers", lambda: self.servers[2].ask("sys/seal-status"))
         with open(self.servers[2].data / "vault.db", "r+b") as file:
             content = file.read()
             for start in range(0, len(content), 4096):
@@ -62,7 +68,13 @@ class Recover(VaultTest):
                 if page[8:10] == b"\x02\0" and b"sys/policy/" in page:
                     file.seek(start)
                     file.write(bytes(16))
-        self.quorate(*RECOVER, codes=[4], says=["n3", "its database is damaged"])
+        self.quorate(*RECOVER, codes=[4], says=["n3", "its database is damaged", "snapshot salvage", "--replace-data"])
+        self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["--skip-trial"])
+        run = self.spawn(*RECOVER, "--snapshot", "a.snap", "--replace-data", "--skip-trial")
+        self.read_until(run, "is sealed")
+        self.holds_keys = True
+        self.assertEqual(run.wait(240), 0, run.stderr.read())
+        self.assert_whole()
 
     def test_rolls_back_until_a_client_writes(self):
         self.start_cluster()

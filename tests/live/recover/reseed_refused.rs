@@ -1,6 +1,6 @@
 //! ZooKeeper and Consul: mistakes that would lose data or leave a recovery halfway are refused before the first change.
 
-use super::oracle::{data_dir, take_disks};
+use super::oracle::{data_dir, signal, take_disks};
 use super::reseed::{Store, filled, has_keys, lose_two};
 use crate::cluster::Cluster;
 use crate::common::wait;
@@ -66,6 +66,52 @@ fn list_logs(dir: &Path) -> Vec<PathBuf> {
     logs
 }
 
+/// The first log, and its bytes with one changed in this path.
+fn change_node_in_log(dir: &Path, node: &[u8]) -> (PathBuf, Vec<u8>) {
+    let log = list_logs(dir).remove(0);
+    let mut changed = std::fs::read(&log).expect("readable");
+    let at = changed.windows(node.len()).position(|bytes| bytes == node).expect("a node of the test");
+    changed[at + 1] ^= 1;
+    (log, changed)
+}
+
+/// Its last node is the only one that cannot be read.
+fn damage_running_zookeeper(cluster: &Cluster, lost: &[usize]) {
+    cluster.wait_for_quorum_state("healthy");
+    let store = Store::open(cluster.endpoints()[0]);
+    store.fill("w");
+    wait("a write succeeds", || store.put("last"));
+    wait("a write succeeds", || store.put("later"));
+    has_keys(cluster, &["later"]);
+    signal(cluster, "-KILL", lost);
+    take_disks(cluster, lost);
+    cluster.wait_for_quorum_state("lost");
+    let (log, changed) = change_node_in_log(&data_dir(cluster, 0).join("version-2"), b"/last");
+    write_file(&log, &changed);
+}
+
+#[test]
+fn the_only_zookeeper_that_runs_is_salvaged_if_its_log_is_damaged() {
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[]);
+    damage_running_zookeeper(&cluster, &[1, 2]);
+    let dir = data_dir(&cluster, 0).display().to_string();
+    let salvage = format!("`quorate snapshot salvage {dir} rescued`");
+    cluster.run(&["recover", "run", "--yes"]).exits(4).says(&[&salvage, "--snapshot=rescued --replace-data"]);
+    let rescued = cluster.home.path("rescued").display().to_string();
+    cluster.home.run(&["snapshot", "salvage", &dir, &rescued]).exits(1);
+    cluster.run(&["recover", "run", "--yes", "--snapshot", &rescued, "--replace-data"]).exits(0);
+    has_keys(&cluster, &[]);
+}
+
+#[test]
+fn a_zookeeper_that_runs_with_a_damaged_log_is_stopped_for_the_other_one() {
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 5, &[]);
+    damage_running_zookeeper(&cluster, &[2, 3, 4]);
+    follow_refusal(&cluster, &[], "the files of n1 are damaged", "sh -c ");
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    has_keys(&cluster, &["last", "later"]);
+}
+
 /// The ensemble has a dynamic configuration.
 #[test]
 fn zookeeper_with_damaged_files_or_a_wrong_id() {
@@ -85,10 +131,7 @@ fn zookeeper_with_damaged_files_or_a_wrong_id() {
     let files = data_dir(&cluster, 0).join("version-2");
     refused_with(&data_dir(&cluster, 1).join("myid"), b"1\n", "belongs to member 1");
     refused_with(&files.join("currentEpoch"), b"0", "currentEpoch");
-    let log = list_logs(&files).remove(0);
-    let mut changed = std::fs::read(&log).expect("readable");
-    let node = changed.windows(4).position(|bytes| bytes == b"/w99").expect("a node of the test");
-    changed[node + 1] ^= 1;
+    let (log, changed) = change_node_in_log(&files, b"/w99");
     refused_with(&log, &changed, "damaged");
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     has_keys(&cluster, &[]);

@@ -8,11 +8,9 @@ use crate::format::consul::explain_refused_start;
 use crate::plan::Statement;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{self, QuorumState};
-use crate::quote::shell_join;
 use crate::service::ServiceState;
 use crate::site::Site;
 use crate::site::gather::BOOT_TIME_S;
-use crate::snapshot::salvage::name_salvaged_file;
 use crate::start::{ExpectedData, StartProblem};
 
 /// Stored plans are recognised by it: it must not change.
@@ -70,21 +68,6 @@ pub(super) fn advise_to_use_backup(disks: impl Into<Advice>) -> Advice {
     disks
         .into()
         .and(Advice::offer("If no disk is left, add a backup with --snapshot FILE: ", backup).say("."))
-}
-
-/// For the only disk that is left, if it is damaged.
-pub(super) fn advise_to_salvage(site: &Site) -> Advice {
-    let file = name_salvaged_file(site.backend);
-    let log_dir = site.wal_dir.iter().flat_map(|dir| ["--wal-dir".to_owned(), dir.display().to_string()]);
-    let words =
-        ["quorate", "snapshot", "salvage", &site.data_dir.display().to_string(), file].map(str::to_owned);
-    let salvage = site.command_on_host(shell_join(&words.into_iter().chain(log_dir).collect::<Vec<_>>()));
-    Advice::from(
-        "Keep its server from starting again: each failed start can destroy more. If another disk is left, add `host`, \
-         `data_dir` and `service` of its member to the config file.",
-    )
-    .and(Advice::offer("If not, rescue what this one has: ", salvage).say("."))
-    .and(Advice::offer("Then use that snapshot, or a backup: ", Repeat::with("--snapshot", [file])).say("."))
 }
 
 /// For a backup that has less than a member.

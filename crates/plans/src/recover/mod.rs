@@ -15,6 +15,7 @@ mod applications;
 pub mod backup_ancestry;
 pub(crate) mod backup_origin;
 mod containers;
+mod damaged_files;
 #[cfg(test)]
 mod declaration_tests;
 mod destination;

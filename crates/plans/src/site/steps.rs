@@ -42,7 +42,11 @@ impl Site {
 
     /// Also lifts the hold of an earlier run.
     pub(crate) fn start_command(&self) -> HostCommand {
-        let commands = self.service.commands(ServiceVerb::Start);
+        self.service_command(ServiceVerb::Start)
+    }
+
+    pub(crate) fn service_command(&self, verb: ServiceVerb) -> HostCommand {
+        let commands = self.service.commands(verb);
         let lines: Vec<String> = commands.iter().map(|argv| crate::quote::shell_join(argv)).collect();
         self.command_on_host(lines.join(" && "))
     }

@@ -13,9 +13,9 @@ use crate::recover::destination::Destination;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
-    advise_to_salvage, advise_to_use_backup, check_no_unmanaged_server, check_quorum_state,
-    check_startable_members, refuse_silent_server, refuse_starting_server, refuse_undecided,
-    refuse_unproven_members, resolve_assumed_dead,
+    advise_to_use_backup, check_no_unmanaged_server, check_quorum_state, check_startable_members,
+    refuse_silent_server, refuse_starting_server, refuse_undecided, refuse_unproven_members,
+    resolve_assumed_dead,
 };
 use crate::site::startable::{check_mount_owners, check_startable};
 use std::cmp::Reverse;
@@ -238,7 +238,10 @@ fn refuse_all_damaged(situation: &Situation, damaged: &[Survivor<'_>]) -> Refusa
             "the database of {name} is damaged ({}: {}), and no other voter is left: a snapshot of it would be damaged too",
             damage.place, damage.what
         ),
-        situation.sites.get(&name).map_or_else(|| advise_to_use_backup(""), advise_to_salvage),
+        situation
+            .sites
+            .get(&name)
+            .map_or_else(|| advise_to_use_backup(""), |site| situation.advise_to_salvage(site)),
     )
 }
 

@@ -1,6 +1,5 @@
 //! Disks that were read and that nothing can be recovered from: which, why, and what else there is.
 
-use super::super::lost_members::advise_to_salvage;
 use super::{Refusal, RefusalRule, Situation};
 use crate::offline::{EtcdFiles, IndexSpan, SnapshotAhead};
 use crate::quote::shell_join;
@@ -17,7 +16,7 @@ pub(super) fn refuse_damaged_disk(situation: &Situation) -> Option<Refusal> {
             "the disk of {name} is damaged, and no other voter is left: {} ({}): {}",
             damage.file, damage.place, damage.what
         );
-        Some(Refusal::new(RefusalRule::NoSurvivor, why, advise_to_salvage(site)))
+        Some(Refusal::new(RefusalRule::NoSurvivor, why, situation.advise_to_salvage(site)))
     })
 }
 

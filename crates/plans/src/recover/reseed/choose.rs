@@ -17,9 +17,8 @@ use crate::recover::destination::Destination;
 use crate::recover::disks::DiskContent;
 use crate::recover::earlier_runs::UnfinishedRun;
 use crate::recover::lost_members::{
-    advise_to_salvage, advise_to_use_backup, check_host_rights, check_hosts_answer, check_quorum_state,
-    check_startable_members, refuse_silent_server, refuse_starting_server, refuse_unproven_members,
-    resolve_assumed_dead,
+    advise_to_use_backup, check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members,
+    refuse_silent_server, refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::recover::situation::Situation;
 use crate::site::Site;
@@ -302,7 +301,7 @@ fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {
     let damaged = situation.sites.iter().find_map(|(name, site)| match situation.judge_disk(name, site) {
         DiskContent::Damaged(why) => {
             let why = format!("the files of {name} are damaged, and no other voter is left: {why}");
-            Some(Refusal::new(RefusalRule::NoSurvivor, why, advise_to_salvage(site)))
+            Some(Refusal::new(RefusalRule::NoSurvivor, why, situation.advise_to_salvage(site)))
         }
         DiskContent::Empty | DiskContent::Unread(_) | DiskContent::Intact => None,
     });

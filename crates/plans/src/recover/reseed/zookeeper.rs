@@ -67,7 +67,15 @@ fn rank_servers<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<(FilesRank, &'a Mem
         let files = situation.zookeeper.server_files.get(&member.name);
         let files = files.ok_or_else(|| refuse_unread(situation, member, None))?;
         let files = files.known().ok_or_else(|| refuse_unread(situation, member, files.reason()))?;
-        check_log_is_known(member, files, situation.sites.get(&member.name))?;
+        let site = situation.sites.get(&member.name).ok_or_else(|| refuse_unread(situation, member, None))?;
+        check_log_is_known(member, files, Some(site))?;
+        if let Some(damage) = files.find_harmful_damage() {
+            return Err(situation.refuse_damaged_survivor(
+                member,
+                site,
+                &format!("{}: {}", damage.at, damage.what),
+            ));
+        }
         read.push((rank_files(member, files)?, *member));
     }
     let others = chosen.common.voters().filter(|member| !trusted.contains(member) && !situation.alone);
@@ -185,18 +193,11 @@ fn rank_stopped_server(situation: &Situation, member: &Member, site: &Site) -> O
         files.damages.retain(|damage| !damage.at.ends_with("Epoch"));
         files.epochs = None;
     }
-    rank_files(member, &files).ok()
+    rank_files(member, &files).ok().filter(|_| files.find_harmful_damage().is_none())
 }
 
 fn rank_files(member: &Member, files: &ZookeeperFiles) -> Result<FilesRank, Refusal> {
     let name = member.label();
-    if let Some(damage) = files.find_harmful_damage() {
-        return Err(Refusal::new(
-            RefusalRule::NoSurvivor,
-            format!("the files of {name} are damaged: {}: {}", damage.at, damage.what),
-            format!("`quorate inspect {}` shows what can still be read.", files.path),
-        ));
-    }
     let start =
         files.start.as_ref().ok_or_else(|| refuse_undecided(&format!("{name} has no data directory")))?;
     let zxid = u64::from_str_radix(start.last_zxid.trim_start_matches("0x"), 16);

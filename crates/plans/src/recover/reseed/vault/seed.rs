@@ -100,18 +100,19 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
         let has_files = matches!(site.disk.known(), Some(Some(_)))
             && site.vault.database_bytes.is_some()
             && site.raft.log_store().is_some();
-        let damage = site
-            .raft
-            .landmarks
-            .as_ref()
-            .and_then(|read| read.as_ref().err())
-            .map(|(UnusableData::Damaged(why) | UnusableData::Unread(why))| why.as_str());
-        let Some(end) = end.filter(|_| has_files && damage.is_none()) else {
+        let unread = match &site.raft.landmarks {
+            Some(Err(UnusableData::Damaged(why))) => {
+                return Err(chosen.situation.refuse_damaged_survivor(member, site, why));
+            }
+            Some(Err(UnusableData::Unread(why))) => Some(why.as_str()),
+            Some(Ok(_)) | None => None,
+        };
+        let Some(end) = end.filter(|_| has_files && unread.is_none()) else {
             return Err(Refusal::new(
                 RefusalRule::Undecided,
                 format!(
                     "the data of {name} in {dir} cannot be read: {}",
-                    site.disk.reason().or(damage).unwrap_or("a file is missing or damaged")
+                    site.disk.reason().or(unread).unwrap_or("a file is missing or damaged")
                 ),
                 format!(
                     "`quorate inspect` on {} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",
