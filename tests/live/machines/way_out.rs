@@ -42,7 +42,7 @@ mod only_etcd {
 }
 
 #[test]
-fn consul_loses_a_host_while_its_new_voters_have_no_leader() {
+fn consul_loses_a_host_while_its_new_voters_have_no_leader_as_root() {
     ends_as_root("OnConsul", "host_cut_while_the_new_voters_have_no_leader");
 }
 
