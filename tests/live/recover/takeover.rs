@@ -12,7 +12,7 @@ use crate::common::wait;
 use crate::upkeep::clients::Clients;
 use crate::versions;
 use serde_json::Value;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A cluster that has lost two disks, and the clients that wrote to it until then.
 fn lose_quorum(system: &str, version: &str) -> (Cluster, Clients) {
@@ -88,7 +88,15 @@ fn it_changes_hands_in_each_step(system: &str, version: &str) {
         ]);
         kill_when_it_says(command, &format!("{}: ", step["id"].as_str().expect("an id")));
     }
-    elsewhere(&cluster, &["recover", "resume", "--yes"]).exits(0);
+    // The last step writes the mark that ends the run, and can be faster than the kill.
+    let mark = steps.last().and_then(|step| step["what"].as_str()?.strip_prefix("Write ")).expect("a mark");
+    let list =
+        || std::fs::read_dir(Path::new(mark).parent().expect("a parent")).expect("a directory").flatten();
+    let is_finished = || list().any(|file| file.path().extension().is_some_and(|end| end == "finished"));
+    if !is_finished() {
+        elsewhere(&cluster, &["recover", "resume", "--yes"]).exits(0);
+    }
+    assert!(is_finished());
     verify_recovered(&cluster, clients);
 }
 cases!(it_changes_hands_in_each_step {
