@@ -14,6 +14,21 @@ cases!(recordings_hold {
     vault("vault", "2.0.1", "15"),
 });
 
+/// Only the last commits of the database are lost, so the result must be exact.
+fn a_recorded_power_cut_loses_nothing(case: &str) {
+    run_python(
+        "salvage/run.py",
+        &["replay", "etcd", "3.5.37", "--life", "users", "--seed", "1", "--only", case],
+    );
+}
+
+cases!(a_recorded_power_cut_loses_nothing {
+    no_page_has_the_first_users("131"),
+    no_page_has_any_users("183"),
+    a_created_value_is_torn("423"),
+    the_server_denies_nested_transactions("3832"),
+});
+
 /// A release gets 2,000 cases for etcd, and 200 for each other system.
 fn loss_is_within_the_statement_as_root(system: &str, version: &str, cases_of_each_life: u32) {
     needs::root();

@@ -160,6 +160,18 @@ impl LoosePage {
         // The last byte of a record can be a zero that is alone on its page.
         touched.any(|(number, page)| end > number * self.page_size + 1 && position_of_nonzero(page).is_none())
     }
+
+    /// Whether `value`, a part of a record of this page, begins to differ from `written` where an overflow page begins. A lost
+    /// write does that; two values of a client rarely do.
+    pub(in crate::format) fn is_torn(&self, value: &[u8], written: &[u8]) -> bool {
+        /// What the old content of a page may have in common with the new one by chance.
+        const EQUAL_BYTES: usize = 16;
+        let start = value.as_ptr().addr().checked_sub(self.page.bytes().as_ptr().addr());
+        let differs = value.iter().zip(written).position(|(one, other)| one != other);
+        let at = start.zip(differs).map(|(start, differs)| start + differs);
+        value.len() == written.len()
+            && at.is_some_and(|at| at >= self.page_size && at % self.page_size < EQUAL_BYTES)
+    }
 }
 
 fn describe_file(source: &dyn Source, page_size: u32, root: u64) -> Database<'_> {

@@ -3,10 +3,11 @@
 
 use super::super::proto::{AlarmMember, Permission, Role, UserOptions};
 use super::super::wal::request::{Header, Request};
-use super::log::KeySpan;
+use super::log::{JoinedLog, KeySpan, read_request};
 use crate::format::base64::decode_base64;
 use crate::format::bbolt::loose::Records;
 use crate::format::sha256::Sha256;
+use crate::format::source::Damage;
 use base64::Engine;
 use base64::engine::GeneralPurpose;
 use base64::engine::general_purpose::NO_PAD;
@@ -130,6 +131,37 @@ pub(super) fn changes_access(request: &Request) -> bool {
         || request.auth_enable.is_some()
         || request.auth_disable.is_some()
         || request.alarm.as_ref().is_some_and(|alarm| alarm.action != 0)
+}
+
+/// The last entry after which the cluster had no users, roles or alarms, if the log proves that. It follows the log from the
+/// settings of a new cluster, up to the first request that names the revision of the users: each change of them has raised it.
+///
+/// `changes` are the indexes of the requests that change access. A row of one of the log's puts must have been found: that shows
+/// that no alarm is older than the log.
+pub(super) fn find_entry_before_first_user(
+    log: &JoinedLog<'_>,
+    changes: &[u64],
+) -> Result<Option<u64>, Damage> {
+    let (Some(first), Some(change)) = (log.entries.first(), changes.first()) else { return Ok(None) };
+    if !log.is_unbroken(first.index - 1, log.last_index()) {
+        return Ok(None);
+    }
+    for entry in changes.iter().flat_map(|index| log.between(index - 1, *index)) {
+        if read_request(entry)?.alarm.is_some() {
+            return Ok(None);
+        }
+    }
+    let mut access = Access::default();
+    for entry in log.between(change - 1, u64::MAX) {
+        let request = read_request(entry)?;
+        if let Some(header) = request.header.as_ref().filter(|header| header.auth_revision > 1) {
+            return Ok((header.auth_revision == access.revision).then_some(change - 1));
+        }
+        if changes_access(&request) {
+            access.apply(&request, &entry.read_data()?);
+        }
+    }
+    Ok(None)
 }
 
 impl Access {

@@ -71,6 +71,8 @@ struct Evidence<'s> {
     survey: LogSurvey,
     anchors: Vec<Anchor>,
     stored: StoredSettings,
+    /// A guess: whether the server denies the transactions that older ones let through. No file says which it was.
+    is_server_strict: bool,
 }
 
 pub struct EtcdSalvage<'s> {
@@ -85,7 +87,7 @@ impl<'s> EtcdSalvage<'s> {
         if let Some(pair) = clusters.windows(2).find(|pair| pair[0] != pair[1]) {
             return Err(EtcdSalvageError::OtherCluster(pair[0], pair[1]));
         }
-        let evidence = Evidence::gather(remains, JoinedLog::join(logs))?;
+        let mut evidence = Evidence::gather(remains, JoinedLog::join(logs))?;
         let rows: u64 = evidence.files.iter().map(|file| file.rows).sum();
         if rows == 0 && !evidence.log.begins_empty && evidence.files.iter().all(|file| file.lists.is_empty())
         {
@@ -105,6 +107,14 @@ impl<'s> EtcdSalvage<'s> {
             }
         }
         let (basis, mut outcome) = best.ok_or(EtcdSalvageError::Nothing)?;
+        if !outcome.loss.keys.is_empty() && outcome.has_authentication() {
+            evidence.is_server_strict = true;
+            let (_, strict) = evidence.walk(basis, false)?;
+            evidence.is_server_strict = weigh(&strict) < weigh(&outcome);
+            if evidence.is_server_strict {
+                outcome = strict;
+            }
+        }
         if outcome.loss.missing.iter().any(|span| span.may_hide_deletions) && rows <= MAX_FOLLOWED_ROWS {
             outcome = evidence.walk(basis, true)?.1;
         }
@@ -145,8 +155,7 @@ impl<'s> EtcdSalvage<'s> {
     }
 
     pub fn has_authentication(&self) -> bool {
-        let switch = self.outcome.buckets.get("auth").and_then(|auth| auth.get(&b"authEnabled"[..]));
-        switch.is_some_and(|value| value == &[1])
+        self.outcome.has_authentication()
     }
 
     pub fn list_members(&self) -> Vec<MemberRecord> {
@@ -204,8 +213,13 @@ impl<'s> Evidence<'s> {
         for file in &mut files {
             forget_earlier_life(file, &log, &anchors, remains.is_as_saved);
         }
-        let stored = StoredSettings::read(&files, &log, remains.snap.as_ref());
-        Ok(Evidence { files, log, survey, anchors, stored })
+        let mut stored = StoredSettings::read(&files, &log, remains.snap.as_ref());
+        if !anchors.is_empty()
+            && let Some(index) = access::find_entry_before_first_user(&log, &survey.access_changes)?
+        {
+            stored.begin_without_users(index);
+        }
+        Ok(Evidence { files, log, survey, anchors, stored, is_server_strict: false })
     }
 
     fn newest_lists(&self) -> impl Iterator<Item = &pages::BucketList> {
@@ -310,6 +324,18 @@ impl<'s> Evidence<'s> {
         let mixture = found.mixture;
         let outcome = conclude(self, found, settings);
         Ok((mixture, Outcome { coverage, ..outcome }))
+    }
+
+    /// Whether the row has the value of the request, but for overflow pages that were not written.
+    fn is_torn(&self, row: ValueAt, request: ValueAt) -> Result<bool, Damage> {
+        let ValueAt::Row { leaf, element } = row else { return Ok(false) };
+        let page = self.files[usize::from(leaf.file)].read_leaf(leaf)?;
+        Ok(match page.record(element.into()).map(|(key, value)| Row::parse(key, value)) {
+            Some(Ok(Row { change: RowChange::Put(put), .. })) => {
+                page.is_torn(put.value, &self.read_value(request)?)
+            }
+            _ => false,
+        })
     }
 
     fn read_value(&self, at: ValueAt) -> Result<Vec<u8>, Damage> {

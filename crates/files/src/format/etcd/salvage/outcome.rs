@@ -25,6 +25,13 @@ pub(super) struct Outcome {
     pub(super) replayed_rows: u64,
 }
 
+impl Outcome {
+    pub(super) fn has_authentication(&self) -> bool {
+        let switch = self.buckets.get("auth").and_then(|auth| auth.get(&b"authEnabled"[..]));
+        switch.is_some_and(|value| value == &[1])
+    }
+}
+
 /// Without the coverage, which the walk has only borrowed.
 pub(super) fn conclude(evidence: &Evidence<'_>, mut found: Findings, settings: Settings<'_>) -> Outcome {
     let floor = found.keys.floor;

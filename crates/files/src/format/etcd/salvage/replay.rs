@@ -99,13 +99,13 @@ impl Replay<'_, '_, '_> {
                     revision: stretch.revision,
                     seen_after,
                     is_checked: last_revision.is_some() || !found.is_empty(),
+                    is_server_strict: evidence.is_server_strict,
                     is_guess: false,
                     presumed: Vec::new(),
                 };
                 let chosen = prediction.choose_writes()?;
                 is_permitted = chosen.is_some();
-                let changes =
-                    decide(&mut prediction, &chosen.unwrap_or_default(), found, evidence.log.begins_empty)?;
+                let changes = decide(&mut prediction, &chosen.unwrap_or_default(), found, evidence)?;
                 // After a guess, the rows of the next revision may be those of another request.
                 let is_decided = !found.is_empty() && stretch.first_guess.is_none();
                 let is_guess = prediction.is_guess && !is_decided;
@@ -159,7 +159,7 @@ fn decide<'r>(
     prediction: &mut Prediction<'_, 'r>,
     chosen: &[Write<'r>],
     found: &[Change],
-    has_whole_log: bool,
+    evidence: &Evidence<'_>,
 ) -> Result<Option<Vec<Change>>, Damage> {
     let predicted = prediction.make_changes(chosen);
     if found.is_empty() || predicted.is_empty() && !prediction.is_guess {
@@ -168,12 +168,13 @@ fn decide<'r>(
     // Another value is damage only if the request has certainly written this row.
     let is_damaged = found.iter().any(|row| row.signs.is_some_and(|signs| signs.is_suspect));
     let allows_damage =
-        !prediction.is_guess && (has_whole_log || is_damaged || !prediction.may_be_repeated());
+        !prediction.is_guess && (evidence.log.begins_empty || is_damaged || !prediction.may_be_repeated());
     if prediction.explains(chosen, found, allows_damage) {
         return Ok(Some(join_rows(found, predicted)));
     }
     if !prediction.is_guess {
-        return Ok(None);
+        let is_torn = prediction.explains(chosen, found, true) && has_torn_row(found, &predicted, evidence)?;
+        return Ok(is_torn.then(|| join_rows(found, predicted)));
     }
     for succeeds in [true, false] {
         let writes = prediction.force_writes(succeeds)?;
@@ -182,6 +183,18 @@ fn decide<'r>(
         }
     }
     Ok(Some(Vec::new()))
+}
+
+fn has_torn_row(found: &[Change], predicted: &[Change], evidence: &Evidence<'_>) -> Result<bool, Damage> {
+    for row in found {
+        let logged = predicted.iter().find(|change| change.key == row.key).and_then(|change| change.stored);
+        if let Some((stored, logged)) = row.stored.zip(logged)
+            && evidence.is_torn(stored.value, logged.value)?
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// The pages may have only a part of a revision. The log has a checksum, so it wins where a value differs.

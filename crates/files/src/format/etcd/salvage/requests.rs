@@ -40,6 +40,7 @@ pub(super) struct Prediction<'a, 'r> {
     pub(super) seen_after: u64,
     /// Whether a later row will show if a guess was wrong.
     pub(super) is_checked: bool,
+    pub(super) is_server_strict: bool,
     pub(super) is_guess: bool,
     /// Keys that only a comparison knows, with the revision that it names.
     pub(super) presumed: Vec<(&'r [u8], i64)>,
@@ -103,7 +104,7 @@ impl<'r> Prediction<'_, 'r> {
         let [by_older, by_newer] =
             [false, true].map(|is_strict| self.may_run(access, &header, txn, is_strict));
         self.is_guess |= by_older != by_newer;
-        by_newer || by_older && self.is_checked
+        by_newer || by_older && self.is_checked && !self.is_server_strict
     }
 
     fn may_run(&self, access: &Access, header: &Header, txn: &Txn, is_strict: bool) -> bool {

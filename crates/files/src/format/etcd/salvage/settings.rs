@@ -59,6 +59,13 @@ impl StoredSettings {
         });
         StoredSettings { access, leases, cluster: cluster.unwrap_or_else(|| describe_snap(snap)) }
     }
+
+    /// As if a list said that there were no users after this entry.
+    pub(super) fn begin_without_users(&mut self, index: u64) {
+        if self.access.range(..=index).next().is_none() {
+            self.access.insert(index, Access::default());
+        }
+    }
 }
 
 /// The page of a bucket may have been used for another one since.
