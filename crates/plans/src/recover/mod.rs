@@ -17,6 +17,8 @@ pub(crate) mod backup_origin;
 mod containers;
 mod damaged_files;
 #[cfg(test)]
+mod damaged_files_tests;
+#[cfg(test)]
 mod declaration_tests;
 mod destination;
 mod disks;

@@ -1,43 +1,19 @@
 //! Plans for a ZooKeeper ensemble of which n1 is left.
 
 use super::plan_recovery;
-use crate::advice::NextStep;
 use crate::discovery::ConsulSetup;
 use crate::facts::{
     BackendKind, ConsulFacts, ConsulFiles, ConsulMember, ConsulSnapshot, FileFacts, GossipServer, Member,
-    NativeFacts, Observed, RaftStats, StatefulSet, StoredDamage, Workload, ZookeeperEpochFiles,
-    ZookeeperFiles, ZookeeperLogFile, ZookeeperReplay, ZookeeperSnapshotFile,
+    NativeFacts, Observed, RaftStats, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperLogFile, ZookeeperReplay,
+    ZookeeperSnapshotFile,
 };
-use crate::host::HostSpec;
 use crate::host::launch::manifest::parse_manifest;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
 use crate::recover::situation::{GivenBackup, Situation};
-use crate::recover::testing::{list_peer_urls, sample_situation};
-use crate::service::ServiceVerb;
+use crate::recover::testing::{sample_situation, zookeeper_situation};
 use crate::site::{ConsulSite, ServerConfig, Site};
 use crate::target::Secret;
-
-fn zookeeper_situation() -> Situation {
-    let mut situation = sample_situation();
-    situation.facts.common.backend = BackendKind::Zookeeper;
-    for member in &mut situation.facts.common.members {
-        member.peer_urls = list_peer_urls(BackendKind::Zookeeper, &member.name);
-    }
-    for (name, site) in &mut situation.sites {
-        (site.backend, site.part) = (BackendKind::Zookeeper, "version-2".into());
-        if name != "n1" {
-            site.disk = Observed::Known(None);
-        }
-    }
-    let files = ZookeeperFiles {
-        epochs: Some(ZookeeperEpochFiles { accepted: Some(7), current: Some(5), ..Default::default() }),
-        start: Some(ZookeeperReplay { last_zxid: "0x500000009".into(), ..Default::default() }),
-        ..ZookeeperFiles::default()
-    };
-    situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
-    situation
-}
 
 fn plan(change: impl Fn(&mut Situation)) -> Result<Plan, Refusal> {
     let mut situation = zookeeper_situation();
@@ -89,50 +65,6 @@ fn a_survivor_of_an_ensemble_without_writes_has_not_restarted_empty() {
     };
     plan_in(1).expect("a plan");
     assert_eq!(plan_in(0).expect_err("it has never had a leader").rule, RefusalRule::NoSurvivor);
-}
-
-fn damage_survivor(situation: &mut Situation) {
-    let damages = vec![StoredDamage { at: "log.1".into(), what: "a checksum is wrong".into() }];
-    let files = ZookeeperFiles { damages, ..ZookeeperFiles::default() };
-    situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
-}
-
-#[test]
-fn a_survivor_that_runs_on_damaged_files_is_salvaged_or_stopped() {
-    let only = plan(damage_survivor).expect_err("refused");
-    assert_eq!(only.why, "the files of n1 are damaged: log.1: a checksum is wrong");
-    let advice = only.instead.to_string();
-    assert!(
-        advice.contains("snapshot salvage") && advice.contains("--snapshot=rescued --replace-data"),
-        "{advice}"
-    );
-
-    let mut situation = zookeeper_situation();
-    let (site, files) = (situation.sites["n1"].clone(), situation.zookeeper.server_files["n1"].clone());
-    situation.sites.get_mut("n2").expect("a site").disk = site.disk.clone();
-    situation.zookeeper.server_files.insert("n2".into(), files);
-    damage_survivor(&mut situation);
-    let refusal = situation.refuse_damaged_survivor(&situation.facts.common.members[0], &site, "");
-    let stop = NextStep::OnHost(site.service_command(ServiceVerb::Stop));
-    assert_eq!(refusal.instead.steps().collect::<Vec<_>>(), [&stop]);
-}
-
-#[test]
-fn the_files_of_a_container_are_copied_for_a_salvage() {
-    let set = StatefulSet { kubectl: "kubectl -n a".into(), ..Default::default() };
-    for (stateful_set, program) in [(Some(set), "kubectl -n a"), (None, "docker")] {
-        let mut situation = zookeeper_situation();
-        situation.facts.common.workload = Some(Workload { stateful_set, ..Default::default() });
-        let mut site = situation.sites["n1"].clone();
-        site.spec = HostSpec::Container("zk-0".into());
-        (site.host, site.data_dir, site.wal_dir) = ("zk-0".into(), "/data".into(), Some("/the log".into()));
-        let advice = situation.advise_to_salvage(&site).to_string();
-        let line = format!(
-            "`{program} cp zk-0:/data damaged-data && {program} cp 'zk-0:/the log' damaged-log && quorate snapshot salvage \
-             damaged-data rescued --wal-dir damaged-log` on localhost"
-        );
-        assert!(advice.contains(&line), "{advice}");
-    }
 }
 
 #[test]

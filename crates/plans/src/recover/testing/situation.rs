@@ -2,7 +2,8 @@
 
 use crate::facts::{
     BackendKind, CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, FACTS_FORMAT, Facts, Member,
-    MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule,
+    MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule, ZookeeperEpochFiles,
+    ZookeeperFiles, ZookeeperReplay,
 };
 use crate::host::HostSpec;
 use crate::offline::{EtcdFiles, FileDamage};
@@ -108,6 +109,28 @@ pub(crate) fn sample_situation() -> Situation {
         for_scripts: false,
         replaces_data: false,
     }
+}
+
+/// A ZooKeeper ensemble of which n1 is left.
+pub(in crate::recover) fn zookeeper_situation() -> Situation {
+    let mut situation = sample_situation();
+    situation.facts.common.backend = BackendKind::Zookeeper;
+    for member in &mut situation.facts.common.members {
+        member.peer_urls = list_peer_urls(BackendKind::Zookeeper, &member.name);
+    }
+    for (name, site) in &mut situation.sites {
+        (site.backend, site.part) = (BackendKind::Zookeeper, "version-2".into());
+        if name != "n1" {
+            site.disk = Observed::Known(None);
+        }
+    }
+    let files = ZookeeperFiles {
+        epochs: Some(ZookeeperEpochFiles { accepted: Some(7), current: Some(5), ..Default::default() }),
+        start: Some(ZookeeperReplay { last_zxid: "0x500000009".into(), ..Default::default() }),
+        ..ZookeeperFiles::default()
+    };
+    situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
+    situation
 }
 
 pub(crate) fn list_peer_urls(backend: BackendKind, host: &str) -> Vec<String> {
