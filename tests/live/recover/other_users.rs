@@ -32,7 +32,10 @@ fn a_process_of_another_user_is_neither_run_nor_taken_for_the_server_as_root() {
     pretend(&cluster, &mut other_user, 1);
     let after = cluster.run(&["recover", "plan"]);
     other_user.was_not_run();
-    assert_eq!((after.code, &after.stderr), (before.code, &before.stderr), "it changes nothing");
+    // On a busy machine, lines about its progress come first.
+    let [refusal_before, refusal_after] =
+        [&before, &after].map(|ran| (ran.code, ran.stderr.split_once("error: ").expect("a refusal").1));
+    assert_eq!(refusal_after, refusal_before, "it changes nothing");
     assert!(!after.stdout.contains("/etc"), "{}", after.stdout);
 }
 
