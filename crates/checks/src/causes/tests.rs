@@ -132,6 +132,30 @@ fn a_routine_error_counts_only_until_the_server_serves() {
 }
 
 #[test]
+fn a_closed_connection_is_no_error_of_a_zookeeper_that_serves() {
+    let serves = "12:00 - INFO  [QuorumPeer@1] - Peer state changed: leading - broadcast";
+    for (exception, errors) in [
+        ("java.net.SocketException: Connection reset", 0),
+        ("java.io.IOException: Connection reset by peer", 0),
+        ("java.io.IOException: Broken pipe", 0),
+        (
+            "io.netty.channel.unix.Errors$NativeIoException: recvAddress(..) failed: Connection reset by peer",
+            0,
+        ),
+        (
+            "EndOfStreamException: Unable to read additional data from client, it probably closed the socket",
+            0,
+        ),
+        ("java.io.EOFException: null", 0),
+        ("java.io.IOException: Something else", 1),
+    ] {
+        let log =
+            format!("{serves}\n12:01 - WARN  [NIOWorkerThread-4@393] - Close of session 0x3\n{exception}");
+        assert_eq!(read_log(log.as_bytes(), BackendKind::Zookeeper).errors.len(), errors, "{exception}");
+    }
+}
+
+#[test]
 fn an_unknown_failure_gives_its_errors_without_secrets() {
     let servers = read_any_log([BEGINS, STRANGE].join("\n").as_bytes());
     assert_eq!(servers[0].backend, Some(BackendKind::Etcd));
