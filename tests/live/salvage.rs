@@ -27,7 +27,17 @@ cases!(a_recorded_power_cut_loses_nothing {
     no_page_has_any_users("183"),
     a_created_value_is_torn("423"),
     the_server_denies_nested_transactions("3832"),
+    a_guess_contradicts_the_tree("2119"),
 });
+
+/// The database is shortened within the last transaction before the log begins.
+#[test]
+fn the_lost_end_of_a_transaction_is_stated() {
+    run_python(
+        "salvage/run.py",
+        &["replay", "etcd", "3.4.23", "--life", "restored", "--seed", "2173241660", "--only", "54"],
+    );
+}
 
 /// A release gets 2,000 cases for etcd, and 200 for each other system.
 fn loss_is_within_the_statement_as_root(system: &str, version: &str, cases_of_each_life: u32) {

@@ -31,6 +31,12 @@ impl RowQueue<'_, '_> {
         Ok(rows)
     }
 
+    /// As `RowMerge::peek`.
+    pub(super) fn peek(&mut self) -> Option<(Revision, bool)> {
+        let describe = |row: &Change| (row.revision, row.signs.is_some_and(|signs| signs.is_gap_spanned));
+        self.returned.front().map(describe).or_else(|| self.merge.peek())
+    }
+
     pub(super) fn give_back(&mut self, rows: Vec<Change>) {
         rows.into_iter().rev().for_each(|row| self.returned.push_front(row));
     }

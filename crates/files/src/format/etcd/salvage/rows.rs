@@ -61,17 +61,21 @@ impl<'a, 's> RowMerge<'a, 's> {
         RowMerge { files, coverage, waiting, open: BTreeMap::new(), open_bytes: 0, holders: Vec::new() }
     }
 
+    /// The next row, and whether one leaf has rows on both sides of the gap before it.
+    pub(super) fn peek(&mut self) -> Option<(Revision, bool)> {
+        self.advance_holders();
+        let open = self.open.keys().next().map(|(revision, _)| *revision);
+        let next = open.into_iter().chain(self.waiting.last().map(|leaf| leaf.first)).min()?;
+        Some((next, open.is_some()))
+    }
+
     /// The next row, if it is not above this revision.
     pub(super) fn next_until(&mut self, last: i64) -> Result<Option<FoundRow<'_>>, Damage> {
-        self.advance_holders();
         let (revision, is_gap_spanned) = loop {
-            let open = self.open.keys().next().map(|(revision, _)| *revision);
-            let next = open.into_iter().chain(self.waiting.last().map(|leaf| leaf.first)).min();
-            let Some(revision) = next.filter(|next| next.main <= last) else { return Ok(None) };
-            let is_gap_spanned = !self.open.is_empty();
-            self.collect_holders(revision)?;
+            let Some(next) = self.peek().filter(|(next, _)| next.main <= last) else { return Ok(None) };
+            self.collect_holders(next.0)?;
             if !self.holders.is_empty() {
-                break (revision, is_gap_spanned);
+                break next;
             }
         };
         let is_doubted = |leaf: &OpenLeaf| leaf.page.touches_zero_page(leaf.element);

@@ -32,11 +32,11 @@ impl History<'_, '_> {
                 RowChange::Bump => {
                     // The revisions before it never existed, but a hole may have had the last ones that did.
                     let coverage = self.coverage;
-                    let holes = coverage.list_holes((after(self.last_row), revision));
+                    let holes = coverage.list_holes((self.next_row, revision));
                     for hole in holes.filter(|_| !signs.is_gap_spanned) {
                         is_complete &= self.add_gap(hole, requests);
                     }
-                    (self.last_row, self.found.revision) = (revision, revision.main);
+                    (self.next_row, self.found.revision) = (first_above(revision.main), revision.main);
                     continue;
                 }
             };
@@ -60,21 +60,26 @@ impl History<'_, '_> {
         }
         if self.found.revision < last {
             is_complete &= self.reach_row(first_above(last), RowSigns::default(), requests);
-            (self.last_row, self.found.revision) = (Revision { main: last, sub: 0 }, last);
+            (self.next_row, self.found.revision) = (first_above(last), last);
+        } else if self.next_row.sub > 0 {
+            // A replay goes on from here, and would not notice that the end of this revision is lost.
+            let (later, end) = (self.rows.peek(), first_above(self.next_row.main));
+            if self.is_cut(later) {
+                is_complete &= self.add_gap((self.next_row, end), requests);
+            }
+            self.next_row = end;
         }
         Ok(is_complete)
     }
 
     /// Returns whether nothing is missing between the last row and this one.
     fn reach_row(&mut self, revision: Revision, signs: RowSigns, requests: Requests) -> bool {
-        let (next, next_main) = (after(self.last_row), first_above(self.last_row.main));
-        let has_lost_row = next < revision && self.coverage.lost_rows.range(next..revision).next().is_some();
-        let follows = revision <= next || revision == next_main && !has_lost_row;
+        let next = self.next_row;
+        let has_ended =
+            next.sub > 0 && revision.main > next.main && !self.is_cut(Some((revision, signs.is_gap_spanned)));
+        let (low, border) = (if has_ended { first_above(next.main) } else { next }, first_above(self.floor));
         let mut is_complete = true;
-        if !follows {
-            // A revision can go on in the next leaf.
-            let may_go_on = revision < next_main || !signs.is_gap_spanned && self.coverage.is_in_hole(next);
-            let (low, border) = (if may_go_on { next } else { next_main }, first_above(self.floor));
+        if low < revision {
             let coverage = self.coverage;
             for hole in coverage.list_holes((low, revision.min(border))).filter(|_| !signs.is_gap_spanned) {
                 is_complete &= self.add_gap(hole, requests);
@@ -84,8 +89,23 @@ impl History<'_, '_> {
                 is_complete &= self.add_gap((low.max(border), revision), requests);
             }
         }
-        (self.last_row, self.found.revision) = (revision, revision.main);
+        (self.next_row, self.found.revision) = (after(revision), revision.main);
         is_complete
+    }
+
+    /// Whether the revision of the last row may go on in a lost leaf. `later` is as `RowMerge::peek` gives it.
+    fn is_cut(&self, later: Option<(Revision, bool)>) -> bool {
+        let (next, coverage) = (self.next_row, self.coverage);
+        let end = first_above(next.main);
+        let is_last = later.is_none() && coverage.is_whole;
+        if is_last || later.is_some_and(|(_, is_gap_spanned)| is_gap_spanned) || !coverage.is_in_hole(next) {
+            return false;
+        }
+        // Without their branch, any two leaves may have had a third between them. So a revision of one row is taken to have ended
+        // if the next one begins a leaf.
+        next.sub > 1
+            || later.is_none_or(|(row, _)| row > end)
+            || coverage.lost_rows.range(next..end).next().is_some()
     }
 
     /// Returns whether it has no revision.

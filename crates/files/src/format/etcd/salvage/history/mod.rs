@@ -68,7 +68,8 @@ pub(super) struct History<'e, 's> {
     settings: Settings<'e>,
     found: Findings,
     floor: i64,
-    last_row: Revision,
+    /// The lowest row that can follow. It is within a revision until that one is known to have ended.
+    next_row: Revision,
     is_above_floor: bool,
     seen_after: u64,
     /// Whether a log without damage has ended. Rows of free pages that follow may be of the cluster before a restore.
@@ -92,7 +93,7 @@ impl<'e, 's> History<'e, 's> {
             settings: Settings::new(&evidence.stored, &evidence.survey, &evidence.log),
             found: Findings { keys: KeyTable::new(floor, ceiling), revision: 1, ..Findings::default() },
             floor,
-            last_row: Revision { main: 1, sub: 0 },
+            next_row: first_above(1),
             is_above_floor: false,
             seen_after: 0,
             is_after_log: false,
@@ -253,10 +254,16 @@ impl<'e, 's> History<'e, 's> {
             if is_stored && index <= proven_until {
                 self.found.last_stored = Some((index, change.revision.main));
             }
+            self.next_row = first_above(change.revision.main);
             if index > sure_until && change.signs.is_none() {
                 unsure.push(change.key.clone());
+                // After this write, the compaction would have removed the row that the tree has.
+                let is_contested = |state: &KeyState| state.is_settled && change.revision.main <= self.floor;
+                if let Some(state) = self.found.keys.get(&change.key).copied().filter(is_contested) {
+                    self.found.keys.set(&change.key, Some(KeyState { is_contested: true, ..state }));
+                    continue;
+                }
             }
-            self.last_row = change.revision;
             self.add_change(change, index <= proven_until);
         }
         (self.found.revision, self.found.index) = (stretch.revision, index);

@@ -33,6 +33,7 @@ impl History<'_, '_> {
             is_settled: is_old && signs.is_in_tree,
             was_in_tree: was_in_tree || is_old && signs.is_in_tree,
             is_doubt_in_hole: false,
+            is_contested: false,
             is_proven,
         };
         self.found.keys.set(&change.key, Some(state));
@@ -53,7 +54,9 @@ impl History<'_, '_> {
         let open: Vec<(Vec<u8>, KeyState)> = open.map(|(key, state)| (key.to_vec(), *state)).collect();
         for (key, state) in open {
             if state.is_settled {
-                found.keys.set(&key, Some(KeyState { doubt: None, ..state }));
+                found
+                    .keys
+                    .set(&key, Some(KeyState { doubt: state.doubt.filter(|_| state.is_contested), ..state }));
                 continue;
             }
             let (is_certain, is_in_hole) =
