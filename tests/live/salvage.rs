@@ -30,14 +30,20 @@ cases!(a_recorded_power_cut_loses_nothing {
     a_guess_contradicts_the_tree("2119"),
 });
 
-/// The database is shortened within the last transaction before the log begins.
-#[test]
-fn the_lost_end_of_a_transaction_is_stated() {
+fn a_recorded_loss_is_stated(version: &str, life: &str, case: &str) {
     run_python(
         "salvage/run.py",
-        &["replay", "etcd", "3.4.23", "--life", "restored", "--seed", "2173241660", "--only", "54"],
+        &["replay", "etcd", version, "--life", life, "--seed", "2173241660", "--only", case],
     );
 }
+
+cases!(a_recorded_loss_is_stated {
+    the_end_of_a_transaction_is_cut_off("3.4.23", "restored", "54"),
+    an_older_leaf_stands_in_for_a_lost_one("3.5.37", "compacting", "34"),
+    only_an_older_branch_leads_to_a_deleted_key("3.5.37", "compacting", "0"),
+    a_compaction_has_torn_a_value("3.6.18", "compacting", "50"),
+    a_leaf_ends_with_the_first_put_after_a_lost_entry("3.7.5", "young", "65"),
+});
 
 /// A release gets 2,000 cases for etcd, and 200 for each other system.
 fn loss_is_within_the_statement_as_root(system: &str, version: &str, cases_of_each_life: u32) {

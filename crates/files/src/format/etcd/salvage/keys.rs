@@ -77,8 +77,8 @@ pub(super) struct KeyState {
     pub(super) was_in_tree: bool,
     /// Whether the doubt is about revisions that no tree covers.
     pub(super) is_doubt_in_hole: bool,
-    /// It is settled, but a guess of the replay has changed it before the floor.
-    pub(super) is_contested: bool,
+    /// Whether a doubt outlasts the floor: its leaf may be older than the compaction, or a guess of the replay has changed it.
+    pub(super) keeps_doubt: bool,
     /// Whether a replay without any guess has made this change.
     pub(super) is_proven: bool,
 }

@@ -184,8 +184,12 @@ fn decide<'r>(
     }
     for succeeds in [true, false] {
         let writes = prediction.force_writes(succeeds)?;
-        if prediction.explains(&writes, found, false) {
-            return Ok(Some(join_rows(found, prediction.make_changes(&writes))));
+        if prediction.explains(&writes, found, true) {
+            let is_same = prediction.explains(&writes, found, false);
+            let predicted = prediction.make_changes(&writes);
+            if is_same || has_torn_row(found, &predicted, evidence)? {
+                return Ok(Some(join_rows(found, predicted)));
+            }
         }
     }
     Ok(Some(Vec::new()))

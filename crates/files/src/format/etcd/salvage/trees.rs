@@ -5,7 +5,7 @@ use super::super::revision::Revision;
 use super::pages::{BucketList, FilePages, LeafAt};
 use crate::format::bbolt::loose::BucketPlace;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 pub(super) const START: Revision = Revision { main: 0, sub: 0 };
 pub(super) const END: Revision = Revision { main: i64::MAX, sub: 0 };
@@ -28,9 +28,20 @@ pub(super) struct Basis {
     pub(super) is_stale: bool,
 }
 
+/// How sure it is that a believed leaf is from after the compaction, the surest first.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Standing {
+    #[default]
+    Believed,
+    /// Only a branch without a list leads to it, so it does not outweigh a request of the log.
+    Undated,
+    /// It stands in for a lost leaf that only a compaction writes again.
+    Contested,
+}
+
 #[derive(Default)]
 pub(super) struct Coverage {
-    pub(super) leaves: HashSet<LeafAt>,
+    pub(super) leaves: HashMap<LeafAt, Standing>,
     /// Ascending: where no sound leaf says which rows there are.
     holes: Vec<Span>,
     /// Rows that a branch names, and whose page is lost.
@@ -54,7 +65,11 @@ impl Coverage {
     pub(super) fn of_tree(file: &FilePages<'_>, root: BucketPlace, floor: i64) -> Coverage {
         let walk = Walk::run(file, root, floor, (START, END));
         let end = walk.last_row.map_or(START, after).max(first_above(floor));
-        Coverage { leaves: walk.leaves.into_iter().collect(), holes: vec![(end, END)], ..Coverage::default() }
+        Coverage {
+            leaves: walk.leaves.into_iter().map(|at| (at, Standing::Believed)).collect(),
+            holes: vec![(end, END)],
+            ..Coverage::default()
+        }
     }
 
     pub(super) fn find(files: &[FilePages<'_>], basis: Basis) -> Coverage {
@@ -71,7 +86,7 @@ impl Coverage {
         let believed: BTreeMap<Revision, Revision> = own
             .leaves
             .iter()
-            .filter(|leaf| !fillers.is_empty() && coverage.leaves.contains(&leaf.at))
+            .filter(|leaf| !fillers.is_empty() && coverage.leaves.contains_key(&leaf.at))
             .map(|leaf| (leaf.first, leaf.last))
             .collect();
         let is_removed = |row: Revision| {
@@ -85,14 +100,32 @@ impl Coverage {
             }
             BucketPlace::Inline(_) => false,
         };
+        let mut inner = Vec::new();
         for root in fillers.iter().copied().filter(|root| !is_older(root)).collect::<Vec<_>>() {
-            coverage.fill_holes((low, border), own, root, basis.floor, tops.is_top(root));
+            inner.extend(list_inner_holes(&coverage.holes, basis.floor));
+            let is_listed = own.lists.iter().any(|list| list.rows == root && finished(list) >= basis.floor);
+            let standing = if is_listed { Standing::Believed } else { Standing::Undated };
+            coverage.fill_holes((low, border), own, root, basis.floor, tops.is_top(root), standing);
         }
+        if let Some(list) =
+            own.lists.first().filter(|list| basis.root.is_none() && finished(list) == basis.floor)
+        {
+            let newest = Walk::run(own, list.rows, basis.floor, (START, END));
+            inner.extend(list_inner_holes(&newest.holes, basis.floor));
+        }
+        coverage.contest_leaves(own, &join_spans(inner));
         // What a later compaction has left was alive at this one.
         for other in files.iter().enumerate().filter(|(at, _)| *at != basis.file).map(|(_, file)| file) {
             if let Some(list) = other.lists.first().filter(|list| finished(list) >= basis.floor) {
                 let is_top = Tops::new(other).is_top(list.rows);
-                coverage.fill_holes((START, border), other, list.rows, finished(list), is_top);
+                coverage.fill_holes(
+                    (START, border),
+                    other,
+                    list.rows,
+                    finished(list),
+                    is_top,
+                    Standing::Believed,
+                );
             }
         }
         coverage.is_patched = coverage.leaves.len() > own_leaves;
@@ -122,30 +155,47 @@ impl Coverage {
             walk.holes = vec![(walk.last_row.map_or(START, after).max(first_above(basis.floor)), END)];
         }
         let is_top = is_whole && file.lists[0].rows == root || tops.is_top(root);
-        self.add_walk(walk, (START, END), is_top);
+        self.add_walk(walk, (START, END), is_top, Standing::Believed);
         is_top
     }
 
+    /// `spans` are ascending.
+    fn contest_leaves(&mut self, file: &FilePages<'_>, spans: &[Span]) {
+        for leaf in &file.leaves {
+            let span = spans.get(spans.partition_point(|span| span.1 <= leaf.first));
+            if span.is_some_and(|span| span.0 <= leaf.last) {
+                self.leaves.entry(leaf.at).and_modify(|standing| *standing = Standing::Contested);
+            }
+        }
+    }
+
     /// The holes that begin within the span.
-    fn fill_holes(&mut self, span: Span, file: &FilePages<'_>, root: BucketPlace, floor: i64, is_top: bool) {
+    fn fill_holes(
+        &mut self,
+        span: Span,
+        file: &FilePages<'_>,
+        root: BucketPlace,
+        floor: i64,
+        is_top: bool,
+        standing: Standing,
+    ) {
         let is_open = |hole: &&Span| (span.0..span.1).contains(&hole.0) && hole.1 > first_above(1);
         for hole in self.holes.iter().filter(is_open).copied().collect::<Vec<Span>>() {
-            self.add_walk(Walk::run(file, root, floor, hole), hole, is_top);
+            self.add_walk(Walk::run(file, root, floor, hole), hole, is_top, standing);
         }
     }
 
     /// `is_top`: whether the tree is known to have nothing before its first row.
-    fn add_walk(&mut self, walk: Walk<'_, '_>, hole: Span, is_top: bool) {
+    fn add_walk(&mut self, walk: Walk<'_, '_>, hole: Span, is_top: bool, standing: Standing) {
         let head = walk.first_row.filter(|_| !is_top).map(|first| (START, first));
         let left = head.into_iter().chain(walk.holes).filter_map(|span| intersect(span, hole));
         let at = self.holes.partition_point(|other| other.0 < hole.0);
         self.holes.splice(at..=at, left);
-        self.holes.dedup_by(|next, before| {
-            let touches = next.0 <= before.1;
-            before.1 = if touches { before.1.max(next.1) } else { before.1 };
-            touches
-        });
-        self.leaves.extend(walk.leaves);
+        self.holes = join_spans(std::mem::take(&mut self.holes));
+        for at in walk.leaves {
+            let known = self.leaves.entry(at).or_insert(standing);
+            *known = standing.min(*known);
+        }
         self.lost_rows.extend(walk.lost_rows);
     }
 
@@ -193,6 +243,22 @@ pub(super) fn find_lost_head(file: &FilePages<'_>, root: BucketPlace) -> Option<
 /// The last row of a tree whose right edge is sound.
 pub(super) fn find_last_row(file: &FilePages<'_>, root: BucketPlace) -> Option<Revision> {
     Walk::run(file, root, 0, (Revision { main: END.main - 1, sub: 0 }, END)).last_row
+}
+
+/// Not those at the ends of the old rows, which a lost top page or a lost right edge leaves.
+fn list_inner_holes(holes: &[Span], floor: i64) -> Vec<Span> {
+    holes.iter().copied().filter(|(low, high)| *low > START && *high < first_above(floor)).collect()
+}
+
+/// Ascending, and without overlaps.
+fn join_spans(mut spans: Vec<Span>) -> Vec<Span> {
+    spans.sort_unstable();
+    spans.dedup_by(|next, before| {
+        let touches = next.0 <= before.1;
+        before.1 = if touches { before.1.max(next.1) } else { before.1 };
+        touches
+    });
+    spans
 }
 
 fn intersect(one: Span, other: Span) -> Option<Span> {

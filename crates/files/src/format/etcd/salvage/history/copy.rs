@@ -2,8 +2,9 @@
 
 use super::super::super::revision::{Revision, RowChange};
 use super::super::keys::Change;
+use super::super::log::{list_writes, read_request};
 use super::super::rows::RowSigns;
-use super::super::trees::{Span, after, first_above};
+use super::super::trees::{Span, Standing, after, first_above};
 use super::{History, Mixture, Requests};
 use crate::facts::MissingSpan;
 use crate::format::source::Damage;
@@ -43,8 +44,10 @@ impl History<'_, '_> {
             let is_old = revision.main <= self.floor;
             let is_garbage =
                 is_old && !signs.is_in_tree && (signs.is_compacted || !self.coverage.is_in_hole(revision));
-            let is_unsure =
-                signs.is_compacted || signs.is_suspect || (is_old || self.is_after_log) && !signs.is_in_tree;
+            let is_unsure = signs.is_compacted
+                || signs.is_suspect
+                || signs.standing == Standing::Contested
+                || (is_old || self.is_after_log) && !signs.is_in_tree;
             let is_followed = !is_garbage && (is_unsure || is_special || self.follows_all_keys)
                 || self.evidence.survey.names(key)
                 || self.found.keys.get(key).is_some();
@@ -64,7 +67,7 @@ impl History<'_, '_> {
         } else if self.next_row.sub > 0 {
             // A replay goes on from here, and would not notice that the end of this revision is lost.
             let (later, end) = (self.rows.peek(), first_above(self.next_row.main));
-            if self.is_cut(later) {
+            if self.is_cut(later) && !self.is_one_put(self.next_row.main)? {
                 is_complete &= self.add_gap((self.next_row, end), requests);
             }
             self.next_row = end;
@@ -101,11 +104,20 @@ impl History<'_, '_> {
         if is_last || later.is_some_and(|(_, is_gap_spanned)| is_gap_spanned) || !coverage.is_in_hole(next) {
             return false;
         }
-        // Without their branch, any two leaves may have had a third between them. So a revision of one row is taken to have ended
-        // if the next one begins a leaf.
-        next.sub > 1
-            || later.is_none_or(|(row, _)| row > end)
-            || coverage.lost_rows.range(next..end).next().is_some()
+        // Without their branch, any two leaves may have had a third between them. To say so would put most keys in doubt.
+        later.is_none_or(|(row, _)| row > end) || coverage.lost_rows.range(next..end).next().is_some()
+    }
+
+    /// Whether the log shows that this revision has no other row.
+    fn is_one_put(&self, revision: i64) -> Result<bool, Damage> {
+        let anchors = &self.evidence.anchors;
+        let Ok(at) = anchors.binary_search_by_key(&revision, |anchor| anchor.revision) else {
+            return Ok(false);
+        };
+        let [entry] = self.evidence.log.between(anchors[at].index - 1, anchors[at].index) else {
+            return Ok(false);
+        };
+        Ok(list_writes(&read_request(entry)?).len() == 1)
     }
 
     /// Returns whether it has no revision.

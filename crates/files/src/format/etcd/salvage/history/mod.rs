@@ -258,9 +258,9 @@ impl<'e, 's> History<'e, 's> {
             if index > sure_until && change.signs.is_none() {
                 unsure.push(change.key.clone());
                 // After this write, the compaction would have removed the row that the tree has.
-                let is_contested = |state: &KeyState| state.is_settled && change.revision.main <= self.floor;
-                if let Some(state) = self.found.keys.get(&change.key).copied().filter(is_contested) {
-                    self.found.keys.set(&change.key, Some(KeyState { is_contested: true, ..state }));
+                let is_in_tree = |state: &KeyState| state.is_settled && change.revision.main <= self.floor;
+                if let Some(state) = self.found.keys.get(&change.key).copied().filter(is_in_tree) {
+                    self.found.keys.set(&change.key, Some(KeyState { keeps_doubt: true, ..state }));
                     continue;
                 }
             }

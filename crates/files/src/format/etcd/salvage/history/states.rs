@@ -2,6 +2,7 @@
 
 use super::super::super::revision::Revision;
 use super::super::keys::{Change, KeyState};
+use super::super::trees::Standing;
 use super::{History, Mixture};
 use crate::facts::KeyDoubt;
 
@@ -20,20 +21,21 @@ impl History<'_, '_> {
             self.found.mixture = self.found.mixture.max(if is_removed { Mixture::Certain } else { mixture });
         }
         let is_loose = (is_old || self.is_after_log) && !signs.is_in_tree && !change.is_replayed;
+        let standing = if is_old && change.stored.is_some() { signs.standing } else { Standing::Believed };
         let state = KeyState {
             revision: change.revision,
             stored: change.stored,
             doubt: signs
                 .is_suspect
                 .then_some(KeyDoubt::ChangedBytes)
-                .or(is_loose.then_some(KeyDoubt::FreePage))
+                .or((is_loose || standing == Standing::Contested).then_some(KeyDoubt::FreePage))
                 .or(change.is_unsure.then_some(KeyDoubt::UnclearRequest)),
             is_on_page: change.signs.is_some(),
             is_compacted: signs.is_compacted,
             is_settled: is_old && signs.is_in_tree,
             was_in_tree: was_in_tree || is_old && signs.is_in_tree,
             is_doubt_in_hole: false,
-            is_contested: false,
+            keeps_doubt: standing != Standing::Believed,
             is_proven,
         };
         self.found.keys.set(&change.key, Some(state));
@@ -54,9 +56,8 @@ impl History<'_, '_> {
         let open: Vec<(Vec<u8>, KeyState)> = open.map(|(key, state)| (key.to_vec(), *state)).collect();
         for (key, state) in open {
             if state.is_settled {
-                found
-                    .keys
-                    .set(&key, Some(KeyState { doubt: state.doubt.filter(|_| state.is_contested), ..state }));
+                let doubt = state.doubt.filter(|_| state.keeps_doubt);
+                found.keys.set(&key, Some(KeyState { doubt, ..state }));
                 continue;
             }
             let (is_certain, is_in_hole) =
