@@ -139,9 +139,9 @@ fn compare_outage(slowest_s: Option<u64>, limit: Duration) -> Expectation {
 }
 
 /// What forbids a restart today makes a recovery fail too: it starts the same servers. `None` if nothing does.
-pub fn check_hazards(facts: &Facts, policy: &Policy) -> Option<Precondition> {
-    let hazards = checks::Hazards::find(facts, policy);
-    let describe = |found: &checks::HazardousProblem| Obstacle {
+pub fn check_prohibitions(facts: &Facts, policy: &Policy) -> Option<Precondition> {
+    let prohibitions = checks::Prohibitions::find(facts, policy);
+    let describe = |found: &checks::ProhibitingProblem| Obstacle {
         why: found
             .problem
             .member
@@ -152,7 +152,7 @@ pub fn check_hazards(facts: &Facts, policy: &Policy) -> Option<Precondition> {
             .join(": "),
         fix: format!("`quorate check --only {}` says what to do.", found.check.slug),
     };
-    let obstacles: Vec<Obstacle> = hazards.against_new_start().map(describe).collect();
+    let obstacles: Vec<Obstacle> = prohibitions.against_new_start().map(describe).collect();
     let what = "the servers would work after a start".to_owned();
     (!obstacles.is_empty()).then_some(Precondition {
         what,

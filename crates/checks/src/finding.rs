@@ -1,13 +1,13 @@
 //! Checks and their results. The checks contain the messages; values stay typed until a renderer turns them into text.
 
 mod check;
-mod hazard;
+mod prohibition;
 mod singular;
 mod tally;
 
 pub use crate::value::{Value, format_bytes, format_millis};
 pub use check::{Check, Remedy, Rule};
-pub use hazard::Hazard;
+pub use prohibition::Prohibition;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
 pub use tally::{Subject, Tally, each_member};
@@ -122,7 +122,7 @@ pub struct Problem {
     /// Instead of what the source of the member list implies.
     pub basis: Option<Basis>,
     /// What must not be done while it lasts.
-    pub hazards: Vec<Hazard>,
+    pub prohibitions: Vec<Prohibition>,
 }
 
 impl Problem {
@@ -135,7 +135,7 @@ impl Problem {
             values: Vec::new(),
             remedy: None,
             basis: None,
-            hazards: Vec::new(),
+            prohibitions: Vec::new(),
         }
     }
 
@@ -176,8 +176,8 @@ impl Problem {
 
     /// Declares what must not be done while it lasts.
     #[must_use]
-    pub fn with_hazards(mut self, hazards: impl IntoIterator<Item = Hazard>) -> Self {
-        self.hazards.extend(hazards);
+    pub fn with_prohibitions(mut self, prohibitions: impl IntoIterator<Item = Prohibition>) -> Self {
+        self.prohibitions.extend(prohibitions);
         self
     }
 

@@ -10,7 +10,7 @@ use crate::consent::{Consent, ConsentRequest};
 use crate::drill::DrillError;
 use crate::drill::backup::describe_backup;
 use crate::drill::newest_backup::check_backup_place;
-use crate::drill::readiness::{ReadinessDrill, build_report, check_hazards, find_max_backup_age};
+use crate::drill::readiness::{ReadinessDrill, build_report, check_prohibitions, find_max_backup_age};
 use crate::drill::report::{DrillReport, RestoredBackup};
 use crate::drill::timeline::{DrillClock, Timeline};
 use crate::failure::Failure;
@@ -62,7 +62,7 @@ pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillRe
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed(DrillError::Interrupted.to_string())),
         }
     })??;
-    readiness.common.extend(check_hazards(&readiness.facts, policy));
+    readiness.common.extend(check_prohibitions(&readiness.facts, policy));
     readiness.notes.extend(list_backup_notes(&target, args, context));
     complete_words(&mut readiness, snapshot.as_ref().ok(), &target, context);
     let drill = ReadinessDrill {

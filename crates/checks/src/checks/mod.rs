@@ -4,7 +4,7 @@
 //! - A folder for each family. The checks of `activity/` run only in `diagnose`.
 //! - `concern.rs`: the verdict for which a check counts. `selection.rs`: families and groups. `out_of_sight.rs`: what a client cannot
 //!   see.
-//! - `hazards.rs`: the findings that make a change unsafe.
+//! - `prohibitions.rs`: the findings that make a change unsafe.
 //! - `way_out.rs`: the one fix for a lost quorum whose cause is known. `moved_voters.rs`: whether the addresses have changed.
 
 mod keeper;
@@ -22,7 +22,7 @@ mod consul_pools;
 mod consul_helpers;
 mod consul_snapshot;
 mod disk;
-mod hazards;
+mod prohibitions;
 mod longer_windows;
 mod membership;
 mod moved_voters;
@@ -58,9 +58,9 @@ pub(crate) use activity::{
 };
 pub use backup::snapshot_age::CRITICAL as SNAPSHOT_AGE_CRITICAL;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
-pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
 pub use pods::chart_values::name_chart_value;
+pub use prohibitions::{ProhibitingProblem, Prohibitions};
 pub use quorum::before_restart::find_members;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
 pub use run_advice::RunAdvice;
@@ -214,15 +214,15 @@ pub fn check_restart(
     waivers: &[Waiver],
 ) -> Option<Vec<Finding>> {
     use quorum::before_restart;
-    let hazards = Hazards::find(facts, policy);
+    let prohibitions = Prohibitions::find(facts, policy);
     let mut causes = Vec::new();
     let outcome = match before_restart::find_members(facts, member).as_slice() {
         [member] => {
-            let judged = before_restart::judge_restart(facts, member, &hazards, policy);
+            let judged = before_restart::judge_restart(facts, member, &prohibitions, policy);
             causes = judged.causes;
             judged.outcome
         }
-        [_, _, ..] => before_restart::judge_uncertain_restart(facts, member, &hazards, policy),
+        [_, _, ..] => before_restart::judge_uncertain_restart(facts, member, &prohibitions, policy),
         [] if facts.common.members.is_empty() => {
             let why = facts.common.membership.reason().unwrap_or("the member list is empty");
             Outcome::unknown(format!("the members: {why}"), Severity::Critical)

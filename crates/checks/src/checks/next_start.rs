@@ -1,8 +1,8 @@
 //! What a member will do at its next start, by the look at its machine.
 
-use super::{HazardousProblem, find_check};
+use super::{ProhibitingProblem, find_check};
 use crate::facts::{CommonFacts, MemberMachine, Observed, ServerActivity, StartFacts};
-use crate::finding::{Hazard, Problem, Severity};
+use crate::finding::{Problem, Prohibition, Severity};
 use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
 
 pub(super) fn judge_next_start(
@@ -47,22 +47,22 @@ fn is_in_new_majority(machine: &MemberMachine, facts: &CommonFacts) -> bool {
 }
 
 /// For the members whose machines were read, each under the check that reports the same of a running server.
-pub(super) fn list_start_hazards(facts: &CommonFacts) -> impl Iterator<Item = HazardousProblem> {
+pub(super) fn list_start_prohibitions(facts: &CommonFacts) -> impl Iterator<Item = ProhibitingProblem> {
     facts.machines.iter().filter_map(|(name, machine)| {
         let StartProblem { fault, why, instead } = judge_next_start(name, machine.known()?, facts)?;
-        let hazard = match fault {
-            _ if fault.is_harmful() => Hazard::Start,
+        let prohibition = match fault {
+            _ if fault.is_harmful() => Prohibition::Start,
             // The user of a gate often may not read the data. A server that runs on it has some.
             StartFault::DataUnknown | StartFault::NoData => return None,
             // With a new certificate it may not answer quorate, and still vote.
-            _ if machine.known()?.activity.known() == Some(&ServerActivity::Running) => Hazard::Start,
-            _ => Hazard::Restart,
+            _ if machine.known()?.activity.known() == Some(&ServerActivity::Running) => Prohibition::Start,
+            _ => Prohibition::Restart,
         };
         let problem = Problem::new(Severity::Warning, "at its next start: {why}").on_member(name);
         let problem = problem.with_value("why", why).with_value("fix", instead).with_remedy("{fix}");
-        Some(HazardousProblem {
+        Some(ProhibitingProblem {
             check: find_check(fault.check(facts.backend))?,
-            problem: problem.with_hazards([hazard]),
+            problem: problem.with_prohibitions([prohibition]),
         })
     })
 }

@@ -10,7 +10,7 @@ pub use vault::vault_cluster;
 pub use zookeeper::{damaged_snapshot_files, zookeeper_ensemble};
 
 use crate::facts::*;
-use crate::finding::{Check, Hazard, Outcome, Severity};
+use crate::finding::{Check, Outcome, Prohibition, Severity};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -381,15 +381,15 @@ impl TestFacts {
         check.run(&self.0, &Policy::default())
     }
 
-    /// The hazards of all problems that a check finds.
-    pub fn hazards_of(&self, check: &Check) -> Vec<Hazard> {
+    /// The prohibitions of all problems that a check finds.
+    pub fn prohibitions_of(&self, check: &Check) -> Vec<Prohibition> {
         let Outcome::Judged { problems, .. } = self.run_check(check) else { return Vec::new() };
-        problems.into_iter().flat_map(|problem| problem.hazards).collect()
+        problems.into_iter().flat_map(|problem| problem.prohibitions).collect()
     }
 }
 
 /// One row of a table test: expects problems with these severities, in this order, no gaps, no unfilled
-/// placeholder, and a hazard wherever the remedy forbids a change of members.
+/// placeholder, and a prohibition wherever the remedy forbids a change of members.
 #[track_caller]
 pub fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Severity]) {
     let (problems, gaps) = match sample.run_check(check) {
@@ -400,7 +400,11 @@ pub fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Severity])
         assert!(!problem.sentence().contains('{'), "unfilled placeholder: {}", problem.sentence());
         let remedy = problem.remedy.unwrap_or_default().to_lowercase();
         let forbids = ["do not add", "do not remove"].iter().any(|words| remedy.contains(words));
-        assert!(!forbids || !problem.hazards.is_empty(), "{}: no hazard enforces `{remedy}`", check.slug);
+        assert!(
+            !forbids || !problem.prohibitions.is_empty(),
+            "{}: no prohibition enforces `{remedy}`",
+            check.slug
+        );
     }
     assert!(gaps.is_empty(), "{}: unexpected gaps {gaps:?}", check.slug);
     let severities: Vec<Severity> = problems.iter().map(|h| h.severity).collect();

@@ -1,8 +1,8 @@
-//! Findings that forbid a change of members. The checks declare them as hazards.
+//! Findings that forbid a change of members. The checks declare them as prohibitions.
 
-use crate::checks::{HazardousProblem, Hazards};
+use crate::checks::{ProhibitingProblem, Prohibitions};
 use crate::facts::{CommonFacts, Facts};
-use crate::finding::Hazard;
+use crate::finding::Prohibition;
 use crate::membership::{ChangeVerdict, MembershipChange};
 use crate::policy::Policy;
 
@@ -26,16 +26,16 @@ pub fn find_forbidding_finding(
     policy: &Policy,
     changes: &[MembershipChange],
 ) -> Option<ForbiddingFinding> {
-    let hazards = Hazards::find(facts, policy);
-    Some(describe(hazards.problems.iter().find(|found| forbids(found, &facts.common, changes))?, facts))
+    let prohibitions = Prohibitions::find(facts, policy);
+    Some(describe(prohibitions.problems.iter().find(|found| forbids(found, &facts.common, changes))?, facts))
 }
 
 /// The first finding with which no command stops or blocks a member that serves. A restart gets the same from `before-restart`.
 pub fn find_stop_obstacle(facts: &Facts, policy: &Policy) -> Option<ForbiddingFinding> {
-    Some(describe(Hazards::find(facts, policy).against_any_stop().next()?, facts))
+    Some(describe(Prohibitions::find(facts, policy).against_any_stop().next()?, facts))
 }
 
-fn describe(HazardousProblem { check, problem }: &HazardousProblem, facts: &Facts) -> ForbiddingFinding {
+fn describe(ProhibitingProblem { check, problem }: &ProhibitingProblem, facts: &Facts) -> ForbiddingFinding {
     let member = problem.member.as_ref().map(|member| format!("{member}: ")).unwrap_or_default();
     let runbook = check.runbook_page(facts.common.backend);
     let runbook = runbook.map(|page| format!(" Runbook: `quorate runbook show {}`.", page.name));
@@ -49,24 +49,26 @@ fn describe(HazardousProblem { check, problem }: &HazardousProblem, facts: &Fact
     }
 }
 
-fn forbids(found: &HazardousProblem, facts: &CommonFacts, changes: &[MembershipChange]) -> bool {
+fn forbids(found: &ProhibitingProblem, facts: &CommonFacts, changes: &[MembershipChange]) -> bool {
     let is_removed = |id: &String| changes.contains(&MembershipChange::Remove { id: id.clone() });
-    found.problem.hazards.iter().any(|hazard| match hazard {
-        Hazard::Restart | Hazard::Start | Hazard::AnyStop => false,
+    found.problem.prohibitions.iter().any(|prohibition| match prohibition {
+        Prohibition::Restart | Prohibition::Start | Prohibition::AnyStop => false,
         // Another leader may be the first step of the repair.
-        Hazard::MemberChange => {
+        Prohibition::MemberChange => {
             changes.iter().any(|change| !matches!(change, MembershipChange::MoveLeader { .. }))
         }
-        Hazard::Removal(id) => is_removed(id),
+        Prohibition::Removal(id) => is_removed(id),
         // It is the cure, also while other members still have wrong URLs.
-        Hazard::NewConnections
+        Prohibition::NewConnections
             if found.check.slug == "peer-urls" && matches!(changes, [MembershipChange::Update { .. }]) =>
         {
             false
         }
         // The removal of a member that is down starts no election, and needs no new connection.
-        Hazard::NewConnections if changes.iter().all(|change| removes_silent_member(facts, change)) => false,
-        Hazard::NewConnections => {
+        Prohibition::NewConnections if changes.iter().all(|change| removes_silent_member(facts, change)) => {
+            false
+        }
+        Prohibition::NewConnections => {
             facts.members.iter().any(|member| found.cuts_off(member) && !is_removed(&member.id))
         }
     })

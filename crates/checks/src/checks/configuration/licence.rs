@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const LICENCE_WARN: Threshold = Threshold {
@@ -46,7 +46,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
         _ => return Outcome::Clear(vec![("left", left)]),
     };
     let problem = Problem::new(severity, "the licence expires in {left}").with_value("left", left);
-    Outcome::from_problem(problem.with_hazards((days <= 0.0).then_some(Hazard::AnyStop)))
+    Outcome::from_problem(problem.with_prohibitions((days <= 0.0).then_some(Prohibition::AnyStop)))
 }
 
 /// Why a server may have a licence that it does not report; `None` for the Community edition, which has none.
@@ -75,8 +75,8 @@ mod tests {
         assert_problems(&CHECK, &with(15.0), &[]);
         assert_problems(&CHECK, &with(13.0), &[Severity::Warning]);
         assert_problems(&CHECK, &with(3.0), &[Severity::Critical]);
-        assert_eq!(with(3.0).hazards_of(&CHECK), []);
-        assert_eq!(with(-1.0).hazards_of(&CHECK), [Hazard::AnyStop]);
+        assert_eq!(with(3.0).prohibitions_of(&CHECK), []);
+        assert_eq!(with(-1.0).prohibitions_of(&CHECK), [Prohibition::AnyStop]);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 use crate::checks::versions::release::Release;
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember, ZookeeperStartFiles};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::start::zookeeper::settings::{
     find_old_election, find_several_addresses, find_start_refusals, is_observer,
@@ -161,7 +161,7 @@ fn server_lines(lines: &ConfigLines) -> impl Iterator<Item = (u64, &String)> {
 /// Reports what goes wrong at the next start.
 fn warn(tally: &mut Tally, message: &'static str, subject: &str) {
     let problem = Problem::new(Severity::Warning, message).with_value("subject", subject);
-    tally.add_problem(problem.with_hazards([Hazard::Restart]));
+    tally.add_problem(problem.with_prohibitions([Prohibition::Restart]));
 }
 
 #[cfg(test)]
@@ -223,7 +223,7 @@ mod tests {
         assert_problems(&CHECK, &twice, &[Warning, Warning]);
         // The server that has this id is on another machine.
         twice.zookeeper_member_mut("n2").here = Observed::unknown("elsewhere");
-        assert_eq!(twice.hazards_of(&CHECK), [Hazard::Restart]);
+        assert_eq!(twice.prohibitions_of(&CHECK), [Prohibition::Restart]);
         let mut dynamic = zookeeper_ensemble(3);
         let start = &mut dynamic.zookeeper_local_mut("n1").start;
         let lines = [("server.1", "a:1:2:participant"), ("version", "100000000")];

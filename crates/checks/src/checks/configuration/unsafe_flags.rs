@@ -3,7 +3,7 @@ mod zookeeper;
 
 use super::need_settings;
 use crate::facts::{CommonFacts, EtcdFacts, EtcdVars, etcd_variable};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -179,7 +179,7 @@ fn report_unsafe_flag(unsafe_flag: &UnsafeFlag, arguments: &[(String, &EtcdVars)
         let problem = Problem::new(unsafe_flag.severity, "started with {flag}: {because}")
             .with_value("flag", flag)
             .with_value("because", unsafe_flag.because)
-            .with_hazards(unsafe_flag.spoils_restart.then_some(Hazard::Restart))
+            .with_prohibitions(unsafe_flag.spoils_restart.then_some(Prohibition::Restart))
             .on_member(members.join(", "));
         tally.add_problem(Problem { remedy: unsafe_flag.remedy, ..problem });
     }

@@ -1,6 +1,6 @@
 use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member, Quota};
 use crate::facts::{Reason, parse_alarm};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -111,7 +111,7 @@ fn alarm_problem(id: &str, kind: String, common: &CommonFacts) -> Problem {
     let problem = match &listed {
         Some(member) => Problem::new(Severity::Critical, "{alarm} alarm for this member: {means}")
             .on_member(member.clone())
-            .with_hazards((kind == "CORRUPT").then_some(Hazard::Restart)),
+            .with_prohibitions((kind == "CORRUPT").then_some(Prohibition::Restart)),
         None if id.is_empty() => Problem::new(Severity::Critical, "{alarm} alarm without a member id: {means}"),
         // Without a member list no id can be matched.
         None if common.members.is_empty() => {

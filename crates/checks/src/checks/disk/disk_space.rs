@@ -1,6 +1,6 @@
 use crate::checks::NO_LOCAL_DISK;
 use crate::facts::{CommonFacts, DataDir, ZookeeperFacts};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -92,7 +92,7 @@ fn low_space_problem(dir: &DataDir, policy: &Policy) -> Option<Problem> {
     };
     let has_no_room = severity == Severity::Critical && dir.free_bytes < dir.used_bytes + LOG_SEGMENT_BYTES;
     let problem = Problem::new(severity, message).with_values(disk_values(dir));
-    Some(problem.with_hazards(has_no_room.then_some(Hazard::Restart)))
+    Some(problem.with_prohibitions(has_no_room.then_some(Prohibition::Restart)))
 }
 
 fn free_percent(dir: &DataDir) -> f64 {

@@ -1,6 +1,8 @@
 use crate::checks::consul_helpers::recreate_if_others_serve;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed, RaftSnapshot, RaftSnapshotsDir};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{
+    Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value, each_member,
+};
 use crate::policy::{Limit, Policy, Threshold};
 
 const OVERDUE_FACTOR: Threshold = Threshold {
@@ -122,7 +124,7 @@ fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool, repair: 
         .with_value("damage", damage)
         .with_value("bytes", Value::Bytes(snapshot.bytes));
     if newest {
-        return problem.with_remedy(repair).with_hazards([Hazard::Restart]);
+        return problem.with_remedy(repair).with_prohibitions([Prohibition::Restart]);
     }
     problem.with_remedy(
         "No action is needed for this file: raft deletes it after the next snapshots and starts from the newest one. \
@@ -201,7 +203,7 @@ mod tests {
     #[test]
     fn a_log_is_given_up_only_if_the_others_serve_without_it() {
         let damaged = snapshots_with(|dir| dir.finished[0].damage = Observed::Known(Some("bad CRC".into())));
-        assert_eq!(damaged.hazards_of(&CHECK), [Hazard::Restart]);
+        assert_eq!(damaged.prohibitions_of(&CHECK), [Prohibition::Restart]);
         let remedy = |sample: &TestFacts| match sample.run_check(&CHECK) {
             Outcome::Judged { problems, .. } => problems[0].remedy,
             _ => None,

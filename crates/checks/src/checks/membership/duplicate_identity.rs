@@ -2,7 +2,7 @@ use crate::checks::consul_pools::NEW_NODE_ID;
 use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, GossipServer, ProcessComparison, compare_processes,
 };
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -84,7 +84,7 @@ fn duplicate_member(id: &str, a: &EtcdMember, b: &EtcdMember, how: String) -> Pr
         .with_value("a", a.endpoint.as_str())
         .with_value("b", b.endpoint.as_str())
         .with_value("how", how)
-        .with_hazards([Hazard::MemberChange]);
+        .with_prohibitions([Prohibition::MemberChange]);
     problem.on_member(a.label())
 }
 
@@ -108,7 +108,7 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
         let problem = Problem::new(Severity::Critical, message)
             .with_value("id", id)
             .with_value("servers", servers.into_iter().collect::<Vec<_>>())
-            .with_hazards([Hazard::MemberChange]);
+            .with_prohibitions([Prohibition::MemberChange]);
         tally.add_problem(problem);
     }
     find_shared_names(consul, facts).for_each(|problem| tally.add_problem(problem));
@@ -129,7 +129,7 @@ fn find_shared_names<'a>(
         Problem::new(Severity::Critical, "several servers use the node name {name}: {servers}")
             .with_value("name", name)
             .with_value("servers", servers.into_values().map(str::to_owned).collect::<Vec<_>>())
-            .with_hazards([Hazard::MemberChange])
+            .with_prohibitions([Prohibition::MemberChange])
             .with_remedy("Give the server whose `node_name` has changed its own name again, and restart it. Keep its data.")
     })
 }

@@ -1,6 +1,6 @@
 use crate::checks::consul_pools::{find_separated, separation_problems};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer, Member, Role};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
 use std::collections::BTreeMap;
@@ -104,7 +104,7 @@ impl GossipDifferences {
                 (false, true) if has_started_empty => {
                     problem.with_value("id", id.as_str()).with_remedy(WAIT_FOR_NEW_ID)
                 }
-                (false, _) => problem.with_remedy(JOIN_IT).with_hazards([Hazard::Removal(id)]),
+                (false, _) => problem.with_remedy(JOIN_IT).with_prohibitions([Prohibition::Removal(id)]),
                 (true, false) => problem.with_remedy(START_IT),
                 (true, true) => problem.with_remedy(START_OR_REMOVE),
             });
@@ -122,7 +122,7 @@ impl GossipDifferences {
             let problem = problem
                 .with_value("raft", raft)
                 .with_value("gossip", gossip)
-                .with_hazards([Hazard::Removal(id)]);
+                .with_prohibitions([Prohibition::Removal(id)]);
             problems.push(problem.with_remedy(
                 "Do not remove the server: it keeps its vote. The leader writes the new address into raft's \
                  configuration.",

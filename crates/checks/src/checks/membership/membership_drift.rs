@@ -3,7 +3,7 @@ use crate::facts::{
     CommonFacts, Endpoint, EtcdDatabase, EtcdFiles, ListedMember, Member, MembershipDriftKind,
     MembershipView, Observed,
 };
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,7 +74,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                 .with_value("difference", difference);
             let is_voter = facts.find_member(&view.source).is_some_and(|member| member.voter);
             let problem = match is_voter {
-                true => problem.with_hazards([Hazard::MemberChange]),
+                true => problem.with_prohibitions([Prohibition::MemberChange]),
                 false => problem.with_remedy(LEARNER_CATCHES_UP),
             };
             tally.add_problem(problem.on_member(member_label(facts, &view.source)));
@@ -231,7 +231,7 @@ fn compare_raft_members(
         .with_value("ghosts", ghosts)
         .with_value("uncounted", uncounted)
         // The quorum is not the one that the member list shows.
-        .with_hazards([Hazard::MemberChange, Hazard::AnyStop]);
+        .with_prohibitions([Prohibition::MemberChange, Prohibition::AnyStop]);
     Some(problem.on_member(member_label(facts, &raft.source)))
 }
 

@@ -2,7 +2,7 @@ use crate::address::Address;
 use crate::checks::moved_voters::find_address_change;
 use crate::checks::way_out::NEW_ADDRESSES;
 use crate::facts::{CommonFacts, EtcdFacts, Facts, Member, NativeFacts, TroubleKind};
-use crate::finding::{Basis, Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Basis, Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -82,7 +82,7 @@ fn judge(all: &Facts, _: &Policy) -> Outcome {
             "its peer URL {url} is not an address that members can connect to"
         };
         let problem = Problem::new(Severity::Critical, message).with_value("url", address.url());
-        tally.add_problem(problem.with_hazards([Hazard::NewConnections]).on_member(member.label()));
+        tally.add_problem(problem.with_prohibitions([Prohibition::NewConnections]).on_member(member.label()));
     }
     facts.reachable_members().for_each(|member| check_connections(member, &mut tally));
     check_mixed_schemes(&listed, &mut tally);
@@ -144,7 +144,8 @@ fn check_connections(member: &Member, tally: &mut Tally) {
             let problem = Problem::new(Severity::Warning, message).with_value("url", url.as_str());
             // Seen from another machine, a loopback URL is not the member's.
             let was_own_machine = is_loopback(url) && !member.endpoint.as_deref().is_some_and(is_loopback);
-            let problem = problem.with_hazards((!was_own_machine).then_some(Hazard::NewConnections));
+            let problem =
+                problem.with_prohibitions((!was_own_machine).then_some(Prohibition::NewConnections));
             tally.add_problem(problem.on_member(member.label()));
         } else if !has_shown_certificate(member, url) {
             let missing = format!("whether its peer URL {url} works, from this machine: {}", trouble.name());

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulFiles, ConsulPeersFile, VaultFacts, VaultFiles};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 const REMEDY: &str = "Read the file, keep a copy elsewhere, and remove it from raft/ before that server starts \
@@ -35,7 +35,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         if !add_list_problems(peers, tally) && exists {
             let message = "raft/peers.json is in its data directory: its next start forces that member list and drops \
                            servers that have joined since";
-            tally.add_problem(Problem::new(Severity::Critical, message).with_hazards([Hazard::Restart]));
+            tally.add_problem(Problem::new(Severity::Critical, message).with_prohibitions([Prohibition::Restart]));
         }
     });
     tally.add_evidence("directories", judged);
@@ -50,7 +50,7 @@ fn add_list_problems(peers: Option<&ConsulPeersFile>, tally: &mut Tally) -> bool
     for problem in problems {
         let message = "raft/peers.json does not work at the next start: {what}";
         let problem = Problem::new(Severity::Critical, message).with_value("what", problem.as_str());
-        tally.add_problem(problem.with_hazards([Hazard::Restart]));
+        tally.add_problem(problem.with_prohibitions([Prohibition::Restart]));
     }
     !problems.is_empty()
 }
@@ -80,10 +80,9 @@ fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     // A recovery waits for its key holders with that file.
     let is_awaited = facts.list_open_runs().iter().any(|run| run.is_recovery);
     let judged = tally.judge_each(readable, |(_, exists), tally| {
-        tally.add_problems(
-            (exists && !is_awaited)
-                .then(|| Problem::new(Severity::Critical, READ_AT_UNSEAL).with_hazards([Hazard::Restart])),
-        );
+        tally.add_problems((exists && !is_awaited).then(|| {
+            Problem::new(Severity::Critical, READ_AT_UNSEAL).with_prohibitions([Prohibition::Restart])
+        }));
     });
     tally.into_outcome().clear_only_if(judged > 0, crate::checks::NO_LOCAL_DISK)
 }

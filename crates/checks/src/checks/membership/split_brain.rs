@@ -2,7 +2,7 @@ mod consul;
 mod zookeeper;
 
 use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Member, VaultFacts, VaultState};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -75,7 +75,7 @@ fn find_clusters_with_one_id(facts: &CommonFacts) -> Option<Problem> {
         .filter_map(|server| server.endpoint.clone())
         .collect();
     let message = "each server at {apart} leads a cluster of its own, but reports the id of this one";
-    let problem = Problem::new(Severity::Critical, message).with_hazards([Hazard::MemberChange]);
+    let problem = Problem::new(Severity::Critical, message).with_prohibitions([Prohibition::MemberChange]);
     (!apart.is_empty()).then(|| problem.with_value("apart", apart))
 }
 
@@ -95,7 +95,7 @@ fn find_leader_apart(facts: &CommonFacts) -> Option<Problem> {
         .iter()
         .find_map(|leader| Some((leader, leaders.iter().find(|other| !lists(leader, other))?)))?;
     let message = "{apart} and {other} each lead a cluster with this id, and {apart} does not list {other}";
-    let problem = Problem::new(Severity::Critical, message).with_hazards([Hazard::MemberChange]);
+    let problem = Problem::new(Severity::Critical, message).with_prohibitions([Prohibition::MemberChange]);
     Some(problem.with_value("apart", vec![apart.label()]).with_value("other", other.label()))
 }
 
@@ -174,7 +174,7 @@ fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     outcome.with_problem(
         Problem::new(Severity::Critical, message)
             .with_value("active", active)
-            .with_hazards([Hazard::MemberChange, Hazard::AnyStop]),
+            .with_prohibitions([Prohibition::MemberChange, Prohibition::AnyStop]),
     )
 }
 

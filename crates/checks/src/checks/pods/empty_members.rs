@@ -1,6 +1,6 @@
 use super::{STATEFUL_SETS, judge_set};
 use crate::facts::{Facts, NewVolumes, QuorumNeed, ServerContainer, Workload};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::list_serving_voters;
 use jiff::Timestamp;
@@ -87,7 +87,7 @@ fn judge_volumes(
             Severity::Critical,
             "{new} began a new ensemble on empty volumes {age} ago, and {old} follows it with other data: the old data is only there",
         )
-        .with_hazards([Hazard::AnyStop, Hazard::MemberChange]),
+        .with_prohibitions([Prohibition::AnyStop, Prohibition::MemberChange]),
         (false, true) => Problem::new(
             Severity::Warning,
             "{new} started on new volumes {age} ago, beside {old}: together they could outvote the old data",
@@ -96,7 +96,7 @@ fn judge_volumes(
         (false, false) if found.new.iter().any(serves) && has_quorum => {
             let severity = if found.replace_others { Severity::Critical } else { Severity::Warning };
             let problem = Problem::new(severity, "{new} serve on volumes that were created {age} ago, without {old}: the old data may be only there")
-                .with_hazards([Hazard::AnyStop, Hazard::MemberChange]);
+                .with_prohibitions([Prohibition::AnyStop, Prohibition::MemberChange]);
             let will_restart = workload.stateful_set.as_ref().is_some_and(|set| set.liveness.known() == Some(&QuorumNeed::Always));
             if will_restart && found.replace_others { problem.with_remedy(HURRY) } else { problem }
         }
@@ -104,7 +104,7 @@ fn judge_volumes(
             Severity::Critical,
             "the volumes of {new} were created {age} ago: the old data is only on {old}",
         )
-        .with_hazards([Hazard::AnyStop, Hazard::MemberChange]),
+        .with_prohibitions([Prohibition::AnyStop, Prohibition::MemberChange]),
         (false, false) => Problem::new(
             Severity::Warning,
             "the volumes of {new} were created {age} ago: the old data may be only on {old}",

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, DataStorage, ServerContainer};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -54,7 +54,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         let affected =
             workload.containers.iter().filter(|container| container.storage.known() == Some(&storage));
         let problem = Problem::new(Severity::Warning, message)
-            .with_hazards(ends_with_restart.then_some(Hazard::Restart));
+            .with_prohibitions(ends_with_restart.then_some(Prohibition::Restart));
         tally.add_problems(affected.map(|container| problem.clone().on_member(label(container))));
     }
     tally.add_evidence("volumes", workload.containers.len());

@@ -1,6 +1,6 @@
 use super::judge_replicas;
 use crate::facts::{CommonFacts, Observed};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -29,14 +29,14 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                 Severity::Warning,
                 "the preStop hook removes the member from the cluster whenever its pod stops",
             )
-            .with_hazards([Hazard::Restart]),
+            .with_prohibitions([Prohibition::Restart]),
         ),
         // As a problem, `restart --skip` can pass over it.
         Observed::Unknown(why) => Outcome::from_problem(
             Problem::new(Severity::Info, "the preStop hook may remove the member from the cluster: {why}")
                 .with_value("why", why.as_str())
                 .with_remedy("Read it. If it leaves the member list alone, pass `--skip stop-hook`.")
-                .with_hazards([Hazard::Restart]),
+                .with_prohibitions([Prohibition::Restart]),
         ),
     })
 }

@@ -1,7 +1,7 @@
 use super::*;
 use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
 use crate::facts::{DataStorage, DisruptionBudget, Observed, QuorumNeed, ServerContainer, TroubleKind};
-use crate::finding::Hazard;
+use crate::finding::Prohibition;
 use crate::finding::Severity::{Critical, Info, Warning};
 use jiff::SignedDuration;
 
@@ -96,11 +96,11 @@ fn a_quorum_without_a_ready_pod_is_critical() {
 #[test]
 fn what_a_new_pod_would_lose_forbids_its_restart() {
     let in_empty_dir = with(|_, pods| pods[0].storage = Observed::Known(DataStorage::PodVolume));
-    assert_eq!(in_empty_dir.hazards_of(&ephemeral_data::CHECK), [Hazard::Restart]);
+    assert_eq!(in_empty_dir.prohibitions_of(&ephemeral_data::CHECK), [Prohibition::Restart]);
     for hook in [Observed::Known(true), Observed::unknown("it runs a script")] {
         assert_eq!(
-            with(|set, _| set.removes_on_stop = hook).hazards_of(&stop_hook::CHECK),
-            [Hazard::Restart]
+            with(|set, _| set.removes_on_stop = hook).prohibitions_of(&stop_hook::CHECK),
+            [Prohibition::Restart]
         );
     }
 }

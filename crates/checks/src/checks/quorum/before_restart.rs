@@ -1,4 +1,4 @@
-use crate::checks::{HazardousProblem, Hazards};
+use crate::checks::{ProhibitingProblem, Prohibitions};
 use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
@@ -74,11 +74,11 @@ fn describe_candidate(server: &Member, name: &str) -> String {
 pub(in crate::checks) fn judge_uncertain_restart(
     facts: &Facts,
     name: &str,
-    hazards: &Hazards,
+    prohibitions: &Prohibitions,
     policy: &Policy,
 ) -> Outcome {
     let servers = find_members(facts, name);
-    let is_safe = |server: &&Member| match judge_restart(facts, server, hazards, policy).outcome {
+    let is_safe = |server: &&Member| match judge_restart(facts, server, prohibitions, policy).outcome {
         Outcome::Judged { problems, gaps } => {
             gaps.is_empty() && problems.iter().all(|problem| problem.severity < Severity::Critical)
         }
@@ -107,7 +107,7 @@ pub(in crate::checks) fn judge_uncertain_restart(
 pub(in crate::checks) struct RestartJudgement<'a> {
     pub(in crate::checks) outcome: Outcome,
     /// The problems of other checks that forbid the restart.
-    pub(in crate::checks) causes: Vec<&'a HazardousProblem>,
+    pub(in crate::checks) causes: Vec<&'a ProhibitingProblem>,
 }
 
 /// A running server still shows a flag or a certificate that was replaced in its files.
@@ -118,7 +118,7 @@ const CORRECT_CAUSE: &str = "Correct the cause first: see the other findings. If
 pub(in crate::checks) fn judge_restart<'a>(
     facts: &Facts,
     member: &Member,
-    hazards: &'a Hazards,
+    prohibitions: &'a Prohibitions,
     policy: &Policy,
 ) -> RestartJudgement<'a> {
     let outcome = judge_quorum_during_restart(facts, member, policy);
@@ -127,22 +127,23 @@ pub(in crate::checks) fn judge_restart<'a>(
         _ => Default::default(),
     };
     // A member that does not serve loses nothing if it does not come back.
-    let is_down = !member.reachable && hazards.against_start(member).is_empty();
+    let is_down = !member.reachable && prohibitions.against_start(member).is_empty();
     if is_down || problems.iter().any(|problem| problem.severity == Severity::Critical) {
         return RestartJudgement { outcome, causes: Vec::new() };
     }
     let (message, causes) = match member.reachable {
-        true => find_causes(facts, member, hazards, policy),
-        false => {
-            ("its start may harm this member or the cluster: see {causes}", hazards.against_start(member))
-        }
+        true => find_causes(facts, member, prohibitions, policy),
+        false => (
+            "its start may harm this member or the cluster: see {causes}",
+            prohibitions.against_start(member),
+        ),
     };
     if !causes.is_empty() {
         let slugs: BTreeSet<String> = causes.iter().map(|cause| cause.check.slug.to_owned()).collect();
         let problem = Problem::new(Severity::Critical, message).with_value("causes", Vec::from_iter(slugs));
         problems = vec![problem.with_remedy(CORRECT_CAUSE).on_member(member.label())];
     }
-    gaps.extend(hazards.gaps_of_restart(member));
+    gaps.extend(prohibitions.gaps_of_restart(member));
     let is_clear = problems.is_empty() && gaps.is_empty();
     RestartJudgement { outcome: if is_clear { outcome } else { Outcome::Judged { problems, gaps } }, causes }
 }
@@ -151,19 +152,20 @@ pub(in crate::checks) fn judge_restart<'a>(
 fn find_causes<'a>(
     facts: &Facts,
     member: &Member,
-    hazards: &'a Hazards,
+    prohibitions: &'a Prohibitions,
     policy: &Policy,
-) -> (&'static str, Vec<&'a HazardousProblem>) {
+) -> (&'static str, Vec<&'a ProhibitingProblem>) {
     let quorum = quorum::assess_quorum(&facts.common);
     let leader = quorum.leader.as_deref().and_then(|id| facts.common.find_member(id));
-    let own = hazards.against_restart(member, leader);
+    let own = prohibitions.against_restart(member, leader);
     if !own.is_empty() || !member.voter {
         return ("a restart may harm this member or the cluster: see {causes}", own);
     }
     let others = OtherVoters::find(facts, member, &quorum, policy).in_step;
-    let connecting = others.iter().copied().filter(|voter| hazards.against_election(&[voter]).is_empty());
+    let connecting =
+        others.iter().copied().filter(|voter| prohibitions.against_election(&[voter]).is_empty());
     let can_elect = quorum::have_quorum(&facts.common, connecting);
-    let causes = if can_elect { Vec::new() } else { hazards.against_election(&others) };
+    let causes = if can_elect { Vec::new() } else { prohibitions.against_election(&others) };
     ("without this member too few voters can connect to each other to elect a leader: see {causes}", causes)
 }
 

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Member, Observed, Role, Trouble, TroubleKind};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
 use jiff::Timestamp;
@@ -106,8 +106,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             })
         };
         let is_busy = |voter: &&Member| voter.trouble.as_ref().is_some_and(Trouble::is_defragmenting);
-        let busy = silent.iter().copied().filter(is_busy).map(|voter| Hazard::Removal(voter.id.clone()));
-        let problem = problem.with_hazards(busy);
+        let busy = silent.iter().copied().filter(is_busy).map(|voter| Prohibition::Removal(voter.id.clone()));
+        let problem = problem.with_prohibitions(busy);
         return Outcome::from_problem(if silent.iter().any(is_busy) {
             problem.with_remedy(WAIT_FOR_DEFRAGMENTATION)
         } else if silent.iter().all(|voter| voter.other_cluster_id.is_some()) {
@@ -131,9 +131,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     } else {
         MISSING_VOTER_RUNS
     };
-    let hazards =
-        cut_off.filter(|voter| !voter.role.is_inactive()).map(|voter| Hazard::Removal(voter.id.clone()));
-    Outcome::from_problem(problem.with_remedy(remedy).with_hazards(hazards))
+    let prohibitions =
+        cut_off.filter(|voter| !voter.role.is_inactive()).map(|voter| Prohibition::Removal(voter.id.clone()));
+    Outcome::from_problem(problem.with_remedy(remedy).with_prohibitions(prohibitions))
 }
 
 pub(super) const WAIT_FOR_DEFRAGMENTATION: &str = "Wait: a member that is being defragmented answers again when its file is \

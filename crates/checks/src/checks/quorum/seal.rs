@@ -1,6 +1,6 @@
 use super::start_failure::{DataLoss, find_data_loss};
 use crate::facts::{CommonFacts, Member, Role, VaultFacts, VaultServer, VaultState, format_unseal_command};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
 use std::collections::BTreeMap;
@@ -88,7 +88,7 @@ fn describe_failed_services(services: &BTreeMap<String, bool>) -> Option<Problem
             Severity::Critical,
             "the seal {services} fails: a server that restarts stays sealed, and no backup can be made",
         )
-        .with_hazards([Hazard::AnyStop]),
+        .with_prohibitions([Prohibition::AnyStop]),
     };
     Some(problem.with_value("services", failed).with_remedy(REPAIR_SERVICE))
 }

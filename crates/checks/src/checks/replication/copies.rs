@@ -2,7 +2,7 @@
 //! outvote the member that has it.
 
 use crate::facts::{EtcdMember, EtcdStatus};
-use crate::finding::{Hazard, Value, format_bytes};
+use crate::finding::{Prohibition, Value, format_bytes};
 
 pub(super) const COMPARE_ETCD_COPIES: &str = "Keep the data of every member: the majority may be wrong, for example if its \
     members started empty. If you can, stop writing. Save all copies (`quorate snapshot save TARGET DIR --all-members`) and \
@@ -10,7 +10,7 @@ pub(super) const COMPARE_ETCD_COPIES: &str = "Keep the data of every member: the
     runbook.";
 
 /// A new member, and a member that was away for long, receive the leader's copy.
-pub(super) const KEEP_COPIES: [Hazard; 2] = [Hazard::MemberChange, Hazard::AnyStop];
+pub(super) const KEEP_COPIES: [Prohibition; 2] = [Prohibition::MemberChange, Prohibition::AnyStop];
 
 /// Size and history of a member's data.
 pub(super) fn describe_copy(native: &EtcdMember, status: &EtcdStatus) -> String {

@@ -5,7 +5,7 @@ use crate::facts::{
     ASKED_ONLY_BY_DEEP, CommonFacts, DIGEST_MISMATCHES, EtcdFacts, HashComparison, MemberHash, Observed,
     ZookeeperFacts, ZookeeperMember, ZookeeperSrvr,
 };
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -115,7 +115,7 @@ fn difference_problem(group: &[(&str, u32)], revision: u64, voters: usize) -> Op
     let problem = Problem::new(Severity::Critical, message)
         .with_value("revision", revision)
         .with_value("claims", claims)
-        .with_hazards(KEEP_COPIES);
+        .with_prohibitions(KEEP_COPIES);
     let Some(common) = most_common else { return Some(problem) };
     let others: Vec<&str> =
         group.iter().filter(|(_, hash)| *hash != common).map(|(label, _)| *label).collect();
@@ -142,8 +142,9 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
                 "its data differed from the leader's after {count} transactions. {copies}",
             );
             let copies = zookeeper.serving_members().map(|(server, srvr)| describe_tree(server, srvr));
-            let problem =
-                problem.with_value("copies", join_copies(copies)).with_hazards([Hazard::MemberChange]);
+            let problem = problem
+                .with_value("copies", join_copies(copies))
+                .with_prohibitions([Prohibition::MemberChange]);
             if others_agree && leader_has_as_many_nodes(member, zookeeper) {
                 problem
             } else {

@@ -1,6 +1,6 @@
 use crate::checks::consul_helpers::judge_leader_metrics;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMetrics};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const RESTORE_FACTOR: Threshold = Threshold {
@@ -47,7 +47,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
                     .with_value("age", Value::Millis(age))
                     .with_value("restore", Value::Millis(restore))
                     .with_value("server", server.label())
-                    .with_hazards((age < restore).then_some(Hazard::AnyStop)),
+                    .with_prohibitions((age < restore).then_some(Prohibition::AnyStop)),
             );
         }
         tally.add_evidence("oldest_entry", Value::Millis(age));
@@ -81,7 +81,7 @@ mod tests {
         assert_problems(&CHECK, &with(60_000.0, 20_000.0), &[]);
         assert_problems(&CHECK, &with(30_000.0, 20_000.0), &[Severity::Warning]);
         assert_problems(&CHECK, &with(10_000.0, 20_000.0), &[Severity::Critical]);
-        assert_eq!(with(30_000.0, 20_000.0).hazards_of(&CHECK), []);
-        assert_eq!(with(10_000.0, 20_000.0).hazards_of(&CHECK), [Hazard::AnyStop]);
+        assert_eq!(with(30_000.0, 20_000.0).prohibitions_of(&CHECK), []);
+        assert_eq!(with(10_000.0, 20_000.0).prohibitions_of(&CHECK), [Prohibition::AnyStop]);
     }
 }

@@ -111,7 +111,7 @@ type AnsweredMember<'a> = (&'a Member, &'a EtcdMember, &'a EtcdStatus);
 
 fn with_copies(problem: Problem, answered: &[AnsweredMember]) -> Problem {
     let copies = answered.iter().map(|(_, native, status)| describe_copy(native, status));
-    problem.with_value("copies", join_copies(copies)).with_hazards(KEEP_COPIES)
+    problem.with_value("copies", join_copies(copies)).with_prohibitions(KEEP_COPIES)
 }
 
 /// Compares idle members that have applied the same log. Returns how many could be compared.

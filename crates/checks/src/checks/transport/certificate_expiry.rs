@@ -1,6 +1,6 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
 use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, TroubleKind};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -84,7 +84,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             let is_refused =
                 served.kinds.contains(&ListenerKind::Peer.name()) && !served.certificate.is_valid_at(now);
             tally.add_problems(problem.map(|problem| {
-                let problem = problem.with_hazards(is_refused.then_some(Hazard::NewConnections));
+                let problem = problem.with_prohibitions(is_refused.then_some(Prohibition::NewConnections));
                 let problem = problem.with_value("listener", served.kinds.join(" and "));
                 problem.with_value("addresses", served.addresses)
             }));

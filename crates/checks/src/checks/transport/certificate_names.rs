@@ -2,7 +2,9 @@ use super::listeners::{add_unseen_certificates, members_with_certificates, refus
 use crate::facts::{
     BackendKind, Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind,
 };
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
+use crate::finding::{
+    Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value, each_member,
+};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -80,7 +82,7 @@ fn find_faults(
 ) -> Vec<Problem> {
     let backend = facts.backend;
     let mut problems = Vec::new();
-    let refused_by_peers = (listener.kind == ListenerKind::Peer).then_some(Hazard::NewConnections);
+    let refused_by_peers = (listener.kind == ListenerKind::Peer).then_some(Prohibition::NewConnections);
     // No client verifies an auto-TLS certificate; the check auto-tls reports it.
     let auto_tls = leaf.subject == leaf.issuer && leaf.subject == "O=etcd";
     let mismatch = matches!(listener.name_mismatch, Observed::Known(Some(_)));
@@ -95,7 +97,7 @@ fn find_faults(
         let problem = Problem::new(Severity::Critical, message).with_value("names", names);
         let problem = match backend {
             // Only etcd verifies the names of its peers with all settings.
-            BackendKind::Etcd => problem.with_hazards(refused_by_peers.clone()),
+            BackendKind::Etcd => problem.with_prohibitions(refused_by_peers.clone()),
             BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => problem,
         };
         problems.push(problem.with_value("host", strip_port(&listener.address)));
@@ -103,7 +105,7 @@ fn find_faults(
     if !leaf.server_auth {
         let message =
             "the {listener} certificate is not valid for servers: its extended key usage lacks serverAuth";
-        problems.push(Problem::new(Severity::Critical, message).with_hazards(refused_by_peers));
+        problems.push(Problem::new(Severity::Critical, message).with_prohibitions(refused_by_peers));
     }
     if listener.kind == ListenerKind::Peer && !leaf.client_auth && !auto_tls {
         let message = "the peer certificate is not valid for clients: its extended key usage lacks clientAuth, but each \

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_settings, is_true, need_property};
 use crate::facts::{CommonFacts, ListenerKind, Member, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -104,7 +104,7 @@ fn check_stale_certificates(
                 .with_remedy(
                     "Put a valid certificate into the key store. Keep the server running until then.",
                 );
-            tally.add_problem(problem.with_hazards([Hazard::Restart]));
+            tally.add_problem(problem.with_prohibitions([Prohibition::Restart]));
         } else {
             let message =
                 "its {kind} port uses an old certificate: {path} was renewed, but the server has not read it";
@@ -147,11 +147,11 @@ mod tests {
         };
         sample.zookeeper_local_mut("n1").stores.insert("ssl.quorum".into(), store.clone());
         assert_problems(&CHECK, &sample, &[Severity::Warning]);
-        assert_eq!(sample.hazards_of(&CHECK), [], "the restart loads the renewed certificate");
+        assert_eq!(sample.prohibitions_of(&CHECK), [], "the restart loads the renewed certificate");
         let expired = crate::facts::ZookeeperKeyStore { outside_validity: true, ..store };
         sample.zookeeper_local_mut("n1").stores.insert("ssl.quorum".into(), expired);
         assert_problems(&CHECK, &sample, &[Severity::Critical]);
-        assert_eq!(sample.hazards_of(&CHECK), [Hazard::Restart]);
+        assert_eq!(sample.prohibitions_of(&CHECK), [Prohibition::Restart]);
         let mut sample = zookeeper_ensemble(1);
         sample.set_file_setting("n1", "sslQuorumReloadCertFiles", Some("false"));
         assert_problems(&CHECK, &sample, &[Severity::Info]);

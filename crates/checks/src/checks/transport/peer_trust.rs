@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Member, PeerFiles, ZookeeperFacts};
-use crate::finding::{Check, Family, Gap, Hazard, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Gap, Outcome, Problem, Prohibition, Rule, Severity};
 use crate::policy::Policy;
 use crate::start::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
@@ -62,7 +62,7 @@ fn judge_peers(peers: &[TrustingPeer<'_>]) -> Outcome {
             peers.iter().filter(|peer| peer.member.id != own.member.id).collect();
         match (judge_files(own.member, files, &others), files.chain.reason().or(files.authorities.reason())) {
             (Some(problem), _) => {
-                problems.push(problem.on_member(own.member.label()).with_hazards([Hazard::Restart]))
+                problems.push(problem.on_member(own.member.label()).with_prohibitions([Prohibition::Restart]))
             }
             (None, Some(why)) => gaps.push(Gap::new(
                 Some(own.member.label()),

@@ -1,5 +1,7 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, ListenerKind, Member, TlsKeyPair};
-use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{
+    Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value, each_member,
+};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -52,7 +54,8 @@ fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettin
     if let Some(Some(why)) = tally.need_for_restart(&what, &pair.unfit) {
         let message = "it cannot start with the TLS files for {of}: {why}";
         let problem = Problem::new(Severity::Critical, message).with_value("of", pair.of.as_str());
-        return tally.add_problem(problem.with_value("why", why.as_str()).with_hazards([Hazard::Restart]));
+        return tally
+            .add_problem(problem.with_value("why", why.as_str()).with_prohibitions([Prohibition::Restart]));
     }
     let Some(leaf) = pair.leaf.known() else { return };
     let required = settings.filter(|s| s.verify_server_hostname == Some(true)).map(|s| &s.server_name);
@@ -61,7 +64,8 @@ fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettin
         let message = "the certificate {file} does not contain the name {name}: the other servers refuse a server \
                        that presents it";
         let problem = Problem::new(Severity::Critical, message).with_value("file", pair.cert_file.as_str());
-        tally.add_problem(problem.with_value("name", name.as_str()).with_hazards([Hazard::Restart]));
+        tally
+            .add_problem(problem.with_value("name", name.as_str()).with_prohibitions([Prohibition::Restart]));
     }
     let listeners = member.listeners.iter().filter(|listener| is_used_by(pair, listener.kind));
     let mut served = listeners.filter_map(|l| l.chain.known()?.first());
@@ -72,7 +76,7 @@ fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettin
             let problem =
                 Problem::new(Severity::Critical, message).with_value("file", pair.cert_file.as_str());
             let problem = problem.with_value("held", Value::Time(leaf.not_after));
-            return tally.add_problem(problem.with_hazards([Hazard::Restart]));
+            return tally.add_problem(problem.with_prohibitions([Prohibition::Restart]));
         }
         let message = "it uses an old certificate (expires {served}): {file} was changed (expires {held}), but the \
                        server has not read it";
@@ -165,6 +169,6 @@ mod tests {
             pair.outside_validity = true;
         });
         assert_problems(&CHECK, &sample, &[Severity::Critical]);
-        assert_eq!(sample.hazards_of(&CHECK), [Hazard::Restart]);
+        assert_eq!(sample.prohibitions_of(&CHECK), [Prohibition::Restart]);
     }
 }

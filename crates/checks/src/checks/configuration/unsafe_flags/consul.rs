@@ -2,7 +2,7 @@
 
 use crate::checks::consul_helpers::listens_on_loopback_only;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, KnownChart, Member, Workload};
-use crate::finding::{Hazard, Outcome, Problem, Severity, Tally, each_member};
+use crate::finding::{Outcome, Problem, Prohibition, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -98,7 +98,8 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
             if is_intended { (Severity::Info, SET_BY_CHART) } else { (severity, unsafe_setting.remedy) };
         let labels: Vec<String> = wrong().map(|(member, _)| member.label()).collect();
         let problem = Problem::new(severity, unsafe_setting.message).with_remedy(remedy);
-        let problem = problem.with_hazards(unsafe_setting.spoils_restart.then_some(Hazard::Restart));
+        let problem =
+            problem.with_prohibitions(unsafe_setting.spoils_restart.then_some(Prohibition::Restart));
         tally.add_problem(problem.on_member(labels.join(", ")));
     }
     check_equal_heartbeats(&read, &mut tally);

@@ -4,7 +4,7 @@ use crate::facts::{
     ZookeeperFileState, ZookeeperFiles, ZookeeperFilesKind, ZookeeperLogGap, ZookeeperMember,
     ZookeeperReplay, ZookeeperSnapshotFile, is_about_settings,
 };
-use crate::finding::{Hazard, Outcome, Problem, Severity, Tally, Value};
+use crate::finding::{Outcome, Problem, Prohibition, Severity, Tally, Value};
 use crate::policy::Policy;
 
 const COPY_DIRECTORY: &str = "Copy the directory before you start a server on it: the server skips or truncates damaged \
@@ -61,7 +61,7 @@ pub(super) fn judge_server_files(member: &ZookeeperMember, policy: &Policy, tall
         for problem in problems {
             let spoils_start =
                 problem.severity == Severity::Critical || problem.remedy == Some(AVOID_PLAIN_COPY);
-            tally.add_problem(problem.with_hazards(spoils_start.then_some(Hazard::Restart)));
+            tally.add_problem(problem.with_prohibitions(spoils_start.then_some(Prohibition::Restart)));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{group_addresses, judge_clusters};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer};
-use crate::finding::{Basis, Hazard, Outcome, Problem, Severity};
+use crate::finding::{Basis, Outcome, Problem, Prohibition, Severity};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
 
@@ -50,7 +50,7 @@ fn servers_in_two_clusters(consul: &ConsulFacts) -> Option<Problem> {
     };
     let both: Vec<String> = shared.into_iter().map(name).collect();
     let message = "{both} is a server of two clusters at the same time";
-    let problem = Problem::new(Severity::Critical, message).with_hazards([Hazard::MemberChange]);
+    let problem = Problem::new(Severity::Critical, message).with_prohibitions([Prohibition::MemberChange]);
     (!both.is_empty()).then(|| problem.with_value("both", both).with_remedy(LEAVE_BOTH))
 }
 

@@ -3,7 +3,7 @@
 
 use super::report_unidentified_addresses;
 use crate::facts::{CommonFacts, ZookeeperFacts};
-use crate::finding::{Hazard, Outcome, Problem, Severity, Tally};
+use crate::finding::{Outcome, Problem, Prohibition, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
@@ -21,8 +21,9 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy)
         let message = "{count} servers accept writes on their own: {leaders}. Either there are two separate histories, or \
                        an old leader has not noticed yet that it was replaced";
         let problem = Problem::new(Severity::Critical, message).with_value("count", leaders.len());
-        tally
-            .add_problem(problem.with_value("leaders", leaders.clone()).with_hazards([Hazard::MemberChange]));
+        tally.add_problem(
+            problem.with_value("leaders", leaders.clone()).with_prohibitions([Prohibition::MemberChange]),
+        );
     }
     let listed: Vec<&String> = facts.members.iter().flat_map(|m| &m.peer_urls).collect();
     tally.judge_each(zookeeper.responding_members(), |member, tally| {

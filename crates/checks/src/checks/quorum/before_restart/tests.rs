@@ -2,14 +2,14 @@ use super::*;
 use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
 use crate::facts::{ListenerKind, MembershipSource, QuorumRead, TroubleKind};
 
-fn find_hazards(sample: &TestFacts) -> Hazards {
-    Hazards::find(&sample.0, &Policy::default())
+fn find_prohibitions(sample: &TestFacts) -> Prohibitions {
+    Prohibitions::find(&sample.0, &Policy::default())
 }
 
 fn restart_severity(sample: &TestFacts, name: &str) -> Option<Severity> {
     let members = find_members(&sample.0, name);
     let [member] = members.as_slice() else { unreachable!("{name} is one member") };
-    match judge_restart(&sample.0, member, &find_hazards(sample), &Policy::default()).outcome {
+    match judge_restart(&sample.0, member, &find_prohibitions(sample), &Policy::default()).outcome {
         Outcome::Judged { problems, gaps } => {
             problems.iter().map(|h| h.severity).max().or_else(|| gaps.iter().map(|_| Severity::Info).max())
         }
@@ -46,7 +46,7 @@ fn a_name_that_several_servers_may_have_is_safe_only_if_each_may_restart() {
         for member in &mut sample.0.common.members {
             member.possible_names = vec!["server.1".into(), "server.2".into(), "server.3".into()];
         }
-        judge_uncertain_restart(&sample.0, "server.3", &find_hazards(&sample), &Policy::default())
+        judge_uncertain_restart(&sample.0, "server.3", &find_prohibitions(&sample), &Policy::default())
     };
     assert!(matches!(uncertain(zookeeper_ensemble(3)), Outcome::Clear(_)), "each of them may restart");
     let Outcome::Judged { problems, gaps } = uncertain(zookeeper_ensemble(3).stop_member("n1")) else {
@@ -101,7 +101,8 @@ fn of_two_members_with_one_name_the_living_one_may_be_meant() {
         sample.member_mut(name).name = "default".into();
     }
     assert_eq!(find_members(&sample.0, "default").len(), 2);
-    let outcome = judge_uncertain_restart(&sample.0, "default", &find_hazards(&sample), &Policy::default());
+    let outcome =
+        judge_uncertain_restart(&sample.0, "default", &find_prohibitions(&sample), &Policy::default());
     let Outcome::Judged { problems, gaps } = outcome else { unreachable!("n3 is needed") };
     assert!(problems.is_empty() && gaps[0].missing.contains("https://10.0.0.3:2379 (id 3)"), "{gaps:?}");
     assert!(!gaps[0].missing.contains("10.0.0.2"), "{gaps:?}");

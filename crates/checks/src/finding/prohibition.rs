@@ -3,7 +3,7 @@
 
 /// "Its member" is the member that the problem is about: every member, if it is about the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Hazard {
+pub enum Prohibition {
     /// Its member may not come back from a restart as it is now.
     Restart,
     /// Its member must not be started or restarted, also if it does not answer now.
