@@ -128,6 +128,7 @@ fn receive_all<T>(
                     kind: FailureKind::Undecided,
                     message: format!("the answers of the servers could not be read within {limit}"),
                     advice: Vec::new(),
+                    hazards: Vec::new(),
                     hints: vec![
                         "query fewer servers at once: give the endpoint of one that you trust".to_owned(),
                     ],

@@ -4,6 +4,7 @@ use super::Context;
 use crate::address::redact_urls;
 use crate::advice::SuggestedStep;
 use crate::failure::{Failure, FailureKind};
+use crate::hazard::HazardRecord;
 use crate::render::escape;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -21,6 +22,8 @@ pub(super) struct FailureReport {
     hints: Vec<String>,
     /// The steps in the hints. Of several commands of quorate, the first is the usual one, and the others are alternatives.
     next: Vec<SuggestedStep>,
+    /// The hazards for which the command is refused. `--accept` takes their names.
+    hazards: Vec<HazardRecord>,
 }
 
 pub(super) fn report_failure(failure: &Failure, context: &Context) -> u8 {
@@ -36,7 +39,8 @@ pub(super) fn report_failure(failure: &Failure, context: &Context) -> u8 {
     if subject.is_some() && asks_for_json(&context.arguments) && !context.has_printed.load(Ordering::Relaxed)
     {
         let (error, next) = (failure.message.clone(), next.concat());
-        let report = FailureReport { schema: "quorate.failure/v1", exit_code, error, hints, next };
+        let hazards = failure.hazards.clone();
+        let report = FailureReport { schema: "quorate.failure/v1", exit_code, error, hints, next, hazards };
         if let Ok(text) = serde_json::to_string_pretty(&report) {
             // The exit code is that of the failure, also if stdout is closed.
             let _ = context.print((redact_urls(&text) + "\n").as_bytes());

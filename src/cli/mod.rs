@@ -3,6 +3,7 @@
 //! - `runs/`: what all commands with a plan share. `settings/`: targets and credentials from options, variables and the config file.
 //! - `suggest.rs` renders advice, as text and for the JSON of `failure.rs`. `heartbeat.rs`: a line on stderr after 4 s of silence.
 
+mod accept;
 mod backup_source;
 mod baseline;
 mod check;

@@ -85,7 +85,13 @@ impl Context {
     }
 
     fn spell_repeat(&self, repeat: &Repeat, target: Option<&Target>) -> String {
-        if !matches!(group_arguments(&self.arguments).0[..], ["recover", "plan" | "run"]) {
+        let is_own = match group_arguments(&self.arguments).0[..] {
+            ["recover", "plan" | "run"] => true,
+            // Its run has ended, and the hazard is one of the new plan.
+            ["recover", "resume"] => false,
+            _ => repeat.accepts_hazards(),
+        };
+        if !is_own {
             return self.spell_command(&repeat.to_command(), target);
         }
         let line = format!("quorate {}", quote::shell_join(&change_arguments(&self.arguments, repeat)));

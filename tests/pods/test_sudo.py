@@ -89,9 +89,7 @@ class WithoutRootLogin(Clusters):
             self.assertNotIn("--assume-dead", refusal)
         set_sudoers(SERVERS[0], ALLOW)
         self.assertIn("sudo = true", self.refusal("sed 's/, sudo = true//' quorate.toml >weak.toml; quorate recover run --yes --config weak.toml"))
-        # The first voter of etcd starts only until a reboot, which is newer than sudo.
-        schema = "quorate.plan/v13" if self.system == "etcd" else "quorate.plan/v8"
-        self.assertEqual(json.loads(self.run_here("quorate recover plan -o json").stdout)["schema"], schema)
+        self.assertEqual(json.loads(self.run_here("quorate recover plan -o json").stdout)["schema"], "quorate.plan/v15")
         steps = self.run_here("quorate recover plan -v").stdout
         self.assertIn("$ sudo systemctl", steps)
         self.assertNotIn("scp", steps)

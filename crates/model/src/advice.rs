@@ -41,7 +41,7 @@ pub struct QuorateCommand {
     operands: Vec<String>,
 }
 
-/// The recovery that was refused, with other options.
+/// The recovery that was refused, with other options. With `--accept`, any command that was refused for a hazard.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Repeat {
     /// Each replaces the option of its name.
@@ -295,6 +295,10 @@ impl Repeat {
         self
     }
 
+    pub fn accepts_hazards(&self) -> bool {
+        self.set.iter().any(|option| option.name == ACCEPT)
+    }
+
     /// For a command that is no recovery itself, such as a drill.
     pub fn to_command(&self) -> QuorateCommand {
         QuorateCommand { options: self.set.clone(), ..QuorateCommand::new("recover run") }
@@ -307,7 +311,7 @@ impl Repeat {
                 own.name == option.name && (own.name != "--replace" || *own == option)
             };
             match self.set.iter_mut().find(is_same) {
-                Some(own) if own.name == ASSUME_DEAD => {
+                Some(own) if [ASSUME_DEAD, ACCEPT].contains(&own.name) => {
                     let more: Vec<String> =
                         option.values.iter().filter(|value| !own.values.contains(value)).cloned().collect();
                     own.values.extend(more);
@@ -319,8 +323,9 @@ impl Repeat {
     }
 }
 
-/// The one option of a recovery whose value is a list.
+/// The values of these two options are lists.
 pub const ASSUME_DEAD: &str = "--assume-dead";
+pub const ACCEPT: &str = "--accept";
 
 impl CommandOption {
     fn new(name: &'static str, values: impl IntoIterator<Item: Into<String>>) -> CommandOption {

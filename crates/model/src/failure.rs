@@ -1,6 +1,7 @@
 //! How a command fails: a kind (which is the exit code), what happened, why, and what to type next.
 
 use crate::advice::Advice;
+use crate::hazard::HazardRecord;
 use std::{fmt, io};
 
 /// Decides the exit code.
@@ -43,11 +44,13 @@ pub struct Failure {
     pub hints: Vec<String>,
     /// The values from which some of the hints were made. The command line completes those hints.
     pub advice: Vec<Advice>,
+    /// The hazards for which the command is refused.
+    pub hazards: Vec<HazardRecord>,
 }
 
 impl Failure {
     pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
-        Failure { kind, message: message.into(), hints: Vec::new(), advice: Vec::new() }
+        Failure { kind, message: message.into(), hints: Vec::new(), advice: Vec::new(), hazards: Vec::new() }
     }
 
     /// Wrong arguments or configuration.

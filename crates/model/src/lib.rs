@@ -9,6 +9,7 @@
 //! - `policy`: thresholds, whose defaults are in their checks
 //! - `stored`: format versions of stored files
 //! - `advice`, `failure`: the next step as a value, and how a command fails
+//! - `hazard`, `acceptance`: a known danger, which stops a command until it is accepted
 //! - `consent`: the value without which nothing is changed
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests ask a real shell"))]
@@ -25,5 +26,7 @@ pub mod start;
 pub mod policy;
 pub mod value;
 pub mod stored;
+pub mod hazard;
 pub mod failure;
+pub mod acceptance;
 pub mod consent;

@@ -113,6 +113,7 @@ fn choose_member<'f>(
                 kind: FailureKind::Undecided,
                 message: format!("the quorum state is unknown: {}", quorum.why),
                 advice: Vec::new(),
+                hazards: Vec::new(),
                 hints: vec![check_hint(target)],
             });
         }

@@ -22,7 +22,7 @@ const ARCHIVES: [(&str, &str, &[u32]); 10] = [
     ("0.3.0", "recovery-vault", &[11]),
 ];
 
-/// Returns the schema of each run. The hash covers the JSON that today's program makes of the plan.
+/// Returns the schema of each run. A journal opens only if its plan has its hash.
 fn open_runs(release: &Release, archive: &str) -> Vec<String> {
     let files = release.open_archive(archive);
     let mut schemas = Vec::new();
@@ -35,7 +35,6 @@ fn open_runs(release: &Release, archive: &str) -> Vec<String> {
         let run = files.dir.join(state).join("quorate/recover").join(text(&shown["run"]));
         let lines = read_journal(&run.join(JOURNAL_FILE)).expect("the journal opens");
         let plan = recorded_plan(&lines).expect("a plan");
-        assert!(plan.is_intact(), "the plan of {} has another hash", plan.schema);
         assert_eq!(items(&shown["steps"]).count(), plan.steps.len());
         schemas.push(plan.schema.clone());
     }

@@ -42,7 +42,7 @@ fn a_survivor_restarts_with_a_new_epoch_and_is_rolled_back() {
     let plan = cluster.run(&["recover", "plan", "-o", "json"]).exits(0).json();
     assert_eq!(
         (&plan["schema"], &plan["members"][0]["becomes"]),
-        (&"quorate.plan/v4".into(), &"restarts".into())
+        (&quorate::plan::PLAN_SCHEMA.into(), &"restarts".into())
     );
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     assert_stores(&cluster, ["wal"; 3]);

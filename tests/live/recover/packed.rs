@@ -31,7 +31,7 @@ fn a_packed_backup_is_restored(backend: &str, version: &str, pack: &str) {
         cluster.run(&script).exits(4).says(&["unpack it"]);
     }
     let plan = cluster.run(&["recover", "plan", "--snapshot", "packed", "-o", "json"]).exits(0);
-    assert_eq!(plan.json()["schema"], "quorate.plan/v4");
+    assert_eq!(plan.json()["schema"], quorate::plan::PLAN_SCHEMA);
     assert!(!plan.stdout.contains(".quorate-snapshot-"), "{}", plan.stdout);
     cluster.run(&["recover", "run", "--yes", "--snapshot", "packed"]).exits(0);
     cluster.wait_for_quorum_state("healthy");

@@ -54,7 +54,7 @@ fn two_of_three_lost_for_good_are_recovered(version: &str) {
     let acknowledged = write_until_stuck(&cluster, || lose_two(&cluster));
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
     let plan = cluster.run(&["recover", "plan", "-o", "json"]).exits(0).json();
-    assert_eq!(plan["schema"], "quorate.plan/v2");
+    assert_eq!(plan["schema"], quorate::plan::PLAN_SCHEMA);
     assert_eq!(plan["loss"]["kind"], "at-risk");
     cluster.run(&["recover", "run", "--dry-run"]).exits(0);
     cluster.run(&["recover", "run", "--yes"]).exits(0);

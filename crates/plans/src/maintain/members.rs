@@ -8,9 +8,9 @@ use crate::membership::MembershipChange;
 use crate::plan::StopMember;
 use crate::plan::refusal::Refusal;
 use crate::plan::{
-    AnyCondition, AwaitMember, AwaitUnseal, CONTAINER_MEMBER_SCHEMA, ChangeMembers, ChangesAllowed,
-    DirectoryOf, JoinGossip, LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan,
-    PromoteJoiner, Purpose, SeedJoiner, SeedMember, StepList, Undo, WriteFile,
+    AnyCondition, AwaitMember, AwaitUnseal, ChangeMembers, ChangesAllowed, DirectoryOf, JoinGossip,
+    LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose, SeedJoiner,
+    SeedMember, StepList, Undo, WriteFile,
 };
 use crate::profile::JoinMethod;
 use crate::site::Site;
@@ -120,7 +120,7 @@ pub fn plan_joining(
     if joining.hold.is_some() {
         let notes =
             vec!["Nothing is deleted. Do not upgrade or scale the cluster until the run ends.".to_owned()];
-        return Ok(Plan { schema: CONTAINER_MEMBER_SCHEMA.to_owned(), notes, ..plan }.with_hash());
+        return Ok(Plan { notes, ..plan }.with_hash());
     }
     let mut notes = vec!["Nothing is deleted, and no file of the service is edited.".to_owned()];
     let site = &joining.machine.site;

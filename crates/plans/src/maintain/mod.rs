@@ -15,7 +15,7 @@ pub mod run_guards;
 use crate::facts::{Facts, Member, Role};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    MemberOutcome, MemberPlan, MemberRef, Plan, Purpose, Statement, StepList, UPKEEP_SCHEMA, identify_cluster,
+    MemberOutcome, MemberPlan, MemberRef, PLAN_SCHEMA, Plan, Purpose, Statement, StepList, identify_cluster,
 };
 use crate::quorum::{self, QuorumState};
 use crate::target::Target;
@@ -91,7 +91,7 @@ impl Upkeep<'_> {
         };
         let hosts = declared.values().filter_map(|member| member.host.clone());
         Plan {
-            schema: UPKEEP_SCHEMA.to_owned(),
+            schema: PLAN_SCHEMA.to_owned(),
             purpose,
             run_id: self.run_id.clone(),
             backend: common.backend.name().to_owned(),
@@ -106,6 +106,8 @@ impl Upkeep<'_> {
             expected_s: None,
             kept: Vec::new(),
             statements: Vec::new(),
+            hazards: Vec::new(),
+            open_hazards: Vec::new(),
             members: self.order_members().into_iter().map(describe).collect(),
             hosts: hosts.map(|host| (host.name(), host)).collect(),
             notes: Vec::new(),

@@ -5,8 +5,8 @@ use super::restart::{RestartOptions, choose_members, finish_plan};
 use crate::facts::Member;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AwaitContainer, CONTAINER_RESTART_SCHEMA, ContainerRef, ContainerReplaced, LOCAL_HOST, MayRestart,
-    MemberRef, Phase, Plan, RestartContainer, StepList, Undo,
+    AwaitContainer, ContainerRef, ContainerReplaced, LOCAL_HOST, MayRestart, MemberRef, Phase, Plan,
+    RestartContainer, StepList, Undo,
 };
 use crate::target::Platform;
 use crate::transport::Deadline;
@@ -100,6 +100,5 @@ pub fn plan_restart(
         }
         finished.push(member);
     }
-    Ok(Plan { schema: CONTAINER_RESTART_SCHEMA.to_owned(), ..finish_plan(upkeep, options, &members, steps) }
-        .with_hash())
+    Ok(finish_plan(upkeep, options, &members, steps).with_hash())
 }

@@ -3,7 +3,7 @@
 //! a write that did not finish and is dropped; any other damage is refused.
 
 use super::Plan;
-use super::journal_version::{JOURNAL_FORMAT, parse_line};
+use super::journal_version::{JOURNAL_FORMAT, find_stored_plan, parse_line};
 use crate::format::sha256::Sha256;
 use crate::stored::{NewerFormat, ParseError};
 use crate::trust;
@@ -160,6 +160,8 @@ pub enum JournalError {
     /// It belongs to another plan.
     #[error("the journal belongs to run {run} of cluster {cluster_id}, with another plan")]
     OtherPlan { run: String, cluster_id: String },
+    #[error("the hazard {0} is not accepted")]
+    OpenHazard(crate::hazard::HazardName),
     /// There is no plan in it: nothing was ever done.
     #[error("the journal is empty: no step was started")]
     Empty,
@@ -193,6 +195,9 @@ impl Journal {
         storage: Box<dyn JournalStorage>,
         now: Timestamp,
     ) -> Result<Journal, JournalError> {
+        if let Some(hazard) = plan.open_hazards.first() {
+            return Err(JournalError::OpenHazard(hazard.name()));
+        }
         let mut journal = Journal::open(storage)?;
         match journal.plan() {
             None => {
@@ -391,7 +396,10 @@ fn parse_lines(bytes: &[u8]) -> Result<(Vec<JournalLine>, String), JournalError>
             return Err(damaged(format!("its number is {}", line.seq)));
         }
         match &line.record {
-            JournalRecord::Plan { plan, hash } if number == 1 && plan.is_intact() && plan.hash == *hash => {}
+            JournalRecord::Plan { plan, hash }
+                if number == 1
+                    && plan.hash == *hash
+                    && find_stored_plan(text).is_some_and(|stored| plan.is_intact(stored)) => {}
             JournalRecord::Plan { .. } if number == 1 => {
                 return Err(damaged("the plan was changed".into()));
             }

@@ -37,6 +37,21 @@ pub(super) fn parse_line(text: &[u8], next: Option<&[u8]>) -> Result<JournalLine
     }
 }
 
+/// The plan of a first line, byte for byte.
+pub(super) fn find_stored_plan(text: &[u8]) -> Option<&str> {
+    #[derive(Deserialize)]
+    struct Line<'a> {
+        #[serde(borrow)]
+        record: Record<'a>,
+    }
+    #[derive(Deserialize)]
+    struct Record<'a> {
+        #[serde(borrow)]
+        plan: &'a serde_json::value::RawValue,
+    }
+    Some(serde_json::from_slice::<Line<'_>>(text).ok()?.record.plan.get())
+}
+
 fn read_header(text: &[u8]) -> LineHeader {
     serde_json::from_slice(text).unwrap_or_default()
 }
@@ -83,7 +98,7 @@ mod tests {
     #[test]
     fn a_later_version_or_an_unknown_name_is_newer() {
         for (from, to) in [
-            ("quorate.plan/v2", "quorate.plan/v99"),
+            (crate::plan::PLAN_SCHEMA, "quorate.plan/v99"),
             ("{\"seq\":2", "{\"format\":3,\"seq\":2"),
             ("\"action\":{\"", "\"action\":{\"later-"),
             ("\"effect\":[{\"", "\"effect\":[{\"later-"),

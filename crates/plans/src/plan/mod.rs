@@ -58,7 +58,6 @@ pub mod rehearse;
 pub mod run_files;
 pub mod runs;
 mod safe_start;
-mod schemas;
 pub(crate) mod server_logs;
 mod service;
 pub mod session;
@@ -90,18 +89,22 @@ pub use operation::*;
 pub use outcome::{DataLoss, MemberOutcome, MemberPlan, Statement};
 pub use places::{MemberDirs, Ownership, ProcessSpec, ServiceSpec};
 pub use purpose::Purpose;
-pub use schemas::*;
 pub use step::{Phase, Step, Undo};
 pub use step_list::StepList;
 
-use crate::facts::BackendKind;
 use crate::format::sha256::Sha256;
+use crate::hazard::{Hazard, HazardName, HazardRecord};
 use crate::host::HostSpec;
+use crate::stored::StoredFormat;
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+/// Every new plan has this version.
+pub const PLAN_SCHEMA: &str = "quorate.plan/v15";
+pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
 
 /// The host that is this machine.
 pub const LOCAL_HOST: &str = "localhost";
@@ -110,13 +113,7 @@ pub const LOCAL_HOST: &str = "localhost";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
-    /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
-    /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
-    /// `quorate.plan/v10` for a key restore, `quorate.plan/v11` for Vault, `quorate.plan/v12` if it takes the files of Consul or Vault
-    /// to another host, `quorate.plan/v13` if a service starts only until a reboot or ZooKeeper gets a new member list,
-    /// `quorate.plan/v14` if a key restore sets owners or counters.
-    /// Each has all fields of the versions before it.
+    /// `quorate.plan/v15`. The plans of earlier releases have a lower version, and lack some of these fields.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
@@ -153,6 +150,12 @@ pub struct Plan {
     pub kept: Vec<String>,
     /// Facts that the operator confirmed.
     pub statements: Vec<Statement>,
+    /// Hazards that the operator accepted.
+    #[serde(default)]
+    pub hazards: Vec<HazardRecord>,
+    /// Hazards that are not accepted. A plan that has one gets no journal, and so is never stored.
+    #[serde(skip)]
+    pub open_hazards: Vec<Hazard>,
     /// Members, and what becomes of each.
     pub members: Vec<MemberPlan>,
     /// Machines by the name that steps use.
@@ -161,44 +164,38 @@ pub struct Plan {
     pub notes: Vec<String>,
     /// In order.
     pub steps: Vec<Step>,
-    /// SHA-256 of the plan's JSON with this field empty, 64 lower-case hex digits.
+    /// SHA-256 of the plan's JSON as its journal has it, with this field empty: 64 lower-case hex digits.
     pub hash: String,
 }
 
 impl Plan {
-    /// Fills in the hash, and raises the schema if its system, a host or a rollback needs that.
+    /// Fills in the current version and the hash.
     #[must_use]
     pub fn with_hash(mut self) -> Plan {
-        let is_sealed = match BackendKind::from_name(&self.backend) {
-            Some(BackendKind::Vault) => true,
-            Some(BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) | None => false,
-        };
-        let relists = |step: &Step| matches!(&step.action, AnyOperation::SeedServer(seed) if !seed.member_list.is_empty());
-        if self.steps.iter().any(|step| step.starts_until_reboot() || relists(step)) {
-            BOOT_HOLD_SCHEMA.clone_into(&mut self.schema);
-        } else if self.steps.iter().any(|step| matches!(step.action, AnyOperation::SendTree(_))) {
-            TRANSFER_SCHEMA.clone_into(&mut self.schema);
-        } else if is_sealed {
-            SEALED_SCHEMA.clone_into(&mut self.schema);
-        } else if self.keeps_gate() {
-            KEPT_GATE_SCHEMA.clone_into(&mut self.schema);
-        } else if self.hosts.values().any(HostSpec::uses_sudo) {
-            SUDO_SCHEMA.clone_into(&mut self.schema);
-        }
-        self.hash = self.compute_hash();
+        PLAN_SCHEMA.clone_into(&mut self.schema);
+        self.hash.clear();
+        self.hash = format_hex(&Sha256::digest(serde_json::to_vec(&self).unwrap_or_default()));
         self
     }
 
-    /// Whether it is as it was when it was made.
-    pub fn is_intact(&self) -> bool {
-        self.hash == self.compute_hash()
+    /// Whether `stored`, from which this plan was read, is as it was written. The hash is its last field.
+    pub fn is_intact(&self, stored: &str) -> bool {
+        let Some(start) = stored.strip_suffix("\"}").and_then(|text| text.strip_suffix(&self.hash)) else {
+            return false;
+        };
+        format_hex(&Sha256::digest(format!("{start}\"}}"))) == self.hash
     }
 
-    fn compute_hash(&self) -> String {
-        let open = Plan { hash: String::new(), ..self.clone() };
-        // Fields serialize in the order of their declaration and maps are sorted: the same plan gives the same text.
-        let text = serde_json::to_vec(&open).unwrap_or_default();
-        format_hex(&Sha256::digest(text))
+    /// Records the open hazards that have one of these names as accepted.
+    #[must_use]
+    pub fn accept_hazards(mut self, names: &[HazardName]) -> Plan {
+        let accepted = self.open_hazards.extract_if(.., |hazard| names.contains(&hazard.name()));
+        self.hazards.extend(accepted.map(|hazard| hazard.record));
+        self.with_hash()
+    }
+
+    pub fn has_accepted(&self, name: HazardName) -> bool {
+        self.hazards.iter().any(|hazard| hazard.name == name)
     }
 
     /// Whether its servers are started again as the cluster that they were, and no new one is made.
@@ -259,10 +256,9 @@ mod tests {
     fn a_plan_survives_json_and_a_changed_one_is_noticed() {
         let plan = model::sample_plan();
         let text = serde_json::to_string(&plan).expect("serializes");
-        let mut again: super::Plan = serde_json::from_str(&text).expect("reads back");
+        let again: super::Plan = serde_json::from_str(&text).expect("reads back");
         assert_eq!(again, plan);
-        assert!(again.is_intact());
-        again.steps[0].why.push('!');
-        assert!(!again.is_intact());
+        assert!(again.is_intact(&text));
+        assert!(!again.is_intact(&text.replacen("prod", "test", 1)));
     }
 }

@@ -33,7 +33,7 @@ pub(crate) fn sample_plan() -> Plan {
         });
     }
     let plan = serde_json::json!({
-        "schema": super::RECOVERY_SCHEMA, "run_id": "r1", "backend": "etcd", "cluster": "prod", "cluster_id": OLD_CLUSTER,
+        "schema": super::PLAN_SCHEMA, "run_id": "r1", "backend": "etcd", "cluster": "prod", "cluster_id": OLD_CLUSTER,
         "made_at": "2026-01-01T00:00:00Z", "quorate": "0", "loss": { "kind": "lossless", "why": "nothing was written" },
         "kept": [], "statements": [], "members": [], "hosts": {}, "notes": [], "steps": steps.0, "hash": "",
     });

@@ -288,6 +288,7 @@ pub fn journal_failure(error: JournalError) -> Failure {
         JournalError::Busy
         | JournalError::Damaged { .. }
         | JournalError::Newer(_)
+        | JournalError::OpenHazard(_)
         | JournalError::OtherPlan { .. } => Failure::refused(error.to_string()),
         JournalError::Empty => Failure::usage(error.to_string()).hint("make a plan: `quorate recover run`"),
         JournalError::Io { .. } => Failure::failed(error.to_string()),

@@ -7,9 +7,7 @@ use super::packed_backup::PackedBackup;
 use crate::facts::BackendKind;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
 use crate::host::HostSpec;
-use crate::plan::{
-    AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Position, Purpose, RECOVERY_SCHEMA, SeenCopy, Step,
-};
+use crate::plan::{DataLoss, PLAN_SCHEMA, Plan, Position, Purpose, SeenCopy, Step};
 use crate::profile::Consensus;
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
@@ -194,9 +192,8 @@ impl Situation {
         steps: Vec<Step>,
     ) -> Plan {
         let hosts = self.sites.values().map(|site| (site.host.clone(), site.spec.clone()));
-        let unpacks = steps.iter().any(|step| matches!(step.action, AnyOperation::ExtractBackup(_)));
         Plan {
-            schema: if unpacks { PACKED_SCHEMA } else { RECOVERY_SCHEMA }.to_owned(),
+            schema: PLAN_SCHEMA.to_owned(),
             purpose: Purpose::Recovery,
             run_id: self.run_id.clone(),
             backend: self.facts.common.backend.name().to_owned(),
@@ -211,6 +208,8 @@ impl Situation {
             expected_s: Some(self.estimate_seconds(&steps)),
             kept: Vec::new(),
             statements: Vec::new(),
+            hazards: Vec::new(),
+            open_hazards: Vec::new(),
             members: Vec::new(),
             hosts: hosts.collect(),
             notes: Vec::new(),

@@ -21,8 +21,7 @@ use crate::format::kubernetes_objects::find_resource;
 use crate::plan::keys::{KeyFile, PlannedKey, ReplacedKey, check_quota};
 use crate::plan::own_keys::is_own_key;
 use crate::plan::{
-    KEYS_SCHEMA, KeyWork, LOCAL_HOST, MemberOutcome, OWNERS_SCHEMA, PathExists, Phase, Plan, Purpose,
-    RestoreKeys, StepList, Undo,
+    KeyWork, LOCAL_HOST, MemberOutcome, PathExists, Phase, Plan, Purpose, RestoreKeys, StepList, Undo,
 };
 use crate::repository::BackupKeys;
 use crate::value::format_count;
@@ -358,8 +357,6 @@ impl<'a> KeyRestore<'a> {
             );
         }
         let plan = Plan {
-            schema: if owned > 0 || !file.counters.is_empty() { OWNERS_SCHEMA } else { KEYS_SCHEMA }
-                .to_owned(),
             hosts: BTreeMap::new(),
             statements: state_skipped(options.skipped.iter().map(|guard| guard.name())),
             notes,

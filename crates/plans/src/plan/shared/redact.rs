@@ -23,6 +23,8 @@ pub(crate) fn visit_fields(value: &mut Value, visit: &mut impl FnMut(&str, &mut 
 pub(crate) fn redact_plan(plan: &Plan) -> Vec<u8> {
     let mut plan =
         Plan { notes: plan.copy_known_advice(), kept: Vec::new(), hash: String::new(), ..plan.clone() };
+    crate::plan::PLAN_SCHEMA.clone_into(&mut plan.schema);
+    plan.hazards.iter_mut().for_each(|hazard| hazard.evidence.clear());
     plan.source = plan.source.filter(|_| plan.purpose.is_recovery());
     plan.members.iter_mut().for_each(|member| member.add = None);
     plan.steps.iter_mut().for_each(|step| step.commands.clear());

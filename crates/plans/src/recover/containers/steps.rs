@@ -6,8 +6,8 @@ use crate::facts::BackendKind;
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyCondition, AnyOperation, CONTAINER_RECOVERY_SCHEMA, DataLoss, EtcdCondition, EtcdOperation,
-    LOCAL_HOST, MakeDir, Phase, Plan, SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
+    AnyCondition, AnyOperation, DataLoss, EtcdCondition, EtcdOperation, LOCAL_HOST, MakeDir, Phase, Plan,
+    SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
 use crate::profile::Consensus;
 use crate::recover::etcd::ROLLBACK_RESTARTS;
@@ -60,7 +60,7 @@ impl HeldCluster {
         hold.add_release(&mut steps);
         plan.steps = steps.0;
         self.add_words(&mut plan, situation);
-        Ok(Plan { schema: CONTAINER_RECOVERY_SCHEMA.to_owned(), ..plan }.with_hash())
+        Ok(plan.with_hash())
     }
 
     /// Whether the quorum must still be lost when the members that are given up are stopped.

@@ -119,7 +119,7 @@ fn the_hold_comes_first_and_empty_members_stop_before_the_survivor() {
             if one.holds == holds && other.holds != holds)
         );
     }
-    assert!(plan.is_intact() && plan.steps.is_sorted_by_key(|step| &step.id));
+    assert!(plan == plan.clone().with_hash() && plan.steps.is_sorted_by_key(|step| &step.id));
     let loss = plan.loss.expect("a loss");
     assert!(loss.entries().iter().any(|entry| entry.starts_with("The data of n3 is set aside")), "{loss:?}");
 }
@@ -183,7 +183,7 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
         let (place, before, paused, missing_dirs) = Default::default();
         let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
         let plan = held.plan_recovery(&situation).expect("a plan");
-        assert_eq!((plan.keeps_gate(), plan.schema == "quorate.plan/v9"), (keeps_gate, keeps_gate));
+        assert_eq!(plan.keeps_gate(), keeps_gate);
         assert_eq!(plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_))), !keeps_gate);
         assert_eq!(plan.notes.iter().any(|note| note.contains("rollback")), keeps_gate, "{:?}", plan.notes);
     }

@@ -60,13 +60,6 @@ impl ReseedChoice<'_> {
         versions.map(|version| version_numbers(version)).find(|numbers| !numbers.is_empty())
     }
 
-    /// Whether a step reads or writes a WAL.
-    pub(super) fn involves_wal(&self) -> bool {
-        let is_wal = |store| store == Some(ConsulLogStore::Wal);
-        self.situation.sites.values().any(|site| is_wal(site.raft.log_store()))
-            || self.joiners.iter().any(|(member, site)| is_wal(self.find_log_store(member, site)))
-    }
-
     pub(super) fn describe_unknown_stores(&self) -> Option<String> {
         let unknown =
             self.joiners.iter().filter(|(member, site)| self.find_log_store(member, site).is_none());
@@ -88,7 +81,7 @@ mod tests {
     use crate::discovery::ConsulSetup;
     use crate::facts::ConsulLogStore::{BoltDb, Wal};
     use crate::facts::Observed;
-    use crate::plan::{AnyOperation, PACKED_SCHEMA};
+    use crate::plan::AnyOperation;
 
     #[test]
     fn a_server_gets_a_wal_only_if_it_opens_one() {
@@ -124,10 +117,6 @@ mod tests {
             assert_eq!(made, Some(expected.unwrap_or(BoltDb)), "{case}");
             let is_noted = plan.notes.iter().any(|note| note.starts_with("The log store of n2"));
             assert_eq!(is_noted, expected.is_none(), "{case}");
-            assert_eq!(
-                plan.schema == PACKED_SCHEMA,
-                made == Some(Wal) || [old_log, of_survivor].contains(&"wal")
-            );
         }
     }
 }

@@ -90,9 +90,6 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let statements = describe_assumed_dead(situation, &chosen.assumed);
     let kept = data.list_kept_entries();
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(data), ..plan };
-    if chosen.involves_wal() {
-        plan.schema = crate::plan::PACKED_SCHEMA.to_owned();
-    }
     situation.describe_replacement(&mut plan, chosen.common, data.position());
     situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk(data))?;
