@@ -10,6 +10,7 @@ pub mod membership;
 pub mod merge;
 pub mod server_log;
 pub mod status;
+pub mod recovery;
 pub mod upkeep;
 mod unchecked;
 mod verdicts;

@@ -1,10 +1,12 @@
 //! `--accept`, and the question about a hazard on a terminal.
 
-use super::Context;
+use super::observed::ObservedCluster;
+use super::{Context, block_on};
 use crate::acceptance::settle_hazards;
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName, HazardRecord};
 use crate::plan::Plan;
+use crate::plan::upkeep_lock::{describe_missing_lock, find_missing_lock};
 use crate::render::escape;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -46,6 +48,10 @@ impl Acceptance {
         self
     }
 
+    pub(super) fn without_questions(&self) -> Acceptance {
+        Acceptance { may_ask: false, ..self.clone() }
+    }
+
     pub(super) fn has(&self, name: HazardName) -> bool {
         self.names.contains(&name)
     }
@@ -53,6 +59,24 @@ impl Acceptance {
     /// Refuses unless an option or an answer accepts each hazard.
     pub(super) fn settle(&self, hazards: &[Hazard], context: &Context) -> Result<Vec<HazardRecord>, Failure> {
         settle_hazards(hazards, &self.names, |hazard| Ok(self.may_ask && ask_about(hazard, context)?))
+    }
+
+    /// [`Acceptance::settle_plan`], with the hazard of the upkeep lock.
+    pub(super) fn settle_upkeep(
+        &self,
+        plan: &Plan,
+        subject: &ObservedCluster,
+        context: &Context,
+    ) -> Result<Plan, Failure> {
+        let mut plan = plan.clone();
+        if plan.needs_lock() && !plan.steps.is_empty() {
+            let seen = block_on(find_missing_lock(subject.backend.as_ref(), &subject.facts))?;
+            let expected = self
+                .has(HazardName::NoUpkeepLock)
+                .then(|| describe_missing_lock("it was not tried yet", &plan.backend));
+            plan.open_hazards.extend(seen.or(expected));
+        }
+        self.settle_plan(&plan, context)
     }
 
     /// The plan with its hazards recorded as accepted. Only then can it begin.

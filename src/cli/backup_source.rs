@@ -21,6 +21,19 @@ pub(super) struct IdentityArgs {
     identity: Vec<PathBuf>,
 }
 
+impl IdentityArgs {
+    pub(super) fn read(&self, context: &Context) -> Result<Identities, Failure> {
+        let of_variable = context.var("QUORATE_IDENTITY").filter(|_| self.identity.is_empty());
+        Identities::read(
+            &self.identity.iter().cloned().chain(of_variable.map(PathBuf::from)).collect::<Vec<_>>(),
+        )
+    }
+
+    pub(super) fn is_given(&self, context: &Context) -> bool {
+        !self.identity.is_empty() || context.var("QUORATE_IDENTITY").is_some()
+    }
+}
+
 #[derive(Debug, Default, Args)]
 pub(super) struct MomentArgs {
     /// Moment of a repository [default: the newest]
@@ -165,12 +178,9 @@ pub(super) struct BackupReader<'c> {
 
 impl<'c> BackupReader<'c> {
     pub(super) fn new(args: &IdentityArgs, context: &'c Context) -> Result<BackupReader<'c>, Failure> {
-        let of_variable = context.var("QUORATE_IDENTITY").filter(|_| args.identity.is_empty());
-        let paths: Vec<PathBuf> =
-            args.identity.iter().cloned().chain(of_variable.map(PathBuf::from)).collect();
         Ok(BackupReader {
             context,
-            identities: Identities::read(&paths)?,
+            identities: args.read(context)?,
             cluster: ClusterFilter::Any,
             tolerance: Tolerance::default(),
             scratch: None,

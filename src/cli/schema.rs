@@ -200,6 +200,11 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(crate::plan::Plan),
     },
     KnownSchema {
+        name: "recover",
+        about: "quorate recover run, resume, rollback -o json",
+        make: || schema_for!(crate::report::recovery::RecoveryReport),
+    },
+    KnownSchema {
         name: "recover-status",
         about: "quorate recover status -o json",
         make: || schema_for!(recover::RunsReport),

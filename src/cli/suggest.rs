@@ -16,7 +16,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 /// A run stores no login, so the commands that continue or end it need those of this command line.
-const LOGIN_OPTIONS: [&str; 14] = [
+const LOGIN_OPTIONS: [&str; 15] = [
     "--user",
     "--password-file",
     "--token-file",
@@ -31,6 +31,7 @@ const LOGIN_OPTIONS: [&str; 14] = [
     "--backup-user",
     "--backup-password-file",
     "--backup-token-file",
+    "--identity",
 ];
 
 impl Context {

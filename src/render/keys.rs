@@ -79,7 +79,7 @@ pub fn write_preview(report: &RestoreReport, offers_overwrite: bool, page: &mut 
     if offers_overwrite && report.counts[&KeyAction::Exists] > 0 {
         page.item("- ", "--overwrite also replaces the keys that exist with other content.");
     }
-    report.progress.notes.iter().for_each(|note| page.item("- ", &escape(note)));
+    super::upkeep::write_notes(&report.progress, page);
     writeln!(page);
 }
 
@@ -110,13 +110,13 @@ fn write_action(action: KeyAction, keys: &[&RestoredKey], page: &mut Page) {
 
 /// `rollback` is the command that takes it back, if one can.
 pub fn write_result(report: &RestoreReport, rollback: Option<&str>, page: &mut Page) {
-    let Some(file) = &report.values_file else {
+    if report.progress.run.is_none() {
         return page.paragraph(if report.progress.steps.is_empty() {
             "Nothing to write."
         } else {
             "Nothing was changed."
         });
-    };
+    }
     let skipped =
         if report.skipped > 0 { format!(", and skipped {}", report.skipped) } else { String::new() };
     page.paragraph(&escape(&format!(
@@ -127,6 +127,9 @@ pub fn write_result(report: &RestoreReport, rollback: Option<&str>, page: &mut P
     if let lost @ 1.. = report.counts[&KeyAction::Lost] {
         page.paragraph(&format!("{} did not come back: see LOST above.", format_count(lost, "object")));
     }
-    page.paragraph(&escape(&format!("The values are also in {file}")));
+    report
+        .values_file
+        .iter()
+        .for_each(|file| page.paragraph(&escape(&format!("The values are also in {file}"))));
     rollback.iter().for_each(|command| page.paragraph(&escape(&format!("To take it back: {command}"))));
 }

@@ -26,6 +26,7 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
     write_line(page, "", &format!("Recovery of {}, cluster {}", plan.cluster, plan.cluster_id));
     write_loss(plan, usize::MAX, page);
+    write_hazards(plan, page);
     if let Some(sentence) = &plan.source {
         write_line(page, "", sentence);
     }
@@ -103,6 +104,7 @@ pub(super) fn write_steps(plan: &Plan, page: &mut Page) {
 pub fn write_risks(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
     write_loss(plan, REPEATED_ENTRIES, page);
+    write_hazards(plan, page);
     for sentence in plan.source.iter().chain(&plan.rollback_limit).chain(plan.list_advice_before()) {
         write_line(page, "", sentence);
     }
@@ -117,6 +119,17 @@ fn write_loss(plan: &Plan, most_entries: usize, page: &mut Page) {
     }
     if entries.len() > most_entries {
         write_line(page, "  ", &format!("and {} more: see the plan", entries.len() - most_entries));
+    }
+}
+
+fn write_hazards(plan: &Plan, page: &mut Page) {
+    plan.open_hazards.iter().for_each(|open| write_line(page, "", &format!("HAZARD {}.", open.record)));
+    plan.hazards.iter().for_each(|accepted| write_line(page, "", &format!("ACCEPTED {accepted}.")));
+}
+
+fn write_accepted_markdown(plan: &Plan, page: &mut Page) {
+    for accepted in &plan.hazards {
+        writeln!(page, "- **Accepted hazard** {}.", escape_markdown(&accepted.to_string()));
     }
 }
 
@@ -135,6 +148,7 @@ pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
         writeln!(page, "- **Loss**: {}", md(&phrase));
         loss.entries().iter().for_each(|entry| writeln!(page, "  - {}", md(entry)));
     }
+    write_accepted_markdown(plan, page);
     for note in plan.notes.iter().chain(plan.statements.iter().map(|one| &one.says)) {
         writeln!(page, "- {}", md(note));
     }
@@ -279,6 +293,7 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
     write_cluster_ids(plan, page);
     writeln!(page, "- Plan made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
     plan.describe_loss().iter().for_each(|loss| writeln!(page, "- Loss: {}", md(loss)));
+    write_accepted_markdown(plan, page);
     for note in &plan.notes {
         writeln!(page, "- {}", md(note));
     }

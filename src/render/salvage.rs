@@ -4,7 +4,9 @@ use super::Page;
 use super::files::MAX_ROWS;
 use super::snapshot::describe_position;
 use super::text::escape;
+use crate::advice::ACCEPT;
 use crate::facts::{BackendKind, DoubtfulKey, KeyDoubt};
+use crate::hazard::HazardName;
 use crate::offline::format_position;
 use crate::quote::command_line;
 use crate::snapshot::salvage::{SalvageReport, describe_doubt, describe_loss};
@@ -64,7 +66,10 @@ pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut
     }
     let recover =
         command_line("quorate recover run", &next.cluster.as_deref().into_iter().collect::<Vec<_>>());
-    page.field("next", &format!("`{recover} {}`", command_line("--snapshot", &[&report.path])));
+    // The loss stands right above it.
+    let accept =
+        if report.complete { String::new() } else { format!(" {ACCEPT}={}", HazardName::IncompleteBackup) };
+    page.field("next", &format!("`{recover} {}{accept}`", command_line("--snapshot", &[&report.path])));
     let by_hand = match content.backend {
         BackendKind::Etcd => "restore it like any snapshot, with `etcdutl snapshot restore`",
         BackendKind::Zookeeper => {

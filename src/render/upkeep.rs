@@ -56,7 +56,8 @@ pub fn write_machine_steps(progress: &RunProgress, plan: &Plan, page: &mut Page)
     write_notes(progress, page);
 }
 
-fn write_notes(progress: &RunProgress, page: &mut Page) {
+pub(super) fn write_notes(progress: &RunProgress, page: &mut Page) {
+    progress.hazards.iter().for_each(|hazard| page.item("", &escape(&format!("HAZARD {hazard}."))));
     progress.notes.iter().for_each(|note| page.item("- ", &escape(note)));
 }
 

@@ -14,7 +14,6 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// The name of a key.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -156,7 +155,7 @@ pub struct RestoreReport {
     pub written: usize,
     /// Keys that it has not written, because a client wrote them first.
     pub skipped: usize,
-    /// The file with the new and the replaced values; `null` before the run.
+    /// The file with the new and the replaced values; `null` before the run, and if it was removed.
     pub values_file: Option<String>,
     /// The run.
     #[serde(flatten)]
@@ -303,14 +302,8 @@ impl RestoreReport {
         }
     }
 
-    pub fn add_result(
-        &mut self,
-        (plan, lines): (&Plan, &[JournalLine]),
-        fates: &[KeyFate],
-        values_file: &Path,
-    ) {
+    pub fn add_result(&mut self, (plan, lines): (&Plan, &[JournalLine]), fates: &[KeyFate]) {
         self.progress = RunProgress::new(plan, lines);
-        self.values_file = Some(values_file.display().to_string());
         for (key, fate) in self.keys.iter_mut().filter(|key| key.action.is_write()).zip(fates) {
             self.written += usize::from(matches!(fate, KeyFate::Written(_)));
             self.skipped += usize::from(*fate == KeyFate::Skipped);

@@ -1,6 +1,7 @@
 //! The documents of `quorate defrag` (`quorate.defrag/v1`) and `quorate restart` (`quorate.restart/v1`), and how far a run has come.
 
 use crate::facts::{EtcdStatus, Facts, Member};
+use crate::hazard::HazardRecord;
 use crate::plan::journal::{self, JournalLine, JournalRecord, StepProgress};
 use crate::plan::{MemberOutcome, MemberPlan, Plan, Step};
 use schemars::JsonSchema;
@@ -65,6 +66,8 @@ pub struct RunProgress {
     pub state: &'static str,
     /// What to know before confirming, as sentences.
     pub notes: Vec<String>,
+    /// Known dangers of the plan. It runs only if each is accepted.
+    pub hazards: Vec<HazardRecord>,
     /// In order.
     pub steps: Vec<StepReport>,
 }
@@ -138,6 +141,12 @@ impl RunProgress {
                 () => name_run_state(lines),
             },
             notes: plan.notes.iter().chain(plan.statements.iter().map(|one| &one.says)).cloned().collect(),
+            hazards: plan
+                .hazards
+                .iter()
+                .chain(plan.open_hazards.iter().map(|open| &open.record))
+                .cloned()
+                .collect(),
             steps: list_steps(plan, lines),
         }
     }

@@ -15,6 +15,7 @@ mod file_verdicts;
 mod first_screen;
 mod gate;
 mod gate_settings;
+mod hazards;
 mod incidents;
 mod keeper;
 mod layers;

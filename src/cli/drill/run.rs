@@ -300,10 +300,12 @@ impl RecoveryCommand for TypedRecovery<'_> {
 
     async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String> {
         let places = RunDirs::new(runs.to_owned());
-        let operator = OperatorInput { dead, assume_no_jobs: true, ..OperatorInput::default() };
+        let operator = OperatorInput { dead, ..OperatorInput::default() };
         let here = recover::read_surroundings(target, self.context);
         let plan = plan_recovery(target, operator, &places, &here).await;
-        plan.map(|planned| planned.plan).map_err(|error| error.to_string())
+        // No job uses the fencing tokens of a lab.
+        plan.map(|planned| planned.plan.accept_hazards(&[crate::hazard::HazardName::RepeatedTokens]))
+            .map_err(|error| error.to_string())
     }
 
     fn has_open_run(&self, lab: &str) -> bool {

@@ -4,6 +4,7 @@ use super::emptied::rejoin_emptied_member;
 use super::execute::{ChangeRequest, execute_changes};
 use super::machine::{MachineOptions, change_with_machine, declare_containers};
 use super::{ObservedCluster, member_operand, new_member_operand, split_member};
+use crate::cli::accept::{AcceptArgs, Acceptance};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
@@ -24,6 +25,8 @@ pub(super) struct ChangeOptions {
     /// A change that would stop the cluster, or that a finding of `quorate check` forbids, is refused anyway.
     #[arg(long)]
     pub(super) yes: bool,
+    #[command(flatten)]
+    pub(super) accept: AcceptArgs,
     /// Show the effect and the steps; change nothing
     #[arg(long)]
     pub(super) dry_run: bool,
@@ -36,6 +39,10 @@ pub(super) struct ChangeOptions {
 }
 
 impl ChangeOptions {
+    pub(super) fn to_acceptance(&self) -> Acceptance {
+        self.accept.to_acceptance(!self.yes && !self.dry_run)
+    }
+
     /// For a change of the list alone.
     pub(super) fn list_timeout(&self) -> Duration {
         self.timeout.unwrap_or(Duration::from_secs(60))

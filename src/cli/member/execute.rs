@@ -19,7 +19,6 @@ use crate::plan::journal::{self, Journal, MemoryStorage};
 use crate::plan::member_change::ChangeResult;
 use crate::plan::open_runs::begin_journal;
 use crate::plan::runs::RunDirs;
-use crate::plan::upkeep_lock::{change_needs_lock, require_lock};
 use crate::plan::{Plan, new_run_id};
 use crate::quote;
 use crate::render::{self, Page, Style};
@@ -101,13 +100,13 @@ pub(super) fn change_list(
     let done = match report.first_refusal() {
         Some((why, instead)) => Err(Failure::refused(why).hint(instead)),
         None if list_requests(&report).is_empty() => Ok(()),
-        None => check_lock(subject, &report).and_then(|()| {
+        None => plan_requests(subject, order, &report, context).and_then(|plan| {
             if order.how.dry_run {
                 return Ok(());
             }
             let consent =
                 order.ask_consent("This changes the members of the cluster, as shown above.", context)?;
-            run_list_changes(subject, order, &mut report, &consent, context)
+            run_list_changes(subject, order, &plan, &mut report, &consent, context)
         }),
     };
     if done.is_err() && report.steps.iter().any(|step| step.outcome == ChangeOutcome::OnStart) {
@@ -128,11 +127,22 @@ pub(super) fn change_list(
     done.map(|()| 0)
 }
 
-fn check_lock(subject: &ObservedCluster, report: &ChangeReport) -> Result<(), Failure> {
-    match list_requests(report).iter().any(|(change, _)| change_needs_lock(change)) {
-        true => block_on(require_lock(subject.backend.as_ref(), &subject.facts))?,
-        false => Ok(()),
-    }
+/// With its hazards settled.
+fn plan_requests(
+    subject: &ObservedCluster,
+    order: &ChangeRequest<'_>,
+    report: &ChangeReport,
+    context: &Context,
+) -> Result<Plan, Failure> {
+    let ObservedCluster { target, facts, .. } = subject;
+    let upkeep = Upkeep { target, facts, run_id: new_run_id(context.now())?, run_dir: Default::default() };
+    let start = start_instructions(find_api(subject)?, order.changes, &facts.common.listed_members());
+    let source = start
+        .map(|start| Page::draw(Style::FILE, |page| render::write_start_instructions(&start, page)))
+        .transpose()?;
+    let source = source.map(|text| String::from_utf8_lossy(&text).into_owned());
+    let plan = Plan { source, ..plan_list_changes(&upkeep, &list_requests(report)) };
+    order.how.to_acceptance().settle_upkeep(&plan, subject, context)
 }
 
 /// The changes that the servers are asked for, each with its words.
@@ -149,18 +159,12 @@ pub(super) fn list_requests(report: &ChangeReport) -> Vec<(MembershipChange, Str
 fn run_list_changes(
     subject: &ObservedCluster,
     order: &ChangeRequest<'_>,
+    plan: &Plan,
     report: &mut ChangeReport,
     consent: &Consent,
     context: &Context,
 ) -> Result<(), Failure> {
-    let ObservedCluster { target, facts, .. } = subject;
-    let upkeep = Upkeep { target, facts, run_id: new_run_id(context.now())?, run_dir: Default::default() };
-    let start = start_instructions(find_api(subject)?, order.changes, &facts.common.listed_members());
-    let source = start
-        .map(|start| Page::draw(Style::FILE, |page| render::write_start_instructions(&start, page)))
-        .transpose()?;
-    let source = source.map(|text| String::from_utf8_lossy(&text).into_owned());
-    let plan = &Plan { source, ..plan_list_changes(&upkeep, &list_requests(report)) }.with_hash();
+    let target = &subject.target;
     let driver = &open_driver(
         plan,
         target,

@@ -7,6 +7,7 @@ use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun,
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::facts::Member;
 use crate::failure::Failure;
+use crate::hazard::HazardName;
 use crate::host::volumes::ContainerHold;
 use crate::maintain::members::{Joining, plan_joining};
 use crate::maintain::new_server::{NewServer, NoMachines, find_machines};
@@ -62,10 +63,10 @@ pub(super) fn change_with_machine(
         .get(new.name)
         .is_some_and(|member| member.host.is_some() && member.service.is_some());
     let ObservedCluster { target, facts, .. } = subject;
+    let acceptance = how.to_acceptance().and_if(options.assume_paused, HazardName::ActiveOperator);
+    let is_paused = acceptance.has(HazardName::ActiveOperator);
     let found = (is_declared && !options.list_only)
-        .then(|| {
-            block_on(find_machines(target, facts, new, options.limits.host_timeout, options.assume_paused))
-        })
+        .then(|| block_on(find_machines(target, facts, new, options.limits.host_timeout, is_paused)))
         .transpose()?;
     let machines = match found.transpose() {
         Ok(Some(machines)) => machines,
@@ -136,10 +137,12 @@ pub(super) fn change_with_machine(
         })?;
     }
     report.machine = Some(progress);
-    let rehearsed = run.rehearse(&plan, |_| None);
-    let work = MachineWork { subject, order: &order, run: &run, plan: &plan, limits };
-    let ended = rehearsed
-        .and_then(|()| (!how.dry_run).then(|| work.confirm_and_run(&mut report, context)).transpose());
+    let settled =
+        run.rehearse(&plan, |_| None).and_then(|()| acceptance.settle_upkeep(&plan, subject, context));
+    let ended = settled.and_then(|plan| {
+        let work = MachineWork { subject, order: &order, run: &run, plan: &plan, limits };
+        (!how.dry_run).then(|| work.confirm_and_run(&mut report, context)).transpose()
+    });
     context.answer(how.output, &report, |page| {
         render::write_change_outcome(&report, page);
         if let Ok(Some(left)) = &ended {

@@ -14,6 +14,7 @@ use crate::cli::runs::{
 };
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::Failure;
+use crate::maintain::keys::find_unfinished_keys;
 use crate::plan::driver::Timeouts;
 use crate::plan::runs::RunDirs;
 use crate::plan::{Purpose, journal, list_held_members};
@@ -49,27 +50,26 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         .advise(Advice::offer("if the host of a member is lost: ", without)));
     }
     let takeover = found.announce_takeover(args.yes, context);
-    let unfinished = match plan.purpose == Purpose::Keys && plan.steps.len() > 1 {
-        true => {
-            "The keys that it has written may lack their owners or ACLs, which no new run sets. Only `recover resume` does.\n"
-        }
-        false => "",
-    };
+    let hazards = Vec::from_iter(find_unfinished_keys(plan, found.lines()));
+    let accepted = args.accept.to_acceptance(!args.yes).settle(&hazards, context)?;
     let what = format!(
-        "{takeover}{unfinished}This ends the {} {run} of {}. Nothing is undone.",
+        "{takeover}This ends the {} {run} of {}. Nothing is undone.",
         plan.purpose.noun(),
         plan.cluster
     );
     let question = ConsentRequest { what: &what, word: &plan.cluster, yes: args.yes };
     let consent = Consent::obtain(question, |prompt| context.prompt(prompt))?;
     let (mut journal, shared) = found.take(&run_dirs, context)?;
-    journal.abandon(name_consent(args.yes), context.now()).map_err(journal_failure)?;
+    let how = accepted
+        .iter()
+        .fold(name_consent(args.yes).to_owned(), |how, one| format!("{how}, accepting {}", one.name));
+    journal.abandon(&how, context.now()).map_err(journal_failure)?;
     if let Some(shared) = &shared {
         let driver = open_driver(plan, &target, Timeouts::default(), context)?;
         copies.record_end(&driver, (plan, &journal), shared, &run_dirs, &consent, context)?;
     }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
-    if !unfinished.is_empty() {
+    if !accepted.is_empty() {
         text.push_str("The keys that it has written may lack their owners or ACLs.\n");
     }
     for name in list_held_members(plan, journal.lines()) {

@@ -104,5 +104,6 @@ pub(super) fn ask_consent_to_upkeep(
 fn is_plan_on_screen(plan: &Plan, context: &Context) -> bool {
     let mut page = Page::new(context.style());
     render::recover::write_plan(plan, &mut page);
-    context.terminal_size().is_some_and(|(_, rows)| page.count_rows() + PROMPT_ROWS <= rows)
+    context.has_printed.load(std::sync::atomic::Ordering::Relaxed)
+        && context.terminal_size().is_some_and(|(_, rows)| page.count_rows() + PROMPT_ROWS <= rows)
 }

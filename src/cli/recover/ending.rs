@@ -1,25 +1,30 @@
 //! The last lines of a run: what it has done, and what comes next.
 
 use crate::advice::{Advice, QuorateCommand};
-use crate::cli::Context;
-use crate::cli::runs::{RunMode, RunSession, write_run_report};
+use crate::cli::runs::{
+    RunMode, RunSession, encrypt_plain_copies, read_back_key_restore, require_none_deleted, write_run_report,
+};
+use crate::cli::{Context, OutputFormat};
 use crate::consent::Consent;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::plan::executor::{CheckResult, Driver};
 use crate::plan::journal::{self, Journal};
+use crate::plan::plain_copies::find_copy;
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::render;
+use crate::report::recovery::RecoveryReport;
 use crate::suggest::suggest_command;
 
 pub(super) fn run_to_end(
     session: &RunSession<'_>,
     journal: &mut Journal,
     consent: &Consent,
-    run_dirs: &RunDirs,
+    format: OutputFormat,
     context: &Context,
 ) -> Result<u8, Failure> {
+    let run_dirs = &RunDirs::in_state_dir(context.state_dir())?;
     let lost = journal::list_lost_members(journal.lines());
     let finish = async {
         let is_recovered = session.plan.purpose.is_recovery() && session.way != RunMode::Rollback;
@@ -31,6 +36,16 @@ pub(super) fn run_to_end(
         describe_end(session).await + &render::describe_api_servers(&api_servers)
     };
     let mut text = session.execute(journal, consent, context, finish)?;
+    let gone = match session.way {
+        RunMode::Resume => read_back_key_restore(session.plan, session.target, context),
+        RunMode::Run | RunMode::Rollback | RunMode::Abandon => Ok(Vec::new()),
+    };
+    encrypt_plain_copies(session.target, &session.plan.run_id, context)?;
+    if let Some(path) =
+        session.plan.find_present_copy().and_then(find_copy).filter(|_| session.way != RunMode::Rollback)
+    {
+        text.push_str(&format!("Its data from before: {}\n", path.display()));
+    }
     text.push_str(&write_run_report(session.plan, journal, run_dirs)?);
     if session.way != RunMode::Rollback {
         for (members, command) in render::recover::list_commands_to_add(session.plan) {
@@ -47,13 +62,23 @@ pub(super) fn run_to_end(
         let advice = Advice::offer(format!("{name} is lost. When it has a new host: "), next.operand(name));
         text.push_str(&(context.phrase_advice(&advice, session.target) + "\n"));
     }
-    text.push_str(&format!(
-        "Report: {}\n",
-        run_dirs.run_dir(&session.plan.run_id).join("report.md").display()
-    ));
+    let report = run_dirs.run_dir(&session.plan.run_id).join("report.md");
+    text.push_str(&format!("Report: {}\n", report.display()));
     text.push_str(&list_next_steps(session, context));
-    context.print(render::escape_lines(&text).as_bytes())?;
-    Ok(0)
+    let text = render::escape_lines(&text);
+    if format == OutputFormat::Table {
+        context.print(text.as_bytes())?;
+    } else {
+        context.notify(text.trim_end());
+        let left_behind = render::recover::list_leftovers(journal.lines());
+        let document = RecoveryReport {
+            left_behind,
+            report: Some(report),
+            ..RecoveryReport::new(session.plan, journal.lines())
+        };
+        context.print_page(|page| page.json(&document))?;
+    }
+    require_none_deleted(&gone?).map(|()| 0)
 }
 
 /// One line. After a rollback, the data is compared with what the plan saw.
@@ -74,12 +99,8 @@ async fn describe_end(session: &RunSession<'_>) -> String {
         };
     }
     if session.way != RunMode::Rollback {
-        let kept = session
-            .plan
-            .find_present_copy()
-            .map(|path| format!("Its data from before: {}\n", path.display()));
         let id = session.plan.find_shown_cluster_id().map_or(String::new(), |id| format!(": cluster {id}"));
-        return format!("{cluster} is recovered{id}.\n{}", kept.unwrap_or_default());
+        return format!("{cluster} is recovered{id}.\n");
     }
     let mut first_conditions = steps.iter().take(1).flat_map(|step| &step.pre);
     let compared = match first_conditions.find(|condition| condition.condition().outdates_plan()) {

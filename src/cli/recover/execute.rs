@@ -1,22 +1,23 @@
 //! Carrying a plan out, going on with one, going back.
 
-use super::ResumeArgs;
 use super::confirmation::{ask_consent, ask_consent_to_upkeep};
 use super::ending::run_to_end;
 use super::fetched::remove_unused_copies;
 use super::lost_host::replace_run;
 use super::open_run::find_run;
 use super::planning::{PlannedRecovery, resolve_target};
-use crate::cli::Context;
+use super::{AnswerArgs, ResumeArgs};
 use crate::cli::runs::{
-    HelperGuard, RunMode, RunSession, journal_failure, offer_on_run, open_driver, read_back_key_restore,
-    require_none_deleted, warn_about_sudo, write_run_report,
+    HelperGuard, RunMode, RunSession, journal_failure, offer_on_run, open_driver, warn_about_sudo,
+    write_run_report,
 };
+use crate::cli::{Context, OutputFormat};
 use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::plan::driver::Timeouts;
 use crate::plan::journal::{self, Journal, JournalLine, JournalRecord, StepProgress};
 use crate::plan::open_runs::{begin_journal, refuse_unfinished_recovery};
+use crate::plan::plain_copies::decrypt_key_file;
 use crate::plan::runs::RunDirs;
 use crate::plan::{AnyOperation, Plan, Purpose};
 use crate::recover::narrowed_run::{NarrowedRun, drop_repeated_names};
@@ -27,13 +28,19 @@ use crate::site::gather::check_sudo;
 use crate::site::takeover::{find_missing_input, is_missing_file};
 use crate::snapshot::OpenedBackup;
 
-/// Asks, writes the plan down, and begins.
+/// Shows the plan, asks, writes it down, and begins.
 pub(super) fn execute_new_run(
     mut made: PlannedRecovery,
-    (yes, limits): (bool, Timeouts),
+    answer: AnswerArgs,
+    limits: Timeouts,
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
+    if answer.output == OutputFormat::Table {
+        context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
+    }
+    made.plan = made.acceptance.settle_plan(&made.plan, context)?;
+    let yes = answer.yes;
     let consent = ask_consent(&made.plan, RunMode::Run, ("", yes), context)?;
     declare_volumes(&mut made.target)?;
     let mut journal = begin_journal(&made.plan, run_dirs, context.now())?;
@@ -48,7 +55,7 @@ pub(super) fn execute_new_run(
         shows_steps: true,
         shared: None,
     };
-    let ended = run_to_end(&work, &mut journal, &consent, run_dirs, context);
+    let ended = run_to_end(&work, &mut journal, &consent, answer.output, context);
     remove_unused_copies(&made.target, context);
     ended
 }
@@ -71,6 +78,8 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         plan.purpose == Purpose::Keys && way == RunMode::Rollback && !journal::is_rolled_back(found.lines());
     if !plan.purpose.is_recovery() && journal::is_over(found.lines()) && !undoes_keys
         || journal::is_abandoned(found.lines())
+        // Its steps would not find their files.
+        || plan.encrypts_copies && way == RunMode::Resume && journal::is_over(found.lines())
     {
         let state = crate::report::upkeep::name_run_state(found.lines());
         return Err(Failure::refused(format!("run {} has ended: it is {state}", plan.run_id)));
@@ -92,10 +101,10 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         context.notify("warning: this run began with --backup-password-file or --backup-token-file: add it, if a login is refused");
     }
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
-    let takeover = found.announce_takeover(args.yes, context) + &narrowed.describe();
+    let takeover = found.announce_takeover(args.answer.yes, context) + &narrowed.describe();
     let consent = match plan.purpose.is_recovery() {
-        true => ask_consent(plan, way, (&takeover, args.yes), context)?,
-        false => ask_consent_to_upkeep(&found, way, (&takeover, args.yes), context)?,
+        true => ask_consent(plan, way, (&takeover, args.answer.yes), context)?,
+        false => ask_consent_to_upkeep(&found, way, (&takeover, args.answer.yes), context)?,
     };
     if way == RunMode::Resume {
         crate::cli::runs::recheck_key_restore(plan, &target, context).map_err(|failure| {
@@ -104,6 +113,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
                     .say(", and restore again"),
             )
         })?;
+    }
+    if undoes_keys {
+        decrypt_key_file(&run_dirs.run_dir(&plan.run_id), &args.keys.read(context)?)?;
     }
     let whole = found.plan.clone();
     let (mut journal, shared) = found.take(&run_dirs, context)?;
@@ -116,7 +128,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         driver: &driver,
         target: &target,
         way,
-        yes: args.yes,
+        yes: args.answer.yes,
         shows_steps: true,
         shared: shared.as_ref(),
     };
@@ -127,12 +139,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
             replace_run((&whole, journal.lines()), &target, args, &run_dirs, context)
         }),
         RunMode::Run | RunMode::Resume | RunMode::Rollback => {
-            run_to_end(&work, &mut journal, &consent, &run_dirs, context)
+            run_to_end(&work, &mut journal, &consent, args.answer.output, context)
         }
     };
-    if way == RunMode::Resume && ended.is_ok() {
-        require_none_deleted(&read_back_key_restore(plan, &target, context)?)?;
-    }
     // The command that is offered in place of a new plan names the plain copy of the backup.
     if way != RunMode::Abandon || ended.is_ok() {
         remove_unused_copies(&target, context);

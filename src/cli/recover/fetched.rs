@@ -5,12 +5,13 @@ use crate::cli::Context;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster};
 use crate::drill::newest_backup::BackupSearch;
 use crate::failure::Failure;
+use crate::hazard::HazardName;
 use crate::offline::ClusterOrigin;
 use crate::plan::open_runs::refuse_unfinished_recovery;
 use crate::plan::runs::RunDirs;
 use crate::recover::request::PlanPurpose;
-use crate::repository::{Tolerance, needs_fetching};
-use crate::snapshot::{OpenedBackup, remove_abandoned_files, sanitise_name};
+use crate::repository::{FetchedBackup, Tolerance, needs_fetching};
+use crate::snapshot::{remove_abandoned_files, sanitise_name};
 use crate::target::Target;
 use crate::{private, quote};
 use std::path::{Path, PathBuf};
@@ -26,7 +27,7 @@ pub(super) fn fetch_backup(
     args: &PlanningArgs,
     purpose: PlanPurpose,
     context: &Context,
-) -> Result<Option<OpenedBackup>, Failure> {
+) -> Result<Option<FetchedBackup>, Failure> {
     let Some(given) = given.filter(|given| args.moment.is_given() || needs_fetching(given, context.now()))
     else {
         return match args.moment.is_given() {
@@ -47,8 +48,12 @@ pub(super) fn fetch_backup(
     let cluster = DeclaredCluster::new(ClusterOrigin::from_target(target, &context.host_name()), context)?;
     let mut reader = BackupReader::new(&args.keys, context)?;
     (reader.cluster, reader.scratch) = (cluster.to_preference(), dir.as_deref());
-    reader.tolerance = if args.allow_inexact { Tolerance::Any } else { Tolerance::Exact };
-    Ok(Some(reader.fetch(given, args.moment.to_moment(context)?)?.backup))
+    reader.tolerance = if args.to_acceptance(purpose).has(HazardName::InexactMoment) {
+        Tolerance::Any
+    } else {
+        Tolerance::Exact
+    };
+    Ok(Some(reader.fetch(given, args.moment.to_moment(context)?)?))
 }
 
 pub(super) fn has_unfinished_run(target: &Target, context: &Context) -> bool {

@@ -11,7 +11,6 @@ use crate::plan::journal::{self, JournalLine};
 use crate::plan::runs::RunDirs;
 use crate::recover::request::PlanPurpose;
 use crate::recover::successor::{explain_missing_plan, list_successors};
-use crate::render;
 use crate::target::Target;
 use clap::Args;
 use clap::FromArgMatches;
@@ -41,10 +40,10 @@ pub(super) fn replace_run(
     for options in list_successors(whole, lines, Path::exists) {
         match plan_successor(&options, &target, args, context) {
             Ok(made) => {
-                context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
                 return execute_new_run(
                     made,
-                    (args.yes, args.limits.timeouts(&args.hosts)),
+                    args.answer,
+                    args.limits.timeouts(&args.hosts),
                     run_dirs,
                     context,
                 );
@@ -68,5 +67,7 @@ fn plan_successor(
     let planning = parsed.map_err(|error| Failure::failed(error.to_string()))?;
     let planning =
         PlanningArgs { hosts: args.hosts.clone(), backup_login: args.backup_login.clone(), ..planning };
-    make_plan(target.clone(), &planning, PlanPurpose::Unattended, context)
+    let made = make_plan(target.clone(), &planning, PlanPurpose::Unattended, context)?;
+    made.acceptance.settle(&made.plan.open_hazards, context)?;
+    Ok(made)
 }

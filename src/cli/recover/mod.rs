@@ -12,23 +12,20 @@ mod open_run;
 mod planning;
 
 mod scripts;
+mod start;
 mod status;
 mod trial;
 
-use super::runs::{RunMode, open_driver, warn_about_open_upkeep};
+use super::accept::{AcceptArgs, Acceptance};
+use super::runs::RunMode;
 use super::settings::hide_argument;
-use super::{Context, TargetArgs, block_on};
-use crate::cli::runs::HelperGuard;
+use super::{Context, OutputFormat, TargetArgs};
 use crate::config::values::duration;
 use crate::failure::Failure;
+use crate::hazard::HazardName;
 use crate::plan::driver::Timeouts;
-use crate::plan::open_runs::{refuse_newer_run, refuse_unfinished_recovery};
-use crate::plan::rehearse;
-use crate::plan::runs::RunDirs;
 use crate::recover::replacement::{GivenReplacement, parse_replacement};
 use crate::recover::request::PlanPurpose;
-use crate::recover::shared_runs::SharedRuns;
-use crate::render;
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -65,13 +62,12 @@ struct PlanningArgs {
     assume_dead: Vec<String>,
     /// No job uses fencing tokens until the recovery ends
     ///
-    /// A plan is refused without this if `quorate lock` or `quorate elect` could get a token that was given before. The plan
-    /// records this as your statement.
+    /// It accepts the hazard `repeated-tokens`: `quorate lock` or `quorate elect` could get a token that was given before.
     #[arg(long, hide_short_help = true)]
     assume_no_jobs: bool,
     /// The operator, Argo CD or Flux that owns the StatefulSet is paused
     ///
-    /// Needed only where quorate cannot see that. The plan records this as your statement.
+    /// Needed only where quorate cannot see that. It accepts the hazard `active-operator`.
     #[arg(long, hide_short_help = true)]
     assume_paused: bool,
     /// New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo]
@@ -109,7 +105,7 @@ struct PlanningArgs {
     ignore_repository: bool,
     /// Accept a snapshot that was saved from another cluster
     ///
-    /// Use it to make a copy of a cluster that still serves, such as for staging. The plan records this as your statement.
+    /// Use it to make a copy of a cluster that still serves, such as for staging. It accepts the hazard `foreign-backup`.
     #[arg(long, requires = "snapshot", hide_short_help = true)]
     allow_foreign_snapshot: bool,
     /// Do not try the backup first
@@ -135,7 +131,31 @@ struct PlanningArgs {
     #[arg(conflicts_with_all = ["snapshot", "alone"], hide_short_help = true)]
     restart_survivor: Option<bool>,
     #[command(flatten)]
+    accept: AcceptArgs,
+    #[command(flatten)]
     hosts: HostArgs,
+}
+
+impl PlanningArgs {
+    fn to_acceptance(&self, purpose: PlanPurpose) -> Acceptance {
+        self.accept
+            .to_acceptance(purpose == PlanPurpose::Interactive)
+            .and_if(self.assume_no_jobs || self.restart_survivor == Some(false), HazardName::RepeatedTokens)
+            .and_if(self.assume_paused, HazardName::ActiveOperator)
+            .and_if(self.allow_foreign_snapshot, HazardName::ForeignBackup)
+            .and_if(self.allow_inexact, HazardName::InexactMoment)
+    }
+}
+
+/// How a run is confirmed, and how it answers.
+#[derive(Debug, Clone, Copy, Args)]
+struct AnswerArgs {
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    /// Output: table or json
+    #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
+    output: OutputFormat,
 }
 
 #[derive(Debug, Clone, Args)]
@@ -240,9 +260,8 @@ pub(super) struct RunArgs {
     /// Check all preconditions; change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
+    #[command(flatten)]
+    answer: AnswerArgs,
     #[command(flatten)]
     limits: TimeoutArgs,
 }
@@ -268,9 +287,8 @@ pub(super) struct ResumeArgs {
     /// records this as your statement.
     #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
     assume_dead: Vec<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
+    #[command(flatten)]
+    answer: AnswerArgs,
     /// To take over a restart: the command that it got with --command
     ///
     /// A command is never taken from another machine.
@@ -279,6 +297,8 @@ pub(super) struct ResumeArgs {
     /// After defrag, restart or member: how long a member may take to catch up
     #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     timeout: Duration,
+    #[command(flatten)]
+    keys: super::backup_source::IdentityArgs,
     #[command(flatten)]
     backup_login: trial::BackupLoginArgs,
     #[command(flatten)]
@@ -308,6 +328,8 @@ pub(super) struct AbandonArgs {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    #[command(flatten)]
+    accept: AcceptArgs,
     #[command(flatten)]
     limits: TimeoutArgs,
     #[command(flatten)]
@@ -351,91 +373,11 @@ enum StatusFormat {
 
 pub(super) fn run(verb: &RecoverCommand, context: &Context) -> Result<u8, Failure> {
     match verb {
-        RecoverCommand::Plan(args) => show_plan(args, context),
-        RecoverCommand::Run(args) => start_recovery(args, context),
+        RecoverCommand::Plan(args) => start::show_plan(args, context),
+        RecoverCommand::Run(args) => start::start_recovery(args, context),
         RecoverCommand::Resume(args) => execute::continue_run(args, RunMode::Resume, context),
         RecoverCommand::Rollback(args) => execute::continue_run(args, RunMode::Rollback, context),
         RecoverCommand::Abandon(args) => abandon::abandon_run(args, context),
         RecoverCommand::Status(args) => status::show_status(args, context),
     }
-}
-
-fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
-    if args.to.is_some() && args.output != PlanFormat::Script {
-        return Err(Failure::usage("--to is for scripts").hint("add `-o script`"));
-    }
-    let target = planning::resolve_target(&args.what.target, context)?;
-    let _helpers = HelperGuard::new(&target);
-    let purpose = if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Preview };
-    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    refuse_newer_run(&run_dirs, &target.name, None)?;
-    warn_about_open_upkeep(&target, context);
-    let made = planning::make_plan(target, &args.what, purpose, context)?;
-    refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
-    warn_about_damaged_run(&run_dirs, &made, context)?;
-    match (args.output, &args.to) {
-        (PlanFormat::Table, _) => context.print_page(|page| render::recover::write_plan(&made.plan, page)),
-        (PlanFormat::Json, _) => context.print_page(|page| page.json(&made.plan)),
-        (PlanFormat::Markdown, _) => {
-            context.print_page(|page| render::recover::write_plan_markdown(&made.plan, page))
-        }
-        (PlanFormat::Script, None) => scripts::print_script(&made, context).map(|()| 0),
-        (PlanFormat::Script, Some(dir)) => scripts::write_scripts(&made, dir, context).map(|()| 0),
-    }
-}
-
-fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
-    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    // Read once: a password on standard input is not there a second time.
-    let target = planning::resolve_target(&args.what.target, context)?;
-    let _helpers = HelperGuard::new(&target);
-    SharedRuns::at_a_glance(&target).learn_of_ends(&run_dirs, context);
-    // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
-    refuse_unfinished_recovery(&run_dirs, &target, None, args.dry_run)?;
-    warn_about_open_upkeep(&target, context);
-    // Only a cluster that serves can wait for a colleague.
-    if args.what.replace_data && target.containers.is_none() {
-        let copies = SharedRuns::at_a_glance(&target);
-        copies.refuse_open_upkeep(&copies.list(None)?, |_| true, &run_dirs, context)?;
-    }
-    let purpose = if args.yes { PlanPurpose::Unattended } else { PlanPurpose::Interactive };
-    let made = planning::make_plan(target, &args.what, purpose, context)?;
-    if args.dry_run {
-        refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
-        warn_about_damaged_run(&run_dirs, &made, context)?;
-        return rehearse_plan(&made, args.limits.timeouts(&args.what.hosts), context);
-    }
-    let _cluster = run_dirs.lock_cluster(&made.plan.cluster_id)?;
-    refuse_unfinished_recovery(&run_dirs, &made.target, Some(&made.plan.cluster_id), false)?;
-    context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
-    execute::execute_new_run(made, (args.yes, args.limits.timeouts(&args.what.hosts)), &run_dirs, context)
-}
-
-fn rehearse_plan(
-    made: &planning::PlannedRecovery,
-    limits: Timeouts,
-    context: &Context,
-) -> Result<u8, Failure> {
-    let driver = open_driver(&made.plan, &made.target, limits, context)?;
-    let rehearsed = block_on(rehearse::rehearse(&made.plan, &driver))?;
-    context.print_page(|page| render::recover::write_rehearsal(&made.plan, &rehearsed, page))?;
-    if rehearse::can_run(&rehearsed) {
-        Ok(0)
-    } else {
-        Err(Failure::refused("the plan cannot be carried out in the current state"))
-    }
-}
-
-fn warn_about_damaged_run(
-    run_dirs: &RunDirs,
-    made: &planning::PlannedRecovery,
-    context: &Context,
-) -> Result<(), Failure> {
-    let unfinished = run_dirs.find_unfinished()?;
-    if let Some(unreadable) = unfinished.find_unreadable(&made.target.name, Some(&made.plan.cluster_id)) {
-        let refusal = unreadable.to_failure();
-        context.notify(&format!("warning: {}", refusal.message));
-        refusal.hints.iter().for_each(|hint| context.notify(&format!("  hint: {hint}")));
-    }
-    Ok(())
 }

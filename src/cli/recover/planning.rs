@@ -4,7 +4,9 @@ use super::fetched::{fetch_backup, find_unlisted_backup};
 use super::trial::try_backup;
 use super::{PlanningArgs, commands};
 use crate::backend::ObserveOptions;
+use crate::cli::accept::Acceptance;
 use crate::cli::settings::{Settings, load_settings};
+
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
@@ -19,7 +21,7 @@ use crate::recover::request::{PlanPurpose, RecoveryRequest};
 use crate::recover::situation::Situation;
 use crate::recover::source_choice::{PlanningWork, choose_plan};
 use crate::recover::trial::TrialReport;
-use crate::repository::{Access, NewestMoment, Repository, is_bucket};
+use crate::repository::{Access, FetchedBackup, NewestMoment, Repository, is_bucket};
 use crate::snapshot::OpenedBackup;
 use crate::target::{Auth, Target};
 use std::path::{Path, PathBuf};
@@ -35,6 +37,8 @@ pub(super) struct PlannedRecovery {
     /// The plain and the compacted copy of a backup, where the plan needs one.
     pub(super) fetched: Vec<OpenedBackup>,
     pub(super) backup_login: Option<Auth>,
+    /// The plan has already recorded the hazards that it accepts.
+    pub(super) acceptance: Acceptance,
 }
 
 /// The one cluster that is meant.
@@ -57,17 +61,16 @@ pub(super) fn make_plan(
 ) -> Result<PlannedRecovery, Failure> {
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let backup_login = args.backup_login.read_login(&target)?;
+    let acceptance = args.to_acceptance(purpose);
     let request = RecoveryRequest {
         purpose,
         assume_dead: &args.assume_dead,
-        assume_no_jobs: args.assume_no_jobs,
-        assume_paused: args.assume_paused,
+        accepted: &acceptance.names,
         has_replacements: !args.replace.is_empty(),
         snapshot: args.snapshot.as_deref(),
         has_moment: args.moment.is_given(),
         has_backup_login: backup_login.is_some(),
         ignores_repository: args.ignore_repository,
-        allow_foreign_snapshot: args.allow_foreign_snapshot,
         replaces_data: args.replace_data,
         alone: args.alone,
         restart_survivor: args.restart_survivor,
@@ -86,9 +89,11 @@ pub(super) fn make_plan(
         here: &here,
         context,
     };
-    let (plan, fetched) = choose_plan(&target, (request, &replacements), &here, &work)?;
-    let plan = commands::complete_commands_to_add(plan, &target, context);
-    Ok(PlannedRecovery { plan, target, fetched, backup_login })
+    let (mut plan, fetched) = choose_plan(&target, (request, &replacements), &here, &work)?;
+    plan.encrypts_copies = crate::cli::runs::has_encrypted_backups(&target, context)
+        || !fetched.is_empty() && args.keys.is_given(context);
+    let plan = commands::complete_commands_to_add(plan, &target, context).accept_hazards(&acceptance.names);
+    Ok(PlannedRecovery { plan, target, fetched, backup_login, acceptance })
 }
 
 struct CommandWork<'a> {
@@ -106,7 +111,7 @@ impl PlanningWork for CommandWork<'_> {
         block_on(plan_recovery(self.target, operator, self.run_dirs, self.here))?
     }
 
-    fn fetch_backup(&self, given: Option<&Path>) -> Result<Option<OpenedBackup>, Failure> {
+    fn fetch_backup(&self, given: Option<&Path>) -> Result<Option<FetchedBackup>, Failure> {
         fetch_backup(self.target, given, self.args, self.purpose, self.context)
     }
 

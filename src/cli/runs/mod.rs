@@ -1,11 +1,13 @@
 //! What all commands share that carry out a plan.
 
+mod copies;
 mod key_progress;
 mod supervisor;
 mod upkeep;
 
 pub(super) use crate::plan::session::{RunSession, name_consent};
 pub(super) use crate::plan::ways_on::{RunMode, journal_failure, offer_on_run};
+pub(super) use copies::{encrypt_plain_copies, has_encrypted_backups};
 pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
 use super::observed::observe_options;

@@ -5,6 +5,7 @@ use super::{
     RunMode, RunSession, journal_failure, name_consent, open_driver, warn_about_open_upkeep, write_run_report,
 };
 use crate::advice::Advice;
+use crate::cli::accept::{AcceptArgs, Acceptance};
 use crate::cli::observed::{ObservedCluster, observe_options};
 use crate::cli::recover::build_etcdctl_call;
 use crate::cli::{Context, OutputFormat, block_on};
@@ -17,9 +18,8 @@ use crate::maintain::run_guards::{AdmittedUpkeep, admit_upkeep, check_still_list
 use crate::plan::driver::Timeouts;
 use crate::plan::journal::{Journal, JournalFile};
 use crate::plan::open_runs::{begin_journal, find_open_upkeep};
-use crate::plan::rehearse::{RehearsalResult, rehearse};
+use crate::plan::rehearse::rehearse;
 use crate::plan::runs::RunDirs;
-use crate::plan::upkeep_lock::require_lock;
 use crate::plan::{AnyCondition, Plan, Purpose, new_run_id};
 use crate::recover::planning::check_credentials;
 use crate::render;
@@ -40,6 +40,8 @@ pub(in crate::cli) struct UpkeepArgs {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    #[command(flatten)]
+    accept: AcceptArgs,
     /// How long a member may take to catch up
     #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION")]
     pub(in crate::cli) timeout: Duration,
@@ -66,6 +68,10 @@ impl UpkeepArgs {
             UpkeepFormat::Script => Err(Failure::refused("only a recovery can be written as scripts")
                 .hint("to see the commands of each step, add --dry-run -v")),
         }
+    }
+
+    pub(in crate::cli) fn to_acceptance(&self) -> Acceptance {
+        self.accept.to_acceptance(!self.yes && !self.dry_run)
     }
 
     pub(in crate::cli) fn is_dry_run(&self) -> bool {
@@ -168,17 +174,8 @@ impl<'a> UpkeepRun<'a> {
     ) -> Result<(), Failure> {
         let limits = Timeouts { ready: REHEARSAL_PATIENCE, ..self.limits };
         let driver = open_driver(plan, &self.subject.target, limits, self.context)?;
-        block_on(require_lock(self.subject.backend.as_ref(), &self.subject.facts))??;
         for step in block_on(rehearse(plan, &driver))? {
-            let message = match &step.verdict {
-                RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. } => continue,
-                RehearsalResult::Blocked { what, why } => {
-                    format!("step {} requires that {what}, but {why}", step.step)
-                }
-                RehearsalResult::Unseen { what, why } => {
-                    format!("step {}: cannot check whether {what}: {why}", step.step)
-                }
-            };
+            let Some(message) = step.describe_obstacle() else { continue };
             let hint = step.find_obstacle(plan).and_then(&advise);
             return Err(Failure::refused(message)
                 .advise(hint.map_or("find the problem: `quorate check`".into(), Advice::from)));
@@ -216,18 +213,21 @@ impl<'a> UpkeepRun<'a> {
         words: &UpkeepWords<'_>,
     ) -> Result<u8, Failure> {
         let UpkeepRun { subject, context, .. } = self;
-        let plan = &self.complete_commands(plan);
+        let encrypts_copies = super::has_encrypted_backups(&subject.target, context);
+        let plan = &self.complete_commands(Plan { encrypts_copies, ..plan });
         let format = args.format()?;
         check_credentials(plan, &subject.target)?;
         let mut report = UpkeepReport::new(words.schema, &subject.facts, plan, args.dry_run);
         if format == OutputFormat::Table {
             context.print_page(|page| render::upkeep::write_plan(&report, plan, page))?;
         }
-        let ended =
-            self.rehearse(plan, words.advise).and_then(|()| match args.dry_run || plan.steps.is_empty() {
-                true => Ok(()),
-                false => self.confirm_and_run(plan, args, words, &mut report),
-            });
+        let settled = self
+            .rehearse(plan, words.advise)
+            .and_then(|()| args.to_acceptance().settle_upkeep(plan, subject, context));
+        let ended = settled.and_then(|plan| match args.dry_run || plan.steps.is_empty() {
+            true => Ok(()),
+            false => self.confirm_and_run(&plan, args, words, &mut report),
+        });
         context.answer(format, &report, |page| match &ended {
             Err(_) => {}
             Ok(()) if plan.steps.is_empty() => page.paragraph(words.nothing_to_do),
@@ -277,7 +277,8 @@ impl<'a> UpkeepRun<'a> {
         let (journal, ended) = self.execute_new(plan, args, &self.confirm(&words.question, args)?)?;
         let after = block_on(subject.backend.observe(&observe_options(&subject.target, context)))?;
         report.add_result(&after, plan, journal.lines());
-        ended.and_then(|_| check_still_listed(plan, &after))
+        let encrypted = super::encrypt_plain_copies(&subject.target, &plan.run_id, context);
+        ended.and_then(|_| check_still_listed(plan, &after)).and(encrypted)
     }
 }
 

@@ -111,6 +111,7 @@ impl KeyArgs {
                 selectors,
                 deletions: Vec::new(),
                 is_guessed: false,
+                ends_at_deletion: false,
             }]);
         }
         backup.choose_moments(selectors, self.find_since(context)?, self.before_deletion, cluster)

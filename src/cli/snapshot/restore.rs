@@ -1,23 +1,26 @@
 //! `quorate snapshot restore`: chosen keys of a backup go back into a cluster that serves.
 
 use super::key_args::KeyArgs;
+use crate::cli::accept::Acceptance;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
 use crate::cli::observed::ObservedCluster;
 use crate::cli::runs::{
-    UpkeepArgs, UpkeepRun, journal_failure, offer_on_run, read_back_key_restore, recheck_key_restore,
-    require_none_deleted,
+    UpkeepArgs, UpkeepRun, encrypt_plain_copies, has_encrypted_backups, journal_failure, offer_on_run,
+    read_back_key_restore, recheck_key_restore, require_none_deleted,
 };
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::failure::{Failure, FailureKind};
 use crate::format::keys::{KeyQuery, KeyState, KeyTable, Selector};
 use crate::format::kubernetes_objects::REGISTRY;
+use crate::hazard::HazardName;
 use crate::maintain::keys::{KeyGuard, KeyOptions, KeyRestore, LiveCluster, PlannedRestore};
 use crate::offline::ClusterOrigin;
 use crate::plan::Purpose;
 use crate::plan::driver::Timeouts;
 use crate::plan::journal::JournalRecord;
 use crate::plan::keys::{KEY_FILE, KeyFate, KeyFile, read_fates};
+use crate::plan::plain_copies::find_copy;
 use crate::report::keys::{KeyMoment, RestoreReport};
 use crate::repository::{ClusterFilter, ClusterKeys, KeyBackup, Tolerance};
 use crate::target::Target;
@@ -87,6 +90,16 @@ fn guard_parser() -> impl TypedValueParser<Value = KeyGuard> {
     PossibleValuesParser::new(KeyGuard::ALL.map(KeyGuard::name)).try_map(find)
 }
 
+impl RestoreArgs {
+    fn to_acceptance(&self) -> Acceptance {
+        self.how
+            .to_acceptance()
+            .and_if(self.allow_foreign_snapshot, HazardName::ForeignBackup)
+            .and_if(self.allow_inexact, HazardName::InexactMoment)
+            .and_if(self.skip.contains(&KeyGuard::EncryptionKey), HazardName::UnreadableSecrets)
+    }
+}
+
 struct BlockingCluster<'a>(&'a LiveCluster<'a>);
 
 impl ClusterKeys for BlockingCluster<'_> {
@@ -111,7 +124,9 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     refuse_other_prefix(args, &subject.target)?;
     let limits = Timeouts { ready: args.how.timeout, ..Timeouts::default() };
     let run = UpkeepRun::begin(&subject, Purpose::Keys, args.how.is_dry_run(), limits, context)?;
-    let (planned, moments) = make_plan(args, (&place, selectors), (&subject, &run), context)?;
+    let (mut planned, moments) = make_plan(args, (&place, selectors), (&subject, &run), context)?;
+    planned.plan.encrypts_copies =
+        has_encrypted_backups(&subject.target, context) || args.keys.identity.is_given(context);
     let mut report =
         RestoreReport::new(&place.path.display().to_string(), moments, &planned, args.how.is_dry_run());
     if format == OutputFormat::Table {
@@ -119,9 +134,14 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
             render::keys::write_preview(&report, !args.overwrite && args.keys.namespaces.is_empty(), page)
         })?;
     }
-    let ended = match args.how.is_dry_run() || planned.plan.steps.is_empty() {
+    let ended = match planned.plan.steps.is_empty() {
         true => Ok(()),
-        false => confirm_and_run(&run, (&planned.plan, planned.file), args, &mut report, context),
+        false => args.to_acceptance().settle_upkeep(&planned.plan, &subject, context).and_then(|plan| {
+            match args.how.is_dry_run() {
+                true => Ok(()),
+                false => confirm_and_run(&run, (&plan, planned.file), args, &mut report, context),
+            }
+        }),
     };
     let rollback =
         context.phrase_advice(&offer_on_run("", "rollback", &planned.plan.run_id), &subject.target);
@@ -188,7 +208,7 @@ fn make_plan(
     let options = KeyOptions {
         overwrite: args.overwrite,
         rate: args.rate,
-        may_be_foreign: args.allow_foreign_snapshot,
+        may_be_foreign: args.to_acceptance().has(HazardName::ForeignBackup),
         skipped: args.skip.clone(),
     };
     let mut restore = KeyRestore::begin(&run.upkeep, &cluster, &options)?;
@@ -196,11 +216,12 @@ fn make_plan(
     let mut reader = BackupReader::new(&args.keys.identity, context)?;
     let filter = if place.is_cluster() { place.to_filter() } else { own.to_preference() };
     reader.cluster = args.keys.cluster.as_deref().map_or(filter, ClusterFilter::Named);
-    reader.tolerance = match (args.allow_inexact, args.keys.moment.is_given()) {
-        (true, _) => Tolerance::Any,
-        (false, true) => Tolerance::Exact,
-        (false, false) => Tolerance::Undamaged,
-    };
+    reader.tolerance =
+        match (args.to_acceptance().has(HazardName::InexactMoment), args.keys.moment.is_given()) {
+            (true, _) => Tolerance::Any,
+            (false, true) => Tolerance::Exact,
+            (false, false) => Tolerance::Undamaged,
+        };
     let mut moments = Vec::new();
     let mut is_guessed = false;
     reader.with_request(&place.path, |request| {
@@ -216,8 +237,8 @@ fn make_plan(
             let saved = backup.read(&query, selected.moment)?;
             is_guessed |= selected.is_guessed;
             let has_keys = selected.require_keys(&saved.table, &saved.backup.name());
-            moments.push(KeyMoment::new(&saved, selected.deletions));
-            block_on(restore.add_moment(&selected.selectors, saved, &machine))?.and(has_keys)?;
+            moments.push(KeyMoment::new(&saved, selected.deletions.clone()));
+            block_on(restore.add_moment(&selected, saved, &machine))?.and(has_keys)?;
         }
         Ok(())
     })?;
@@ -255,9 +276,13 @@ fn confirm_and_run(
         *failure = Failure::refused(format!("{}; nothing was changed", failure.message))
             .hint("if a right is missing, use a login that may write these keys");
     }
-    report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default(), &run_dir.join(KEY_FILE));
-    ended.and(fates.map(drop).map_err(Failure::from))?;
-    let gone = read_back_key_restore(plan, run.upkeep.target, context)?;
+    report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default());
+    let gone = ended
+        .and(fates.map_err(Failure::from))
+        .and_then(|_| read_back_key_restore(plan, run.upkeep.target, context));
+    let encrypted = encrypt_plain_copies(run.upkeep.target, &plan.run_id, context);
+    report.values_file = find_copy(&run_dir.join(KEY_FILE)).map(|path| path.display().to_string());
+    let gone = gone.and_then(|gone| encrypted.map(|()| gone))?;
     report.mark_deleted_again(&gone);
     require_none_deleted(&gone)
 }

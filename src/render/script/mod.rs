@@ -186,6 +186,7 @@ impl<'a> ScriptSet<'a> {
             write_comment(&mut text, &format!("LOSS: {}", loss.describe()));
             loss.entries().iter().for_each(|entry| write_comment(&mut text, &format!("  {entry}")));
         }
+        plan.hazards.iter().for_each(|one| write_comment(&mut text, &format!("ACCEPTED {one}.")));
         plan.notes.iter().for_each(|note| write_comment(&mut text, note));
         plan.statements.iter().for_each(|one| write_comment(&mut text, &format!("Stated: {}", one.says)));
         text.push_str("#\n# shellcheck disable=SC2317,SC2329 # functions are called by their names\n");

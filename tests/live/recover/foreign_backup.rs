@@ -25,11 +25,7 @@ fn is_restored_only_on_request(backend: &str, version: &str) {
     plan(&[&foreign]).exits(4).says(&["the backup is from", "--allow-foreign-snapshot"]);
     let allowed = plan(&[&foreign, "--allow-foreign-snapshot"]).exits(0).json();
     assert!(allowed["source"].to_string().contains("That is another cluster"), "{}", allowed["source"]);
-    assert!(
-        allowed["statements"].to_string().contains("--allow-foreign-snapshot"),
-        "{}",
-        allowed["statements"]
-    );
+    assert_eq!(allowed["hazards"][0]["name"], "foreign-backup");
     let source = plan(&[&own]).exits(0).json()["source"].to_string();
     assert!(source.contains("The backup is from") && source.ends_with(" ago).\""), "{source}");
 }

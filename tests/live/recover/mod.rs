@@ -16,6 +16,7 @@ mod endings;
 mod remote_survivors;
 mod fencing;
 mod guards;
+mod hazards;
 mod input;
 pub(crate) mod interrupt;
 mod journals;

@@ -59,7 +59,8 @@ fn the_plan_names_a_vault_that_goes_back_too() {
     let good = make_mistake(&cluster);
     cluster
         .run(&["recover", "plan", "--snapshot", &good, "--replace-data"])
-        .exits(0)
+        .exits(4)
+        .says(&["hazard running-application"])
         .prints_phrase("Stop every Vault server first");
 }
 

@@ -271,8 +271,8 @@ fn a_newer_backup_of_another_program_is_not_passed_over_in_silence() {
     take_disks(&cluster, &[0]);
     with(&cluster, &config, &["recover", "plan", "--ignore-repository"]).exits(4).says(&["kept/nightly.db"]);
     with(&cluster, &config, &["recover", "plan", "--snapshot=kept"])
-        .exits(0)
-        .prints(&["WARNING", "nightly.db"]);
+        .exits(4)
+        .says(&["hazard newer-backup", "kept/nightly.db"]);
 }
 
 #[test]

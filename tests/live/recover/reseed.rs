@@ -96,7 +96,7 @@ impl Store {
     }
 
     /// Only an administrator may create nodes below the root.
-    fn forbid_new_nodes(&self) {
+    pub(super) fn forbid_new_nodes(&self) {
         let Store::Zookeeper(runtime, client) = self else { return };
         let read_only = [Acl::new(Permission::READ, AuthId::anyone())];
         runtime.block_on(client.set_acl("/", &read_only, None)).expect("is set");

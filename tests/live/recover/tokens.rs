@@ -97,7 +97,7 @@ fn a_script_that_cannot_raise_revisions_is_refused() {
     let plan = ["recover", "plan", "-o", "script"];
     cluster.run(&plan).exits(4).says(&["tokens could repeat", "quorate recover run", "--assume-no-jobs"]);
     let script = cluster.run(&[&plan[..], &["--assume-no-jobs"]].concat()).exits(0).stdout;
-    assert!(script.contains("Stated: no job uses fencing tokens"), "{script}");
+    assert!(script.contains("ACCEPTED repeated-tokens"), "{script}");
 }
 
 /// The recovery is killed before there is a leader, and so before it can write.
@@ -222,7 +222,7 @@ fn assert_refused_without_restart(cluster: &Cluster) {
     cluster.home.run(&plan).exits(4).says(&["tokens could repeat", "--assume-no-jobs"]);
     for option in ["--assume-no-jobs", "--restart-survivor=no"] {
         let confirmed = cluster.home.run(&[&plan[..], &[option]].concat()).exits(0);
-        assert!(confirmed.stdout.contains("Stop jobs"), "{}", confirmed.stdout);
+        assert!(confirmed.stdout.contains("ACCEPTED repeated-tokens"), "{}", confirmed.stdout);
     }
 }
 

@@ -141,10 +141,10 @@ fn a_changed_password_needs_both_logins(version: &str, members: usize) {
         .says(&["`root` has another password", "--backup-password-file FILE"]);
     go_back(&cluster, &backup, &[&today[..], &["--backup-password-file", &new]].concat()).exits(4);
     assert_untouched(&cluster);
-    assert_has(
-        &plan(&cluster, &open, &today),
-        &["[\"WARNING: Authentication is on now, and OFF", "removed: root"],
-    );
+    go_back(&cluster, &open, &today)
+        .exits(4)
+        .says(&["hazard open-access", "authentication is on now, and off"]);
+    assert_has(&plan(&cluster, &open, &[&today[..], &["--accept=open-access"]].concat()), &["removed: root"]);
 
     let both = [&today[..], &["--backup-password-file", &old]].concat();
     let changes =
@@ -203,7 +203,8 @@ fn the_name_of_a_client_certificate_is_not_a_login_without_client_cert_auth() {
     ctl.user("root:pw").does(&["auth", "disable"]);
     go_back(&cluster, &backup, &[]).exits(4).says(&["n1 lacks --client-cert-auth", "--user root"]);
     assert_untouched(&cluster);
-    go_back(&cluster, &backup, &login).exits(0);
+    go_back(&cluster, &backup, &login).exits(4).says(&["hazard locked-out-clients"]);
+    go_back(&cluster, &backup, &[&login[..], &["--accept=locked-out-clients"]].concat()).exits(0);
 }
 
 /// No backup is known that passes the checks of its file and ends a real server, so a script ends in its place.
@@ -234,7 +235,7 @@ fn a_backup_is_refused_for_an_exit_only_if_the_server_starts_without_it() {
     );
     std::fs::set_permissions(cluster.home.file("etcdutl", &script), PermissionsExt::from_mode(0o755))
         .expect("a mode");
-    plan_if("false").exits(4).says(&["not proven that the backup serves", "on demand", "--skip-trial"]);
+    plan_if("false").exits(4).says(&["the backup may not serve", "on demand", "--accept=unproven-backup"]);
     assert_untouched(&cluster);
 }
 

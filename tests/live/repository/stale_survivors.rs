@@ -61,7 +61,8 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
         "--identity",
         "--ignore-repository",
     ]);
-    recover(&vault, &old, &["plan"]).exits(0).prints_phrase("it is older than a day");
+    recover(&vault, &old, &["plan"]).exits(4).says(&["hazard newer-backup", "it is older than a day"]);
+    recover(&vault, &old, &["plan", "--accept=newer-backup"]).exits(0);
     if backend == "zookeeper" {
         recover(&vault, &old, &["plan", "--snapshot", &old]).exits(4).says(&["may have newer data"]);
     }

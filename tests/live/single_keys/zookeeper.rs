@@ -77,21 +77,23 @@ fn no_sequential_number_is_given_out_twice(restarts: bool) {
         number.into_i64()
     };
     scene.client.put("app/ids", "");
-    let last = (0..7).map(|_| take_number()).max();
+    (0..7).for_each(|_| _ = take_number());
     if restarts {
         scene.cluster.lab("kill", &["n1"]);
         scene.cluster.lab("start", &["n1"]);
         scene.cluster.wait_for_quorum_state("healthy");
     }
     scene.save("backup");
+    let after_backup = (0..5).map(|_| take_number()).max();
     scene.client.delete_tree("app");
     scene.run("snapshot restore backup --prefix /app --yes").exits(0);
-    assert_eq!(Some(take_number() - 1), last);
+    let last = Some(take_number());
+    assert!(last > after_backup, "{last:?} after {after_backup:?}");
 
     scene.client.delete_tree("app");
     scene.client.put("app/ids", "");
     scene.run("snapshot restore backup --prefix /app --yes").exits(0);
-    assert_eq!(Some(take_number() - 1), last, "the application had made its path again");
+    assert!(Some(take_number()) > last, "the application had made its path again");
 }
 
 #[test]

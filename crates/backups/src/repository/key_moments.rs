@@ -13,6 +13,8 @@ pub struct SelectedMoment {
     pub deletions: Vec<String>,
     /// Whether it is before a deletion that the user has not asked for, and the backup has later moments.
     pub is_guessed: bool,
+    /// Whether the backup has every change of the selected keys up to their deletion.
+    pub ends_at_deletion: bool,
 }
 
 impl KeyBackup<'_> {
@@ -27,8 +29,8 @@ impl KeyBackup<'_> {
         let found = self.find_deletions(&selectors, since, before_deletion, cluster)?;
         let mut moments: Vec<SelectedMoment> = Vec::new();
         for (selector, found) in selectors.into_iter().zip(found) {
-            let is_guessed =
-                !before_deletion && matches!(&found, DeletionSearch::Found(found) if found.is_in_backup);
+            let ends_at_deletion = matches!(&found, DeletionSearch::Found(found) if found.is_in_backup);
+            let is_guessed = !before_deletion && ends_at_deletion;
             let (moment, deletion) = match found {
                 DeletionSearch::Found(found) => (found.moment, Some(found.description)),
                 DeletionSearch::NoneSince(first) if before_deletion => {
@@ -45,12 +47,14 @@ impl KeyBackup<'_> {
                 Some(known) => {
                     known.selectors.push(selector);
                     known.deletions.extend(deletion);
+                    known.ends_at_deletion &= ends_at_deletion;
                 }
                 None => moments.push(SelectedMoment {
                     moment,
                     selectors: vec![selector],
                     deletions: deletion.into_iter().collect(),
                     is_guessed,
+                    ends_at_deletion,
                 }),
             }
         }

@@ -44,7 +44,7 @@ pub use keys::{Identities, Recipients};
 pub use listing::observe_backups;
 pub use moment::{NewestMoment, RebuiltMoment, Tolerance};
 pub use prune::{ChangesFate, PrunePlan};
-pub use seal::{StoreOptions, write_sealed};
+pub use seal::{StoreOptions, decrypt_copy, encrypt_copy, write_sealed};
 pub use segment::parse_segment;
 pub use survey::CoverageReport;
 

@@ -1,6 +1,6 @@
 //! A verified snapshot goes into a repository: tar for a directory, zstd, age, and then its manifest.
 
-use super::{HashingWriter, Recipients, Repository, StoreErrorKind};
+use super::{HashingWriter, Identities, Recipients, Repository, StoreErrorKind};
 use crate::failure::Failure;
 use crate::offline::{SnapshotManifest, StoredFile};
 use crate::trust;
@@ -52,6 +52,36 @@ pub fn write_sealed(
         write_plain(path, manifest, &mut compressed)?;
         compressed.finish().map(drop)
     })
+}
+
+/// Writes a file or a directory without a manifest, compressed and encrypted. It is on the disk when this returns.
+pub fn encrypt_copy(path: &Path, to: &Path, recipients: &Recipients) -> io::Result<()> {
+    let dir = to.parent().unwrap_or(Path::new("."));
+    let mut file = tempfile::NamedTempFile::new_in(dir)?;
+    recipients.encrypt(&mut file, |encrypted| {
+        let mut compressed = zstd::Encoder::new(encrypted, ZSTD_LEVEL)?;
+        if path.is_dir() {
+            let mut archive = tar::Builder::new(&mut compressed);
+            archive.sparse(false);
+            archive.follow_symlinks(false);
+            archive.append_dir_all(path.file_name().unwrap_or_default(), path)?;
+            archive.finish()?;
+        } else {
+            io::copy(&mut BufReader::with_capacity(READ_BYTES, trust::open_regular(path)?), &mut compressed)?;
+        }
+        compressed.finish().map(drop)
+    })?;
+    file.persist(to)?.sync_all()?;
+    trust::open_directory(dir)?.sync_all()
+}
+
+/// The reverse of [`encrypt_copy`] for a file.
+pub fn decrypt_copy(path: &Path, to: &Path, identities: &Identities) -> Result<(), Failure> {
+    let plain =
+        identities.decrypt(&path.display().to_string(), &[], BufReader::new(trust::open_regular(path)?))?;
+    let mut file = tempfile::NamedTempFile::new_in(to.parent().unwrap_or(Path::new(".")))?;
+    zstd::stream::copy_decode(plain, &mut file)?;
+    Ok(file.persist(to).map_err(io::Error::from)?.sync_all()?)
 }
 
 /// Only S3 can refuse to replace an object that is sent in parts, so two are never given one name.

@@ -10,7 +10,39 @@ use crate::facts::Application;
 const BEFORE: &str = "BEFORE, ";
 const AFTER: &str = "AFTER, ";
 
+/// What follows if the application runs on older metadata, as a clause. The API servers of Kubernetes list again, because revisions jump.
+pub(crate) fn describe_harm(application: Application) -> Option<&'static str> {
+    Some(match application {
+        Application::Kafka => "Kafka's brokers lose acknowledged messages on older metadata",
+        Application::BookKeeper => "bookies delete the ledgers that older metadata lacks",
+        Application::Solr => "Solr deletes the index of every replica that older metadata lacks",
+        Application::HBase => {
+            "the servers of HBase abort on older znodes, and its replication peers go back in time"
+        }
+        Application::Patroni => "Patroni promotes a former primary, and newer transactions are lost",
+        Application::Vault => "Vault writes secrets with keys that the restored data lacks",
+        Application::Kubernetes => return None,
+    })
+}
+
+/// What to do before the recovery, as sentences.
+pub(crate) fn describe_stop(application: Application) -> &'static str {
+    list_sentences(application).before
+}
+
 pub(crate) fn advise(application: Application) -> [String; 2] {
+    let ApplicationAdvice { before, after, runbook } = list_sentences(application);
+    let name = application.name();
+    [format!("{BEFORE}{name}: {before}"), format!("{AFTER}{name}: {after}: `quorate runbook show {runbook}`")]
+}
+
+struct ApplicationAdvice {
+    before: &'static str,
+    after: &'static str,
+    runbook: &'static str,
+}
+
+fn list_sentences(application: Application) -> ApplicationAdvice {
     let (before, after, runbook) = match application {
         Application::Kafka => (
             "Stop all brokers. On older metadata, they lose acknowledged messages.",
@@ -51,8 +83,7 @@ pub(crate) fn advise(application: Application) -> [String; 2] {
             "after-recovery",
         ),
     };
-    let name = application.name();
-    [format!("{BEFORE}{name}: {before}"), format!("{AFTER}{name}: {after}: `quorate runbook show {runbook}`")]
+    ApplicationAdvice { before, after, runbook }
 }
 
 impl Plan {

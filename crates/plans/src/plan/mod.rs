@@ -7,6 +7,7 @@
 //! - `operation/`, `condition/`: one file for each. `model/` says what each does to a model, on which generated histories look for lost
 //!   writes.
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
+//! - `plain_copies.rs`: what a run leaves of a cluster whose backups are encrypted.
 //! - `session.rs`: one process at work on a run, for the user that `operator.rs` describes.
 //! - The gates before each step: `upkeep_lock.rs`, and `shared/`, which keeps a copy of the journal with the cluster.
 //! - `supervisor.rs`: what upkeep needs of the checks. `watch.rs`: the cluster during a step. `safe_start.rs`: the last look before a
@@ -48,6 +49,7 @@ mod outcome;
 pub mod outline;
 pub(crate) mod part;
 mod places;
+pub mod plain_copies;
 pub(crate) mod position;
 mod prelude;
 mod purpose;
@@ -156,6 +158,9 @@ pub struct Plan {
     /// Hazards that are not accepted. A plan that has one gets no journal, and so is never stored.
     #[serde(skip)]
     pub open_hazards: Vec<Hazard>,
+    /// Whether the copies of the data in the directory of the run are encrypted, or removed, when the run has ended.
+    #[serde(default)]
+    pub encrypts_copies: bool,
     /// Members, and what becomes of each.
     pub members: Vec<MemberPlan>,
     /// Machines by the name that steps use.

@@ -56,8 +56,6 @@ pub enum RefusalRule {
     OtherLineage,
     /// That is neither proven nor disproven.
     UnprovenLineage,
-    /// A job could get a fencing token that was given before.
-    TokensCouldRepeat,
     /// Something this version cannot do.
     Unsupported,
 }

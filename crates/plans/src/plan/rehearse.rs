@@ -15,6 +15,19 @@ pub struct StepRehearsal {
 }
 
 impl StepRehearsal {
+    /// Why the step cannot be taken, as a clause.
+    pub fn describe_obstacle(&self) -> Option<String> {
+        match &self.verdict {
+            RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. } => None,
+            RehearsalResult::Blocked { what, why } => {
+                Some(format!("step {} requires that {what}, but {why}", self.step))
+            }
+            RehearsalResult::Unseen { what, why } => {
+                Some(format!("step {}: cannot check whether {what}: {why}", self.step))
+            }
+        }
+    }
+
     /// The precondition that does not hold, or cannot be checked.
     pub fn find_obstacle<'a>(&self, plan: &'a Plan) -> Option<&'a AnyCondition> {
         let (RehearsalResult::Blocked { what, .. } | RehearsalResult::Unseen { what, .. }) = &self.verdict
@@ -63,13 +76,6 @@ pub async fn rehearse(plan: &Plan, driver: &dyn Driver) -> Vec<StepRehearsal> {
         rehearsed.push(StepRehearsal { step: step.id.clone(), verdict });
     }
     rehearsed
-}
-
-/// Whether every step could be taken.
-pub fn can_run(rehearsed: &[StepRehearsal]) -> bool {
-    rehearsed
-        .iter()
-        .all(|r| matches!(r.verdict, RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. }))
 }
 
 async fn rehearse_step(step: &Step, before: &[Step], driver: &dyn Driver) -> RehearsalResult {

@@ -1,5 +1,6 @@
 //! One process at work on a plan: the journal and the progress.
 
+use crate::acceptance::settle_hazards;
 use crate::backend::last_run::{keep_last_run, restore_last_run};
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::consent::Consent;
@@ -14,7 +15,7 @@ use crate::plan::open_runs::has_ended_here;
 use crate::plan::operator::Operator;
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
-use crate::plan::upkeep_lock::UpkeepLock;
+use crate::plan::upkeep_lock::{UpkeepLock, describe_missing_lock};
 use crate::plan::ways_on::{RunMode, StoppedRun, journal_failure};
 use crate::target::Target;
 use crate::transport::block_on;
@@ -80,7 +81,7 @@ impl RunSession<'_> {
         let steps = async {
             // A rollback starts members again, and waits for nobody.
             if !self.way.goes_back() {
-                lock.acquire(consent, &has_ended).await?;
+                lock.acquire(consent, self.way, &has_ended).await?;
             }
             let steps = async {
                 if let Some(copy) = &copy {
@@ -161,7 +162,17 @@ impl RunSession<'_> {
             return Failure::refused(format!("{stop}; this process has stopped"))
                 .hint(format!("see its progress: `{status}`"));
         }
-        StoppedRun { plan: self.plan, way: self.way }.explain(stop, silent, journal, operator.now())
+        let hazard = match &stop {
+            ExecutionError::Gate(GateError::NoLock(why)) if self.way == RunMode::Run => {
+                Some(describe_missing_lock(why, &self.plan.backend))
+            }
+            _ => None,
+        };
+        let failure =
+            StoppedRun { plan: self.plan, way: self.way }.explain(stop, silent, journal, operator.now());
+        // Most servers tell only by a write whether the lock can be taken, which is after the confirmation.
+        let accepted: Vec<_> = self.plan.hazards.iter().map(|accepted| accepted.name).collect();
+        settle_hazards(hazard.as_slice(), &accepted, |_| Ok(false)).err().unwrap_or(failure)
     }
 }
 

@@ -1,17 +1,19 @@
 //! One run of upkeep at a time, from whichever machine: its process keeps a mark in the cluster. The lock never stands in the way of a
-//! rescue. A run takes it from a holder that no longer renews it, and goes on without it if the mark cannot be written, unless its system
-//! has a quorum and `requires_upkeep_lock`.
+//! rescue. A run takes it from a holder that no longer renews it. It goes on without the lock if the cluster takes no writes, or if it is
+//! resumed. Any other failure to write the mark is a hazard.
 
 use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::executor::{Gate, GateError};
 use super::journal::{JournalLine, JournalRecord};
+use super::ways_on::RunMode;
 use super::{AnyOperation, Plan, Purpose};
+use crate::advice::Advice;
 use crate::backend::upkeep_mark::{MARK_KEY, MarkHolder, UpkeepMark};
 use crate::backend::{Backend, choose_voter};
 use crate::consent::Consent;
 use crate::diagnostic;
 use crate::facts::{BackendKind, Facts, Quota};
-use crate::failure::Failure;
+use crate::hazard::{Hazard, HazardName};
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -48,15 +50,26 @@ struct LockState {
     lost_to: Option<String>,
 }
 
-/// Refuses before the confirmation where a run must not go on without the lock. Without a quorum there is none.
-pub async fn require_lock(backend: &dyn Backend, facts: &Facts) -> Result<(), Failure> {
+/// What the servers tell before the confirmation, without a write. Without a quorum there is no lock.
+pub async fn find_missing_lock(backend: &dyn Backend, facts: &Facts) -> Option<Hazard> {
     let serves = crate::quorum::assess_quorum(&facts.common).state.is_serving();
     let voter = choose_voter(backend, facts, false).filter(|_| serves);
-    let Some(endpoint) = voter.and_then(|voter| voter.endpoint.as_ref()) else { return Ok(()) };
-    backend.marks().require_mark(endpoint, Deadline::after(QUERY_TIMEOUT)).await.map_err(|trouble| {
-        Failure::refused(GateError::NoLock(trouble.detail).to_string())
-            .hint(format!("the rights are in `quorate runbook show {}-hardening`", backend.kind().name()))
-    })
+    let endpoint = voter?.endpoint.as_ref()?;
+    let required = backend.marks().require_mark(endpoint, Deadline::after(QUERY_TIMEOUT)).await;
+    required.err().map(|trouble| describe_missing_lock(&trouble.detail, backend.kind().name()))
+}
+
+/// `why` is a clause.
+pub fn describe_missing_lock(why: &str, backend: &str) -> Hazard {
+    Hazard::new(
+        HazardName::NoUpkeepLock,
+        "another operator could change the cluster at the same time",
+        GateError::NoLock(why.to_owned()).to_string(),
+        Advice::from(format!("Use a login that may write {MARK_KEY}:")).and(Advice::offer(
+            "the rights are in ",
+            crate::advice::QuorateCommand::new("runbook show").operand(format!("{backend}-hardening")),
+        )),
+    )
 }
 
 /// A new leader, a vote or a corrected URL may be the repair that another run is waiting for.
@@ -65,7 +78,7 @@ pub fn change_needs_lock(change: &MembershipChange) -> bool {
 }
 
 impl Plan {
-    fn needs_lock(&self) -> bool {
+    pub fn needs_lock(&self) -> bool {
         let is_repair = |action: &AnyOperation| matches!(action, AnyOperation::ChangeMembers(list) if !change_needs_lock(&list.change));
         !self.purpose.is_recovery() && !self.steps.iter().all(|step| is_repair(&step.action))
     }
@@ -85,22 +98,31 @@ impl<'a> UpkeepLock<'a> {
     pub async fn acquire(
         &self,
         consent: &Consent,
+        way: RunMode,
         has_ended: &dyn Fn(&UpkeepMark) -> bool,
     ) -> Result<(), GateError> {
         if !self.plan.needs_lock() {
             return Ok(());
         }
-        let facts = self.driver.observe_members().await;
-        match self.try_acquire(&facts, consent, has_ended).await {
+        let mut facts = self.driver.observe_members().await;
+        let mut acquired = self.try_acquire(&facts, consent, has_ended).await;
+        // One write can fail in an election.
+        if acquired.is_err() && takes_writes(&facts) {
+            diagnostic::pause(WATCH_INTERVAL).await;
+            facts = self.driver.observe_members().await;
+            acquired = self.try_acquire(&facts, consent, has_ended).await;
+        }
+        match acquired {
             Ok(None) => Ok(()),
             Ok(Some(other)) => Err(GateError::LockHeld(other.describe())),
             Err(why) => {
-                let requires_lock = match self.driver.target.backend {
-                    // Without a quorum, the run may be what brings it back.
-                    BackendKind::Vault => crate::quorum::assess_quorum(&facts.common).state.is_serving(),
-                    BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => false,
+                let is_required = match self.driver.target.backend {
+                    // A token that may not write the lock fails at a later step too.
+                    BackendKind::Vault => true,
+                    // A run that is resumed may have a member to start, and its journal keeps other operators out.
+                    BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => way == RunMode::Run,
                 };
-                if requires_lock {
+                if is_required && takes_writes(&facts) && !self.plan.has_accepted(HazardName::NoUpkeepLock) {
                     return Err(GateError::NoLock(why));
                 }
                 let alerts = if self.plan.purpose == Purpose::Restart { ", and alerts may fire" } else { "" };
@@ -293,6 +315,15 @@ impl Gate for UpkeepLock<'_> {
         self.renew_if_due(consent, HOLDER_SILENCE / 2).await;
         self.state.lock().await.lost_to.clone().map_or(Ok(()), |other| Err(GateError::LockLost(other)))
     }
+}
+
+/// If it does not, the run may be the repair.
+fn takes_writes(facts: &Facts) -> bool {
+    let mut members = facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
+    // A member lists its alarms among its errors.
+    let has_alarm =
+        members.any(|member| member.status.known().is_some_and(|status| !status.errors.is_empty()));
+    crate::quorum::assess_quorum(&facts.common).state.is_serving() && !has_alarm && !is_near_quota(facts)
 }
 
 fn is_near_quota(facts: &Facts) -> bool {

@@ -21,7 +21,7 @@ impl Situation {
     }
 
     /// Also those that the recovery does not use: an application that only they have loses all its keys.
-    fn list_read_states(&self) -> Vec<&Landmarks> {
+    pub(super) fn list_read_states(&self) -> Vec<&Landmarks> {
         let mut states = Vec::from_iter(self.find_backup_landmarks());
         for site in self.sites.values() {
             let copy = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known());
@@ -34,14 +34,19 @@ impl Situation {
     }
 }
 
-fn list_notes(states: &[&Landmarks], is_lossless: bool) -> Vec<String> {
-    if states.is_empty() && !is_lossless {
-        return vec![NOT_SEARCHED.to_owned()];
-    }
+pub(super) fn group_prefixes<'a>(states: &[&'a Landmarks]) -> BTreeMap<Application, BTreeSet<&'a [u8]>> {
     let mut found = BTreeMap::<Application, BTreeSet<&[u8]>>::new();
     for (application, prefix) in states.iter().flat_map(|state| list_applications(&state.applications)) {
         found.entry(application).or_default().insert(prefix);
     }
+    found
+}
+
+fn list_notes(states: &[&Landmarks], is_lossless: bool) -> Vec<String> {
+    if states.is_empty() && !is_lossless {
+        return vec![NOT_SEARCHED.to_owned()];
+    }
+    let found = group_prefixes(states);
     if found.is_empty() {
         return Vec::new();
     }

@@ -5,13 +5,17 @@ use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
 use crate::facts::{FileFacts, Member, MembershipSource};
+use crate::hazard::{Hazard, HazardName};
 use crate::offline::{ClusterOrigin, OriginMatch};
+use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{Plan, Statement};
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+const USE_OWN_BACKUP: &str =
+    "Use a backup of this cluster: `quorate snapshot list` shows the cluster of each.";
 
 /// What is known of the backup that is given, besides its content.
 #[derive(Debug, Clone)]
@@ -133,9 +137,7 @@ impl Situation {
                 Advice::by_hand("If this cluster has moved, make sure that its old machines are off.")
                     .and(Advice::offer("Then confirm it: ", self.repeat_with_dead(&names)).say("."))
             }
-            false => {
-                "Use a backup of this cluster: `quorate snapshot list` shows the cluster of each.".into()
-            }
+            false => USE_OWN_BACKUP.into(),
         };
         Refusal::new(RefusalRule::OtherCluster, why, instead.and(advise_on_copy()))
     }
@@ -153,12 +155,19 @@ impl Situation {
             }
             OriginMatch::Same => String::new(),
             _ if self.is_move_confirmed() => " The cluster moves to other hosts.".to_owned(),
-            OriginMatch::Unknown(why) => format!(" It is not proven that this is {cluster}: {why}."),
+            OriginMatch::Unknown(why) => {
+                // Without `--replace-data`, no member has data that the backup lacks.
+                plan.open_hazards.extend(self.replaces_data.then(|| {
+                    describe_foreign(
+                        format!("the backup of another cluster may replace the data of {cluster}"),
+                        &why,
+                    )
+                }));
+                format!(" It is not proven that this is {cluster}: {why}.")
+            }
             OriginMatch::Different(why) if origin.may_be_foreign => {
-                let says = format!(
-                    "the backup of another cluster replaces the data of {cluster} (--allow-foreign-snapshot)"
-                );
-                plan.statements.push(Statement { member: None, says });
+                let harm = format!("the backup of another cluster replaces the data of {cluster}");
+                plan.open_hazards.push(describe_foreign(harm, &why));
                 format!(" That is another cluster: {why}.")
             }
             OriginMatch::Different(why) => {
@@ -175,12 +184,12 @@ impl Situation {
     }
 }
 
+pub(crate) fn describe_foreign(harm: String, why: &str) -> Hazard {
+    Hazard::new(HazardName::ForeignBackup, harm, why, USE_OWN_BACKUP)
+}
+
 pub(super) fn advise_on_copy() -> Advice {
-    Advice::offer(
-        "For a copy of another cluster, which is left alone: ",
-        Repeat::with_switch("--allow-foreign-snapshot"),
-    )
-    .say(".")
+    Advice::offer("For a copy of another cluster: ", Repeat::with_switch("--allow-foreign-snapshot")).say(".")
 }
 
 /// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.

@@ -9,7 +9,7 @@ use crate::plan::model::{
     Fault, MemoryStorage, ModelDriver, ModelState, OLD_CLUSTER, OTHER_CLUSTER, OtherOperator, test_consent,
 };
 use crate::plan::refusal::RefusalRule;
-use crate::plan::rehearse::{can_run, rehearse};
+use crate::plan::rehearse::rehearse;
 use crate::plan::ways_on::{RunMode, StoppedRun};
 use crate::plan::{LOCAL_HOST, Plan, Undo};
 use crate::site::steps::path_absent;
@@ -425,7 +425,7 @@ fn a_rehearsal_changes_nothing_and_finds_the_plan_fit() {
         let plan = layout.plan();
         let model = ModelDriver::new(layout.stuck_cluster(), None);
         let rehearsed = block_on(rehearse(&plan, &model));
-        assert!(can_run(&rehearsed), "{rehearsed:?}");
+        assert!(rehearsed.iter().all(|step| step.describe_obstacle().is_none()), "{rehearsed:?}");
         assert_eq!((model.action_count(), &*model.state.borrow()), (0, &layout.stuck_cluster()));
     }
 }

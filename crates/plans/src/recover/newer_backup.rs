@@ -3,6 +3,7 @@
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
 use crate::failure::{Failure, FailureKind};
+use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{DataLoss, Plan};
 use crate::profile::Consensus;
@@ -76,14 +77,18 @@ pub(super) fn weigh_repository<'a>(
     };
     let comparison = format!("{name} goes up to {}, and no member beyond {newest}", describe_end(&end));
     if now.duration_since(end.time) > OLDEST_MOMENT {
-        entries.push(format!(
-            "{comparison}. It is not used: it is older than a day, and the cluster may have been set up again since. If not, \
-             add `--snapshot {}`.",
-            shell_join(&[name.to_string()])
-        ));
+        let evidence =
+            format!("{comparison}; it is older than a day, so the cluster may have been set up again since");
+        plan.open_hazards.push(describe_unused(place, evidence));
         return None;
     }
     Some(NewerBackup { place, comparison, follows_undone_run })
+}
+
+pub(super) fn describe_unused(backup: &Path, evidence: String) -> Hazard {
+    let use_it = Repeat::with("--snapshot", [backup.display().to_string()]);
+    let harm = "writes that only an unused backup has may be lost";
+    Hazard::new(HazardName::NewerBackup, harm, evidence, Advice::offer("Use that backup: ", use_it))
 }
 
 fn describe_end(end: &SpanEnd) -> String {

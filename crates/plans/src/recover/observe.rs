@@ -158,7 +158,6 @@ pub(super) async fn complete_situation(
         run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
         facts,
         assumed_dead: operator.dead.to_vec(),
-        assume_no_jobs: operator.assume_no_jobs,
         replacements: operator.replacements.to_vec(),
         abandoned: AbandonedRun::read(run_dirs, &target.name, operator.dead, now),
         given_up: Vec::new(),

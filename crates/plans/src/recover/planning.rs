@@ -67,9 +67,6 @@ impl std::fmt::Display for PlanningError {
 pub struct OperatorInput<'a> {
     /// Members that are dead.
     pub dead: &'a [String],
-    pub assume_no_jobs: bool,
-    /// Whether what would undo changes to a StatefulSet is paused.
-    pub assume_paused: bool,
     /// A snapshot to be used instead of what is left.
     pub snapshot: Option<&'a Path>,
     /// A compacted copy of it, which the run restores.

@@ -4,6 +4,7 @@ use super::planning::OperatorInput;
 use super::situation::Replacement;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
+use crate::hazard::HazardName;
 use crate::target::Target;
 use std::path::Path;
 use std::time::Duration;
@@ -22,8 +23,8 @@ pub enum PlanPurpose {
 pub struct RecoveryRequest<'a> {
     pub purpose: PlanPurpose,
     pub assume_dead: &'a [String],
-    pub assume_no_jobs: bool,
-    pub assume_paused: bool,
+    /// The hazards that options accept.
+    pub accepted: &'a [HazardName],
     /// Whether `--replace` is given. Its machines are asked only once the options are valid.
     pub has_replacements: bool,
     pub snapshot: Option<&'a Path>,
@@ -31,7 +32,6 @@ pub struct RecoveryRequest<'a> {
     pub has_moment: bool,
     pub has_backup_login: bool,
     pub ignores_repository: bool,
-    pub allow_foreign_snapshot: bool,
     pub replaces_data: bool,
     pub alone: bool,
     pub restart_survivor: Option<bool>,
@@ -84,11 +84,9 @@ impl<'a> RecoveryRequest<'a> {
     pub(super) fn to_input(self, dead: &'a [String], replacements: &'a [Replacement]) -> OperatorInput<'a> {
         OperatorInput {
             dead,
-            assume_no_jobs: self.assume_no_jobs,
-            assume_paused: self.assume_paused,
             snapshot: None,
             compacted: None,
-            allow_foreign_snapshot: self.allow_foreign_snapshot,
+            allow_foreign_snapshot: self.accepted.contains(&HazardName::ForeignBackup),
             replaces_data: self.replaces_data,
             replacements,
             alone: self.alone,

@@ -36,8 +36,6 @@ pub struct Situation {
     pub facts: Facts,
     /// Names of members that the operator confirmed as dead.
     pub assumed_dead: Vec<String>,
-    /// Whether the operator confirmed that no job uses fencing tokens until the recovery ends.
-    pub assume_no_jobs: bool,
     /// Whether the survivor is to go on as the only voter, even if lost members could start again. Never with a backup.
     pub alone: bool,
     /// New members that join in the place of dead ones. Their sites are known by their names.
@@ -210,6 +208,7 @@ impl Situation {
             statements: Vec::new(),
             hazards: Vec::new(),
             open_hazards: Vec::new(),
+            encrypts_copies: false,
             members: Vec::new(),
             hosts: hosts.collect(),
             notes: Vec::new(),

@@ -1,7 +1,7 @@
 //! From a request to a plan. It takes several attempts where the operator confirms dead members at the prompt, where a backup has to
 //! be compacted, and where the repository turns out to be newer than every disk.
 
-use super::newer_backup::weigh_repository;
+use super::newer_backup::{describe_unused, weigh_repository};
 use super::planning::{OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution};
 use super::request::{PlanPurpose, RecoveryRequest};
 use super::situation::{Replacement, Situation};
@@ -9,9 +9,10 @@ use super::trial::TrialReport;
 use crate::advice::{Advice, Repeat};
 use crate::backend::last_run;
 use crate::failure::Failure;
+use crate::hazard::{Hazard, HazardName};
+use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{DataLoss, Plan};
-use crate::repository::NewestMoment;
+use crate::repository::{FetchedBackup, NewestMoment};
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::target::Target;
 use crate::{offline, quote};
@@ -22,7 +23,7 @@ pub trait PlanningWork {
     fn observe_and_plan(&self, operator: OperatorInput<'_>) -> Result<RecoveryPlan, PlanningError>;
 
     /// A plain copy; `None` if the plan can read the file itself.
-    fn fetch_backup(&self, given: Option<&Path>) -> Result<Option<OpenedBackup>, Failure>;
+    fn fetch_backup(&self, given: Option<&Path>) -> Result<Option<FetchedBackup>, Failure>;
 
     fn try_backup(&self, situation: &Situation) -> Result<TrialReport, Failure>;
 
@@ -63,21 +64,23 @@ pub fn choose_plan(
         }
     }
     if let Some(dir) = request.snapshot.filter(|given| given.is_dir() && !request.has_moment) {
-        warn_about_unlisted_backup(&mut plan, dir, work.find_unlisted_backup());
+        plan.open_hazards.extend(find_passed_backup(dir, work.find_unlisted_backup()));
     }
     Ok((plan, fetched))
 }
 
-fn warn_about_unlisted_backup(plan: &mut Plan, given: &Path, unlisted: Option<PathBuf>) {
+fn find_passed_backup(given: &Path, unlisted: Option<PathBuf>) -> Option<Hazard> {
     let resolve = |path: Option<&Path>| path?.canonicalize().ok();
-    let newer = unlisted.filter(|file| resolve(file.parent()) == resolve(Some(given)));
-    if let (Some(file), Some(DataLoss::AtRisk { entries, .. })) = (newer, &mut plan.loss) {
-        let option = quote::command_line("--snapshot", &[&file.display().to_string()]);
-        entries.insert(
-            0,
-            format!("WARNING: A newer backup of another program is not used. To use it, give `{option}`."),
-        );
-    }
+    let newer = unlisted.filter(|file| resolve(file.parent()) == resolve(Some(given)))?;
+    Some(describe_unused(&newer, format!("another program has saved a newer backup, {}", newer.display())))
+}
+
+/// Without the option, such a moment is refused when it is fetched.
+fn find_inexact_moment(fetched: &FetchedBackup) -> Option<Hazard> {
+    let reasons = fetched.rebuilt.as_ref()?.list_warnings();
+    let harm = "the data is not that of the moment that was asked for";
+    let safe_way = "Choose a moment that the repository has: `quorate snapshot list`.";
+    (!reasons.is_empty()).then(|| Hazard::new(HazardName::InexactMoment, harm, reasons.join("; "), safe_way))
 }
 
 struct Planner<'a> {
@@ -97,6 +100,9 @@ impl Planner<'_> {
     fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Vec<OpenedBackup>), Failure> {
         let Planner { target, work, .. } = *self;
         let fetched = work.fetch_backup(backup)?;
+        let may_be_inexact = self.request.accepted.contains(&HazardName::InexactMoment);
+        let inexact = fetched.as_ref().filter(|_| may_be_inexact).and_then(find_inexact_moment);
+        let fetched = fetched.map(|fetched| fetched.backup);
         let snapshot = fetched.as_ref().map(OpenedBackup::path).or(backup);
         self.refuse_newer_files(snapshot)?;
         let planned = match self.observe_and_plan(snapshot, None) {
@@ -115,6 +121,7 @@ impl Planner<'_> {
         {
             Ok((mut planned, compacted)) => {
                 fetched.iter().for_each(|backup| describe_fetched(&mut planned.plan, backup));
+                planned.plan.open_hazards.extend(inexact);
                 return Ok((planned, fetched.into_iter().chain(compacted).collect()));
             }
             Err(PlanningError::Failed(failure)) => failure,
@@ -180,7 +187,8 @@ impl Planner<'_> {
 
 /// People know the backup by the name that they gave, not by its copy.
 fn relabel_plan(plan: &mut Plan, backup: &OpenedBackup) {
-    for text in plan.source.iter_mut().chain(&mut plan.notes) {
+    let evidence = plan.open_hazards.iter_mut().map(|hazard| &mut hazard.record.evidence);
+    for text in plan.source.iter_mut().chain(&mut plan.notes).chain(evidence) {
         *text = backup.relabel_text(text);
     }
 }

@@ -5,6 +5,7 @@ use super::fetched_files::describe_files;
 use super::lost_members::STARTED_EMPTY;
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::failure::Failure;
+use crate::hazard::{HazardName, accept_by_options};
 use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
@@ -13,8 +14,12 @@ use crate::plan::{
 };
 use std::path::{Path, PathBuf};
 
-/// What the operator has confirmed about the cluster ends with the name of its option.
+/// The other hazards come with a backup.
+const HAZARDS_OF_CLUSTER: [HazardName; 2] = [HazardName::ActiveOperator, HazardName::RepeatedTokens];
+
+/// A statement ends with the name of its option. Plans before version 15 record their hazards in that form too.
 const ABOUT_CLUSTER: [&str; 1] = ["--assume-paused"];
+const NO_JOBS: &str = "no job uses fencing tokens of this cluster until the recovery ends";
 const ABOUT_BACKUP: [&str; 3] = ["--replace-data", "--allow-foreign-snapshot", "--skip-trial"];
 
 /// The best first; the others are for the case that its source is gone too. `exists` is asked about files of this machine.
@@ -26,11 +31,16 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
     for given in super::replacement::list_stated_replacements(plan, &lost) {
         from_disks = from_disks.and("--replace", [given]);
     }
-    if plan.statements.iter().any(|one| one.says.starts_with(super::token_risk::NO_JOBS)) {
+    if plan.statements.iter().any(|one| one.says.starts_with(NO_JOBS)) {
         from_disks = from_disks.and_switch("--assume-no-jobs");
     }
+    let (of_cluster, of_backup): (Vec<HazardName>, Vec<HazardName>) =
+        plan.hazards.iter().map(|hazard| hazard.name).partition(|name| HAZARDS_OF_CLUSTER.contains(name));
+    from_disks.set.extend(accept_by_options(of_cluster).set);
     let from_file = |path: &Path| {
-        inherit(plan, from_disks.clone().and("--snapshot", [path.display().to_string()]), &ABOUT_BACKUP)
+        let mut options = from_disks.clone().and("--snapshot", [path.display().to_string()]);
+        options.set.extend(accept_by_options(of_backup.iter().copied()).set);
+        inherit(plan, options, &ABOUT_BACKUP)
     };
     let given = plan.steps.iter().find_map(find_given_backup);
     let is_done = |step: &&Step| {

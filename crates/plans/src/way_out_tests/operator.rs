@@ -1,7 +1,8 @@
 //! How the operator reads the fixes of `check`, and the advice of a command that fails.
 
-use crate::advice::{ASSUME_DEAD, Advice, CommandOption, NextStep, Repeat};
+use crate::advice::{ACCEPT, ASSUME_DEAD, Advice, CommandOption, NextStep, Repeat};
 use crate::facts::Facts;
+use crate::hazard::HazardName;
 use crate::plan::ways_on::RunMode;
 use quorate_checks::checks::{RunAdvice, Selection, evaluate_checks};
 use quorate_checks::finding::{Finding, Status, fill_template};
@@ -49,6 +50,13 @@ impl Options {
         self.others.contains(name)
     }
 
+    pub(super) fn list_accepted(&self) -> Vec<HazardName> {
+        let is_given = |name: &HazardName| {
+            self.has(&format!("{ACCEPT}={name}")) || name.own_option().is_some_and(|option| self.has(option))
+        };
+        HazardName::ALL.iter().copied().filter(is_given).collect()
+    }
+
     pub(super) fn repeat(mut self, repeat: &Repeat) -> Options {
         for name in &repeat.unset {
             self.snapshot.take_if(|_| *name == "--snapshot");
@@ -63,6 +71,7 @@ impl Options {
                 ASSUME_DEAD => self.dead.clone_from(&option.values),
                 "--snapshot" if option.values == ["FILE"] => self.snapshot = Some(BACKUP.into()),
                 "--snapshot" => self.snapshot = Some(option.values.concat().into()),
+                ACCEPT => self.others.extend(option.values.iter().map(|name| format!("{ACCEPT}={name}"))),
                 name => drop(self.others.insert(name.to_owned())),
             }
         }

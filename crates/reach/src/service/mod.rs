@@ -16,7 +16,10 @@ pub use container::MemberContainer;
 pub use history::run_script;
 pub use history::{LogSource, LogTail, ServiceHistory, read_log_file};
 pub use manager::{Declared, Launch, Manager, ServiceNeed, ServiceVerb};
-pub use static_pod::{ApiServerState, Manifest, ask_api_server, end_back_off, moved_manifest_path};
+pub use static_pod::{
+    ApiServerState, EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, Manifest, ask_api_server,
+    end_back_off, moved_manifest_path, read_encryption_config,
+};
 pub use systemd::{HOLD_LIBRARY, Unit};
 
 use crate::consent::Consent;

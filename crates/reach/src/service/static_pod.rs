@@ -6,6 +6,7 @@
 //! renamed manifest in the same directory.
 
 mod api_server;
+mod encryption;
 mod boot_link;
 mod history;
 mod manifest;
@@ -26,6 +27,7 @@ use api_server::end_waiting_api_server;
 pub use api_server::{ApiServerState, ask_api_server, end_back_off};
 use async_trait::async_trait;
 use boot_link::BootLink;
+pub use encryption::{EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, read_encryption_config};
 use manifest::check_manifest;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -5,12 +5,15 @@ mod kubernetes;
 mod observe;
 mod origin;
 mod since;
+mod unfinished;
 
+use crate::hazard::{Hazard, HazardName};
 use crate::trust::random_hex;
 pub use kubernetes::{list_deleted_again, recheck_objects};
 pub use observe::LiveCluster;
 pub use origin::compare_backup;
 pub use since::ChangesSince;
+pub use unfinished::find_unfinished_keys;
 
 use super::{Upkeep, state_skipped};
 use crate::backend::key_store::LiveKey;
@@ -23,8 +26,10 @@ use crate::plan::own_keys::is_own_key;
 use crate::plan::{
     KeyWork, LOCAL_HOST, MemberOutcome, PathExists, Phase, Plan, Purpose, RestoreKeys, StepList, Undo,
 };
-use crate::repository::BackupKeys;
+use crate::repository::{BackupKeys, SelectedMoment};
 use crate::value::format_count;
+use counters::PlannedCounters;
+use origin::OriginDoubt;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -118,6 +123,9 @@ pub struct KeyRestore<'a> {
     parents: BTreeMap<Vec<u8>, ChosenKey>,
     namespaces: Vec<String>,
     notes: Vec<String>,
+    hazards: Vec<Hazard>,
+    /// The oldest position after which clients may have changed the selected keys, unseen by the backup.
+    unseen_since: Option<i64>,
 }
 
 pub struct PlannedRestore {
@@ -171,19 +179,28 @@ impl<'a> KeyRestore<'a> {
             parents,
             namespaces: Vec::new(),
             notes: Vec::new(),
+            hazards: Vec::new(),
+            unseen_since: None,
         })
     }
 
     /// `machine` is the host name of this machine. Of a key in several moments, the one that is added last counts.
     pub async fn add_moment(
         &mut self,
-        selectors: &[Selector],
+        selected: &SelectedMoment,
         saved: BackupKeys,
         machine: &str,
     ) -> Result<(), Failure> {
         let live = self.cluster.read_table(&saved.table).await?;
-        let doubt = origin::check_origin(&saved, &live, (self.cluster, machine), self.options)?;
-        self.notes.extend(doubt.filter(|doubt| !self.notes.contains(doubt)));
+        match origin::check_origin(&saved, &live, (self.cluster, machine), self.options)? {
+            OriginDoubt::Note(note) if !self.notes.contains(&note) => self.notes.push(note),
+            OriginDoubt::Hazard(hazard) if !self.hazards.contains(&hazard) => self.hazards.push(hazard),
+            OriginDoubt::None | OriginDoubt::Note(_) | OriginDoubt::Hazard(_) => {}
+        }
+        let selectors = &selected.selectors;
+        if !selected.ends_at_deletion {
+            self.unseen_since = self.unseen_since.into_iter().chain([saved.table.last.position]).min();
+        }
         let mut table = saved.table;
         for ((key, saved), live) in std::mem::take(&mut table.keys).into_iter().zip(live) {
             let (action, reason) = match is_internal(table.backend, &key) {
@@ -211,7 +228,9 @@ impl<'a> KeyRestore<'a> {
         let mut keys: Vec<ChosenKey> = std::mem::take(&mut self.selected).into_values().collect();
         if !self.namespaces.is_empty() {
             let found = kubernetes::observe_surroundings(&keys, self.cluster).await?;
-            self.notes.extend(kubernetes::apply_rules(&mut keys, &found, self.options)?);
+            let consequences = kubernetes::apply_rules(&mut keys, &found, self.options)?;
+            self.notes.extend(consequences.notes);
+            self.hazards.extend(consequences.hazards);
             if is_guessed {
                 kubernetes::refuse_repaired_deletion(&keys)?;
             }
@@ -220,8 +239,10 @@ impl<'a> KeyRestore<'a> {
             );
         }
         self.check_keys(&keys)?;
-        let (counters, notes) = counters::plan_counters(&keys);
-        self.notes.extend(notes);
+        let unseen = self.unseen_since.map(|since| since..self.cluster.find_position());
+        let PlannedCounters { counters, note, hazard } = counters::plan_counters(&keys, unseen);
+        self.notes.extend(note);
+        self.hazards.extend(hazard);
         let planned = keys.iter_mut().filter(|chosen| chosen.is_written()).map(|chosen| {
             let new = std::mem::take(&mut chosen.saved.content);
             let old = match std::mem::replace(&mut chosen.live, LiveKey::Absent) {
@@ -293,13 +314,18 @@ impl<'a> KeyRestore<'a> {
             && self.namespaces.is_empty()
             && written().any(|chosen| find_resource(&chosen.key, prefix).is_some())
         {
-            self.notes.push("These keys are objects of Kubernetes. Only --kubernetes-namespace checks their owners, volumes, addresses and encryption keys.".to_owned());
+            self.hazards.push(Hazard::new(
+                HazardName::UncheckedObjects,
+                "Kubernetes may delete the objects again, give them empty volumes, or fail to list their resources",
+                "these keys are objects of Kubernetes, and their owners, volumes, addresses and encryption keys are not checked",
+                "Select them with --kubernetes-namespace, which checks all that.",
+            ));
         }
         Ok(())
     }
 
     fn make_plan(self, file: &KeyFile) -> Result<Plan, Failure> {
-        let KeyRestore { upkeep, options, notes, .. } = self;
+        let KeyRestore { upkeep, options, notes, hazards, .. } = self;
         let checks_quota =
             upkeep.target.backend.profile().client.has_quota && !options.skipped.contains(&KeyGuard::Quota);
         if checks_quota {
@@ -360,6 +386,7 @@ impl<'a> KeyRestore<'a> {
             hosts: BTreeMap::new(),
             statements: state_skipped(options.skipped.iter().map(|guard| guard.name())),
             notes,
+            open_hazards: hazards,
             ..upkeep.new_plan(Purpose::Keys, steps, |_| MemberOutcome::Unchanged)
         };
         Ok(plan.with_hash())

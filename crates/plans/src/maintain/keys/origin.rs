@@ -5,18 +5,26 @@ use crate::backend::key_store::LiveKey;
 use crate::facts::{Facts, FileFacts};
 use crate::failure::Failure;
 use crate::format::keys::{KeyTable, name_key};
+use crate::hazard::Hazard;
 use crate::offline::{ClusterOrigin, OriginMatch, ReadOptions, read_manifest};
+use crate::recover::backup_origin::describe_foreign;
 use crate::recover::compare_origins;
 use crate::repository::BackupKeys;
 use crate::snapshot::OpenedBackup;
 
-/// Returns what is in doubt, as a sentence. `live` is in the order of the table.
+pub(super) enum OriginDoubt {
+    None,
+    Note(String),
+    Hazard(Hazard),
+}
+
+/// `live` is in the order of the table.
 pub(super) fn check_origin(
     saved: &BackupKeys,
     live: &[LiveKey],
     (cluster, machine): (&LiveCluster<'_>, &str),
     options: &KeyOptions,
-) -> Result<Option<String>, Failure> {
+) -> Result<OriginDoubt, Failure> {
     let facts = cluster.facts;
     let verdict = compare_backup(&saved.backup, facts, machine)?;
     let verdict = match verdict {
@@ -30,10 +38,11 @@ pub(super) fn check_origin(
             .hint("if the cluster was recovered or moved since, or you want these keys all the same, add --allow-foreign-snapshot")
     };
     match verdict {
-        OriginMatch::Same => Ok(None),
-        OriginMatch::Different(why) if options.may_be_foreign => {
-            Ok(Some(format!("The backup is of another cluster: {why}.")))
-        }
+        OriginMatch::Same => Ok(OriginDoubt::None),
+        OriginMatch::Different(why) if options.may_be_foreign => Ok(OriginDoubt::Hazard(describe_foreign(
+            format!("{name} gets the keys of another cluster"),
+            &why,
+        ))),
         OriginMatch::Different(why) => {
             Err(refuse(format!("the backup is of another cluster than {name}: {why}")))
         }
@@ -41,7 +50,7 @@ pub(super) fn check_origin(
             Err(refuse(format!("--overwrite needs a backup that is proven to be of {name}, but {why}")))
         }
         OriginMatch::Unknown(why) => {
-            Ok(Some(format!("It is not proven that the backup is of {name}: {why}.")))
+            Ok(OriginDoubt::Note(format!("It is not proven that the backup is of {name}: {why}.")))
         }
     }
 }

@@ -12,6 +12,7 @@ use super::observe::{SeenCluster, complete_situation};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::Situation;
 use crate::facts::BackendKind;
+use crate::hazard::{Hazard, HazardName};
 
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::Facts;
@@ -40,8 +41,8 @@ pub(super) struct HeldCluster {
     before: String,
     is_stateful_set: bool,
     given_up: Vec<GivenUp>,
-    /// Owners that the operator has called paused, as phrases.
-    paused: Vec<String>,
+    /// One for each owner of which it cannot be seen whether it is paused.
+    hazards: Vec<Hazard>,
     /// Directories that no entry script has made yet, by host.
     missing_dirs: Vec<(String, PathBuf)>,
 }
@@ -70,10 +71,8 @@ pub(super) async fn observe_containers(
     let (facts, check) =
         tokio::join!(backend.observe(&first), runtime.check_hold(Deadline::after(HOST_TIMEOUT)));
     let check = check.map_err(Failure::failed)?;
-    let (paused, obstacles): (Vec<_>, Vec<_>) = check
-        .obstacles
-        .into_iter()
-        .partition(|one| operator.assume_paused && one.kind == ObstacleKind::UnseenOwner);
+    let (owners, obstacles): (Vec<_>, Vec<_>) =
+        check.obstacles.into_iter().partition(|one| one.kind == ObstacleKind::UnseenOwner);
     if let Some(other) = obstacles.iter().find(|one| one.kind == ObstacleKind::OtherRun) {
         return Err(PlanningError::Refused(to_refusal(other)));
     }
@@ -134,7 +133,17 @@ pub(super) async fn observe_containers(
     let mut situation =
         complete_situation(seen, &target, operator, (&hosts, Some(scratch.path())), run_dirs, here).await?;
     situation.etcd.is_survivor_at_risk = is_survivor_at_risk;
-    let paused = paused.into_iter().map(|one| one.why).collect();
+    let hazards = owners
+        .into_iter()
+        .map(|one| {
+            Hazard::new(
+                HazardName::ActiveOperator,
+                "the changes of the run may be undone",
+                one.why,
+                one.instead,
+            )
+        })
+        .collect();
     let is_stateful_set = workload.stateful_set.is_some();
     Ok((
         situation,
@@ -143,7 +152,7 @@ pub(super) async fn observe_containers(
             before: check.before,
             is_stateful_set,
             given_up,
-            paused,
+            hazards,
             missing_dirs,
         },
     ))

@@ -223,8 +223,7 @@ impl HeldCluster {
                 }
             }
         }
-        let paused = self.paused.iter().map(|why| format!("{why}, but it is paused (--assume-paused)"));
-        plan.statements.extend(paused.map(|says| Statement { member: None, says }));
+        plan.open_hazards.extend_from_slice(&self.hazards);
         if !self.given_up.is_empty() {
             let names: Vec<&str> = self.given_up.iter().map(|one| one.container.as_str()).collect();
             plan.notes.push(format!(

@@ -106,7 +106,7 @@ fn the_hold_comes_first_and_empty_members_stop_before_the_survivor() {
         before,
         is_stateful_set: true,
         given_up,
-        paused: Vec::new(),
+        hazards: Vec::new(),
         missing_dirs: Vec::new(),
     };
     let plan: Plan = held.plan_recovery(&situation).expect("a plan");
@@ -150,8 +150,8 @@ fn a_quorum_is_not_ended_if_the_snapshot_needs_it_for_a_login() {
         one.serves = true;
         one.show_as_stopped(&mut situation.sites, &mut situation.copies);
     }
-    let (place, before, paused, missing_dirs) = Default::default();
-    let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+    let (place, before, hazards, missing_dirs) = Default::default();
+    let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
     if let Some(Observed::Known(Some(disk))) = situation.sites.get_mut("n1").map(|site| &mut site.disk) {
         disk.copy = Observed::unknown("its files changed during the copy");
     }
@@ -180,8 +180,8 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
         facts.common.members[0].reachable = !is_outside;
         workload.stateful_set.iter_mut().for_each(|set| set.liveness = Observed::Known(liveness));
         situation.etcd.is_survivor_at_risk = given_up::is_survivor_at_risk(&facts, &workload, &given_up);
-        let (place, before, paused, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+        let (place, before, hazards, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
         let plan = held.plan_recovery(&situation).expect("a plan");
         assert_eq!(plan.keeps_gate(), keeps_gate);
         assert_eq!(plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_))), !keeps_gate);
@@ -209,8 +209,8 @@ fn a_new_pair_that_is_down_for_the_moment_is_expected_to_serve_again() {
         let given_up = given_up::choose_members(facts, &workload, sites, copies, &dead);
         assert!(given_up.iter().all(|one| !one.serves));
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
-        let (place, before, paused, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+        let (place, before, hazards, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
         let plan = held.plan_recovery(&situation).expect("a plan");
 
         let guards = &plan.steps.iter().find(|step| step.id.ends_with("stop-empty")).expect("a stop").pre;
@@ -243,8 +243,8 @@ fn no_rollback_starts_an_intact_majority_that_was_given_up() {
         }
         let given_up = given_up::choose_members(facts, &workload, sites, copies, &dead);
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
-        let (place, before, paused, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set, given_up, paused, missing_dirs };
+        let (place, before, hazards, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set, given_up, hazards, missing_dirs };
         let plan = held.plan_recovery(&situation).expect("a plan");
 
         let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));
@@ -268,8 +268,8 @@ fn an_empty_member_completes_the_majority_of_one_that_was_given_up() {
         }
         let given_up = given_up::choose_members(facts, &make_workload([0; 3]), sites, copies, &dead);
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
-        let (place, before, paused, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+        let (place, before, hazards, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
         let plan = held.plan_recovery(&situation).expect("a plan");
 
         let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));

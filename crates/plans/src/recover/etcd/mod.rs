@@ -69,7 +69,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
     situation.describe_replacement(&mut plan, &common, &format!("revision {}", chosen.source().revision()));
     situation.confirm_backup_origin(&mut plan)?;
-    situation.confirm_token_risk(&mut plan, chosen.find_token_risk())?;
+    plan.open_hazards.extend(chosen.find_token_risk().map(Into::into));
     Ok(plan.with_hash())
 }
 

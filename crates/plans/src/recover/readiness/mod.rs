@@ -16,6 +16,7 @@ use super::trial::Trial;
 use crate::consent::Consent;
 use crate::facts::Member;
 use crate::failure::Failure;
+use crate::hazard::HazardRecord;
 use crate::host::HostSpec;
 use crate::lab::servers::ServerSearch;
 use crate::plan::driver::free_space_near;
@@ -242,8 +243,13 @@ impl Survey {
             plan = self.plan(&situation, request.target, &mut obstacles).await;
         }
         notes.extend(report.notes);
-        obstacles
-            .extend(report.warnings.into_iter().map(|why| Obstacle { why, fix: String::new() }.of_backup()));
+        notes.extend(report.hazards.iter().map(|hazard| {
+            format!("A recovery from the backup will ask about the hazard {}.", hazard.record)
+        }));
+        obstacles.extend(report.defects.iter().map(|hazard| {
+            let HazardRecord { harm, evidence, .. } = &hazard.record;
+            Obstacle { why: format!("{harm}, because {evidence}"), fix: String::new() }.of_backup()
+        }));
         describe_recovery(what, plan.as_ref(), "loses every write after the recovery point", obstacles)
     }
 
@@ -257,6 +263,11 @@ impl Survey {
         let plan = super::plan_recovery(situation)
             .map_err(|refusal| obstacles.extend(Obstacle::list(&refusal)))
             .ok()?;
+        obstacles.extend(
+            plan.open_hazards
+                .iter()
+                .map(|hazard| Obstacle { why: hazard.record.to_string(), fix: hazard.safe_way.to_string() }),
+        );
         obstacles.extend(check_credentials(&plan, target).err().map(Obstacle::from));
         for ((host, path), bytes) in list_needed_space(&plan) {
             let spec = if host == LOCAL_HOST { Some(&HostSpec::Local) } else { plan.hosts.get(host) };

@@ -92,7 +92,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(data), ..plan };
     situation.describe_replacement(&mut plan, chosen.common, data.position());
     situation.confirm_backup_origin(&mut plan)?;
-    situation.confirm_token_risk(&mut plan, chosen.find_token_risk(data))?;
+    plan.open_hazards.extend(chosen.find_token_risk(data).map(Into::into));
+    plan.open_hazards.extend(chosen.list_hazards_of_copy(&plan.steps));
     Ok(plan.with_hash())
 }
 
@@ -238,7 +239,6 @@ impl ReseedChoice<'_> {
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         notes.extend(self.destination.describe());
-        notes.extend(self.warn_about_unread_joins());
         notes.extend(describe_unusable_hosts(self.situation));
         let left_out = self.left_out.iter().filter(|member| {
             self.list_returning().all(|(other, _)| other.name != member.name)

@@ -1,12 +1,15 @@
 //! A copy of Consul or Vault has the keys of its original, and a higher term. If one of its servers found one of the original, the
-//! two would merge, and the copy's data would replace the original's.
+//! two would merge, and the copy's data would replace the original's. A copy also acts on whatever its data names outside the cluster.
 
 use super::ReseedChoice;
 use crate::advice::Advice;
-use crate::facts::{BackendKind, Member};
+use crate::facts::{BackendKind, FileFacts, Member};
+use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{AnyOperation, Step};
 use crate::recover::destination::{is_address_of, is_same_host};
 use crate::site::Site;
+use crate::value::format_count;
 
 /// `None` if its settings were not read.
 fn list_joins(site: &Site) -> Option<Vec<&String>> {
@@ -56,18 +59,75 @@ impl ReseedChoice<'_> {
         }))
     }
 
-    pub(super) fn warn_about_unread_joins(&self) -> Option<String> {
+    pub(super) fn list_hazards_of_copy(&self, steps: &[Step]) -> Vec<Hazard> {
+        let Some(backup) = self.situation.files_backup.as_ref().filter(|_| self.situation.is_copy()) else {
+            return Vec::new();
+        };
+        let of_data = match &backup.files {
+            FileFacts::Consul(files) => files.snapshot.as_ref().and_then(find_outside_contacts),
+            FileFacts::Vault(files) => files.data.as_ref().and_then(|data| find_revoked_leases(data.leases)),
+            FileFacts::Zookeeper(_) => find_kept_member_list(steps),
+            // Its data names no other server.
+            FileFacts::Etcd(_) => None,
+        };
+        self.find_unread_joins().into_iter().chain(of_data).collect()
+    }
+
+    fn find_unread_joins(&self) -> Option<Hazard> {
         let places = self.list_places_of_copy();
         let unread = places.iter().filter(|(_, site)| {
             list_joins(site).is_none_or(|joins| site.is_container() && !joins.is_empty())
         });
-        let names: Vec<String> = unread.map(|(member, _)| member.label()).collect();
+        let names = unread.map(|(member, _)| member.label()).collect::<Vec<_>>().join(", ");
         (!names.is_empty()).then(|| {
-            format!(
-                "WARNING: it is not known which servers {} will join. Make sure that `retry_join` leads to none of the original: a \
-                 copy that reaches its original overwrites it.",
-                names.join(", ")
+            Hazard::new(
+                HazardName::CopyReachesOriginal,
+                "the copy may join its original, and would overwrite the original's data",
+                format!("it is not known which servers {names} will join"),
+                Advice::by_hand(
+                    "Make sure that `retry_join` leads to no server of the original, and remove `retry_join_wan`. Or keep the copy \
+                     from reaching the original's network.",
+                ),
             )
         })
     }
+}
+
+fn find_outside_contacts(snapshot: &crate::facts::ConsulSnapshot) -> Option<Hazard> {
+    let secrets = &snapshot.secrets;
+    let kinds = [(secrets.peering_secrets, "peered clusters"), (secrets.ca_credentials, "an external CA")];
+    let kinds: Vec<&str> = kinds.into_iter().filter(|(count, _)| *count > 0).map(|(_, kind)| kind).collect();
+    let kinds = kinds.join(" and ");
+    (!kinds.is_empty()).then(|| {
+        Hazard::new(
+            HazardName::CopyReachesOriginal,
+            "the copy acts in the name of its original in other systems",
+            format!("the backup has the credentials for {kinds}"),
+            Advice::by_hand(format!("Keep the copy from reaching {kinds}.")),
+        )
+    })
+}
+
+fn find_revoked_leases(leases: u64) -> Option<Hazard> {
+    (leases > 0).then(|| {
+        Hazard::new(
+            HazardName::CopyRevokesLeases,
+            "the copy revokes the original's leases in the databases and cloud accounts that issued them",
+            format!("the backup has {}", format_count(leases, "lease")),
+            Advice::by_hand("Keep the copy from reaching those systems."),
+        )
+    })
+}
+
+fn find_kept_member_list(steps: &[Step]) -> Option<Hazard> {
+    let keeps_list =
+        |step: &&Step| matches!(&step.action, AnyOperation::SeedServer(seed) if seed.member_list.is_empty());
+    steps.iter().find(keeps_list).map(|step| {
+        Hazard::new(
+            HazardName::CopyReachesOriginal,
+            "clients such as Curator would connect to the original, which /zookeeper/config of the copy still lists",
+            format!("the server lines for {} are not known", step.host),
+            Advice::by_hand("Set `peer_url` of each member in the config file."),
+        )
+    })
 }

@@ -7,6 +7,7 @@ use crate::facts::{
     NativeFacts, Observed, RaftStats, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperLogFile, ZookeeperReplay,
     ZookeeperSnapshotFile,
 };
+use crate::hazard::HazardName;
 use crate::host::launch::manifest::parse_manifest;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
@@ -373,7 +374,7 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
     ] {
         let plan = plan_with(can_repeat_tokens, asked, log).expect("a plan");
         let appends = plan.steps.iter().any(|step| matches!(step.action, AnyOperation::CopyRaftDir(_)));
-        let warns = plan.notes.iter().any(|note| note.starts_with("Stop jobs"));
+        let warns = plan.open_hazards.iter().any(|hazard| hazard.name() == HazardName::RepeatedTokens);
         assert_eq!(
             (appends, warns),
             (restarts, !restarts && can_repeat_tokens != Some(false)),
@@ -384,12 +385,13 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
     assert!(refusal.why.contains("has no log"), "{refusal:?}");
 }
 
-fn assert_needs_stopped_jobs(mut situation: Situation, why: &str) {
-    let refusal = plan_recovery(&situation).expect_err("refused");
-    assert!(refusal.rule == RefusalRule::TokensCouldRepeat && refusal.why.contains(why), "{refusal:?}");
-    situation.assume_no_jobs = true;
+fn assert_needs_stopped_jobs(situation: Situation, why: &str) {
     let plan = plan_recovery(&situation).expect("a plan");
-    assert!(plan.statements.iter().any(|statement| statement.says.ends_with("(--assume-no-jobs)")));
+    let [hazard] = &plan.open_hazards[..] else { panic!("{:?}", plan.open_hazards) };
+    assert!(
+        hazard.name() == HazardName::RepeatedTokens && hazard.record.evidence.contains(why),
+        "{hazard:?}"
+    );
 }
 
 #[test]

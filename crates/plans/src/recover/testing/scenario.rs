@@ -66,6 +66,7 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
             reseed::plan_recovery(&situation)
         }
     };
+    let planned = planned.map(|plan| plan.accept_hazards(&[crate::hazard::HazardName::RepeatedTokens]));
     let mut state = SampleLayout::Whole.stuck_cluster();
     (state.backend, state.voters, state.part) = (backend, members.len(), part.to_owned());
     state.paths = [(ZOO_CFG.into(), OLD_CLUSTER.to_owned())].into();
@@ -115,7 +116,7 @@ fn choose_members(backend: BackendKind, part: &Path, dice: &mut Dice) -> Vec<Mod
 
 fn build_situation(backend: BackendKind, part: &Path, members: &[ModelMember]) -> Situation {
     let sample = sample_situation();
-    let mut situation = Situation { sites: Default::default(), assume_no_jobs: true, ..sample.clone() };
+    let mut situation = Situation { sites: Default::default(), ..sample.clone() };
     situation.facts.common.backend = backend;
     situation.facts.common.members.clear();
     for (number, one) in (1..).zip(members) {

@@ -91,7 +91,6 @@ pub(crate) fn sample_situation() -> Situation {
             }),
         },
         assumed_dead: Vec::new(),
-        assume_no_jobs: false,
         replacements: Vec::new(),
         abandoned: None,
         given_up: Vec::new(),

@@ -71,12 +71,16 @@ pub(super) fn describe_counts(added: u64, removed: u64, changed: u64) -> String 
 
 /// `None` without a name.
 pub(super) fn describe_names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
+    name_some(names).map(|names| format!("{what}: {names}."))
+}
+
+pub(super) fn name_some<'a>(names: impl Iterator<Item = &'a String>) -> Option<String> {
     let names: Vec<&str> = names.map(String::as_str).collect();
     let shown = names[..names.len().min(MAX_NAMES)].join(", ");
     match names.len() {
         0 => None,
-        1..=MAX_NAMES => Some(format!("{what}: {shown}.")),
-        count => Some(format!("{what}: {shown}, and {} more.", count - MAX_NAMES)),
+        1..=MAX_NAMES => Some(shown),
+        count => Some(format!("{shown}, and {} more", count - MAX_NAMES)),
     }
 }
 

@@ -5,6 +5,7 @@ use super::server::{
     REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, describe_unusable, limit_for, undecided,
 };
 use super::{Trial, TrialFiles, TrialReport};
+use crate::advice::Advice;
 use crate::backend::consul::Consul;
 use crate::backend::snapshots::{SnapshotSource, Snapshots};
 use crate::discovery::ConsulSetup;
@@ -12,6 +13,7 @@ use crate::facts::{ConsulSettings, ConsulSnapshot, FileFacts, Trouble, TroubleKi
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::consul::{StoredTokens, read_archive_tokens};
+use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd};
 use crate::snapshot::ConsulKeys;
 use crate::target::{Auth, Secret, Target};
@@ -84,10 +86,9 @@ impl Trial<'_> {
                     .hint("or set your token as `acl.tokens.initial_management` on every server: a leader then creates it"));
             }
             TokenVerdict::Unknown => {
-                report.warnings.push(
-                    "The backup contains no ACL token that was given. If the servers have ACLs on, the run cannot finish \
-                     without a management token of the backup."
-                        .to_owned(),
+                report.doubt_backup(
+                    "it contains no ACL token that was given, and the servers may have ACLs on".to_owned(),
+                    "Give a management token of the backup with --backup-token-file FILE.",
                 );
                 "it is undamaged"
             }
@@ -202,9 +203,12 @@ impl Trial<'_> {
             (added + removed > 0).then(|| format!("ACL tokens: {}.", describe_counts(added, removed, 0))),
         );
         if then.is_empty() && !now.is_empty() {
-            report.warnings.push(
-                "The cluster has ACL tokens, and the backup has none. Any client may be able to run `consul acl bootstrap`.".to_owned(),
-            );
+            report.defects.push(Hazard::new(
+                HazardName::OpenAccess,
+                "any client may be able to get a management token with `consul acl bootstrap`",
+                "the cluster has ACL tokens, and the backup has none",
+                Advice::by_hand("Use a backup from after the ACLs were bootstrapped."),
+            ));
         }
         Ok(changes)
     }

@@ -1,7 +1,7 @@
 //! The trial of an etcd snapshot.
 
 use super::etcd_accounts::{
-    EtcdLogin, compare_accounts, describe_switch, has_authentication, judge_login, logs_in_without_root,
+    EtcdLogin, compare_accounts, has_authentication, judge_login, judge_switch, logs_in_without_root,
 };
 use super::etcd_quota::{find_quota, fits};
 use super::server::{
@@ -182,11 +182,7 @@ impl Trial<'_> {
             is_on_now = Some(present.is_enabled);
             Ok([changes?, compare_accounts(&present, accounts)].concat())
         });
-        report.warnings.extend(describe_switch(
-            is_on_now,
-            self.situation.account.is_some(),
-            accounts.is_enabled,
-        ));
+        report.defects.extend(judge_switch(is_on_now, self.situation.account.is_some(), accounts.is_enabled));
         let contents = format!(
             "{}, {} and {}, with authentication {}",
             format_count(database.keys, "key"),

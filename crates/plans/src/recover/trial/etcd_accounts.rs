@@ -1,7 +1,9 @@
 //! The users of an etcd backup: whether the run can log in, and what changes for other clients.
 
 use super::changes::{describe_counts, describe_names};
+use crate::advice::Advice;
 use crate::format::etcd::Accounts;
+use crate::hazard::{Hazard, HazardName};
 use crate::recover::situation::Situation;
 use crate::target::Secret;
 use std::collections::BTreeMap;
@@ -63,23 +65,35 @@ pub(super) fn has_authentication(situation: &Situation) -> Option<bool> {
         .or_else(|| copies.filter_map(|copy| Some(copy.database.as_ref()?.auth.enabled == Some(true))).max())
 }
 
-pub(super) fn warn_about_authentication(situation: &Situation) -> Option<String> {
+pub(super) fn find_change_of_authentication(situation: &Situation) -> Option<Hazard> {
     let is_on = situation.etcd.backup.as_ref()?.copy.database.as_ref()?.auth.enabled == Some(true);
     // A cluster that is lost has had it if the operator has a password for it.
-    describe_switch(has_authentication(situation), situation.account.is_some(), is_on)
+    judge_switch(has_authentication(situation), situation.account.is_some(), is_on)
 }
 
-pub(super) fn describe_switch(present: Option<bool>, has_password: bool, backup: bool) -> Option<String> {
-    const OPEN: &str = "Any client can read and change all keys until you run `etcdctl auth enable`.";
+pub(super) fn judge_switch(present: Option<bool>, has_password: bool, backup: bool) -> Option<Hazard> {
+    let opens = |evidence: &str| {
+        let safe_way = "Use a backup from after `etcdctl auth enable`. Otherwise keep clients away until you have run that again.";
+        Hazard::new(
+            HazardName::OpenAccess,
+            "any client can read and change all keys",
+            evidence,
+            Advice::by_hand(safe_way),
+        )
+    };
     match (present, backup) {
-        (Some(true), false) => Some(format!("Authentication is on now, and OFF in the backup. {OPEN}")),
+        (Some(true), false) => Some(opens("authentication is on now, and off in the backup")),
         (None, false) if has_password => {
-            Some(format!("A password was given, but authentication is OFF in the backup. {OPEN}"))
+            Some(opens("a password was given, but authentication is off in the backup"))
         }
-        (Some(false), true) => Some(
-            "Authentication is off now, and on in the backup. Clients without a login are refused."
-                .to_owned(),
-        ),
+        (Some(false), true) => Some(Hazard::new(
+            HazardName::LockedOutClients,
+            "clients without a login are refused",
+            "authentication is off now, and on in the backup",
+            Advice::by_hand(
+                "Give the clients a login of the backup, or be ready to run `etcdctl auth disable`.",
+            ),
+        )),
         _ => None,
     }
 }
@@ -183,13 +197,13 @@ mod tests {
     }
 
     #[test]
-    fn a_switch_of_authentication_is_a_warning() {
-        let warns = |present, has_password, backup| describe_switch(present, has_password, backup).is_some();
+    fn a_switch_of_authentication_is_a_hazard() {
+        let stops = |present, has_password, backup| judge_switch(present, has_password, backup).is_some();
         assert!(
-            warns(Some(true), false, false) && warns(None, true, false) && warns(Some(false), false, true)
+            stops(Some(true), false, false) && stops(None, true, false) && stops(Some(false), false, true)
         );
         assert!(
-            !warns(Some(true), true, true) && !warns(None, false, false) && !warns(Some(false), true, false)
+            !stops(Some(true), true, true) && !stops(None, false, false) && !stops(Some(false), true, false)
         );
     }
 }

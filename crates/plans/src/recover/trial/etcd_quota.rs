@@ -59,9 +59,10 @@ impl Trial<'_> {
         }
         let compacted = match self.compact(path, database) {
             Err(error) if fits(bytes, quota) => {
-                report.warnings.push(format!(
-                    "The backup takes more than 80% of the quota, and is restored with its history: {error}."
-                ));
+                report.doubt_backup(
+                    format!("it takes more than 80% of the quota, and cannot be compacted ({error})"),
+                    "Raise --quota-backend-bytes on every member.",
+                );
                 return Ok(describe(bytes));
             }
             compacted => compacted?,

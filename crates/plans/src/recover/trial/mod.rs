@@ -1,28 +1,33 @@
 //! Proves that a backup serves before a member is stopped for it, and says what it changes.
 //!
 //! The file is judged first. Then a server starts from it in a sandbox, if this machine can do that. A trial that
-//! cannot be made becomes a note of the plan.
+//! cannot be made becomes a note of the plan. What the restored data would harm becomes a hazard.
 
+mod applications;
 mod changes;
 mod consul;
 mod etcd;
 mod etcd_accounts;
 mod etcd_quota;
 mod present;
+mod secrets;
 mod server;
 mod vault;
 mod zookeeper;
 
 use super::situation::Situation;
+use crate::advice::Advice;
 use crate::consent::Consent;
 use crate::facts::{BackendKind, FileFacts};
 use crate::failure::Failure;
+use crate::hazard::{Hazard, HazardName};
 use crate::lab::servers::ServerSearch;
 use crate::offline::{EtcdFiles, read_manifest};
 use crate::plan::{DataLoss, Plan, Statement};
 use crate::snapshot::{ClearTextDir, OpenedBackup};
 use crate::target::{Auth, Target};
-use std::path::Path;
+use std::cell::OnceCell;
+use std::path::{Path, PathBuf};
 
 /// Stored plans are recognised by it: it must not change.
 const NEEDS_BACKUP_LOGIN: &str = "the backup has another login than the cluster";
@@ -43,11 +48,13 @@ pub struct Trial<'a> {
     pub consent: &'a Consent,
 }
 
-/// Sentences for the plan.
+/// What the trial adds to the plan.
 #[derive(Debug, Default)]
 pub struct TrialReport {
-    /// They are shown with the loss, and again at the confirmation.
-    pub(super) warnings: Vec<String>,
+    /// Hazards that a new backup would not have.
+    pub(super) defects: Vec<Hazard>,
+    /// The other hazards.
+    pub(super) hazards: Vec<Hazard>,
     changes: Vec<String>,
     pub notes: Vec<String>,
     statements: Vec<&'static str>,
@@ -65,6 +72,8 @@ pub struct CompactedBackup {
 struct TrialFiles {
     backup: OpenedBackup,
     dir: ClearTextDir,
+    /// The data that the backup replaces, once it is copied.
+    present: OnceCell<PathBuf>,
 }
 
 impl Trial<'_> {
@@ -73,8 +82,15 @@ impl Trial<'_> {
         let mut report = TrialReport::default();
         let Some(path) = self.find_backup() else { return Ok(report) };
         if let Some(mark) = read_manifest(path).ok().flatten().and_then(|manifest| manifest.salvaged) {
-            let said = if mark.loss.is_empty() { &mut report.notes } else { &mut report.warnings };
-            said.push(mark.describe());
+            report.notes.push(mark.describe());
+            report.defects.extend((!mark.loss.is_empty()).then(|| {
+                Hazard::new(
+                    HazardName::IncompleteBackup,
+                    "keys may be missing, or have old values",
+                    "the snapshot was salvaged with a loss",
+                    "Compare it with the newest backup, and use the better one: `quorate snapshot diff`.",
+                )
+            }));
         }
         if self.backup_login.is_some() {
             report.statements.push(NEEDS_BACKUP_LOGIN);
@@ -84,22 +100,35 @@ impl Trial<'_> {
                     .to_owned(),
             );
         }
-        if self.is_skipped {
+        let files = if self.is_skipped {
             report.statements.push("the backup is used without a trial (--skip-trial)");
-            report.warnings.extend(etcd_accounts::warn_about_authentication(self.situation));
-            return Ok(report);
+            report.defects.extend(etcd_accounts::find_change_of_authentication(self.situation));
+            None
+        } else {
+            Some(self.try_backup(path, &mut report).await?)
+        };
+        // A copy that an abandoned run has made of a survivor is as new as that survivor.
+        let runs = self.situation.run_dir.parent().filter(|_| self.situation.replaces_run());
+        if runs.is_none_or(|runs| !path.starts_with(runs)) {
+            report.hazards.extend(self.find_running_applications(files.as_ref()));
+            self.check_secrets(files.as_ref(), &mut report).await;
         }
+        Ok(report)
+    }
+
+    async fn try_backup(&self, path: &Path, report: &mut TrialReport) -> Result<TrialFiles, Failure> {
         let files = TrialFiles {
             backup: OpenedBackup::open_in(path, self.scratch)?,
             dir: ClearTextDir::create_in(self.scratch)?,
+            present: OnceCell::new(),
         };
         match self.target.backend {
-            BackendKind::Etcd => self.try_etcd(&files, &mut report).await?,
-            BackendKind::Zookeeper => self.try_zookeeper(&files, &mut report).await?,
-            BackendKind::Consul => self.try_consul(&files, &mut report).await?,
-            BackendKind::Vault => self.try_vault(&files, &mut report).await?,
+            BackendKind::Etcd => self.try_etcd(&files, report).await?,
+            BackendKind::Zookeeper => self.try_zookeeper(&files, report).await?,
+            BackendKind::Consul => self.try_consul(&files, report).await?,
+            BackendKind::Vault => self.try_vault(&files, report).await?,
         }
-        Ok(report)
+        Ok(files)
     }
 
     fn find_backup(&self) -> Option<&Path> {
@@ -139,17 +168,25 @@ impl Situation {
 }
 
 impl TrialReport {
-    /// They go into fields that every version of a plan has. Its hash has to be computed again.
+    /// `evidence` is a clause, and `safe_way` are sentences.
+    fn doubt_backup(&mut self, evidence: String, safe_way: &str) {
+        let harm = "the backup may not serve";
+        self.defects.push(Hazard::new(HazardName::UnprovenBackup, harm, evidence, Advice::by_hand(safe_way)));
+    }
+
+    /// The hash of the plan has to be computed again.
     pub fn add_to(&self, plan: &mut Plan) {
-        let warnings = self.warnings.iter().map(|warning| format!("WARNING: {warning}"));
+        for hazard in self.defects.iter().chain(&self.hazards) {
+            // To try a backup costs a cluster that is down nothing: the run can be rolled back.
+            if hazard.name() == HazardName::UnprovenBackup && !plan.replaces_data() {
+                plan.notes.push(format!("The backup may not serve, because {}.", hazard.record.evidence));
+            } else {
+                plan.open_hazards.push(hazard.clone());
+            }
+        }
         match &mut plan.loss {
-            Some(DataLoss::AtRisk { entries, .. }) => {
-                entries.splice(..0, warnings);
-                entries.extend_from_slice(&self.changes);
-            }
-            Some(DataLoss::Lossless { .. }) | None => {
-                plan.notes.extend(warnings.chain(self.changes.iter().cloned()))
-            }
+            Some(DataLoss::AtRisk { entries, .. }) => entries.extend_from_slice(&self.changes),
+            Some(DataLoss::Lossless { .. }) | None => plan.notes.extend_from_slice(&self.changes),
         }
         plan.notes.extend_from_slice(&self.notes);
         plan.statements

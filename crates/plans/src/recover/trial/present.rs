@@ -29,6 +29,7 @@ impl Trial<'_> {
         let saved = self.receive_from(member.ok_or("the cluster has no quorum")?, files.dir.path()).await?;
         let present = PresentData { path: files.dir.path().join("present"), keys: saved.content.keys };
         saved.save_at(&present.path)?;
+        files.present.get_or_init(|| present.path.clone());
         Ok(present)
     }
 

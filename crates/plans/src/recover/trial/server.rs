@@ -17,6 +17,8 @@ use std::time::Duration;
 pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) const TRIAL_KEY: &str = "quorate.trial";
 
+const USE_ANOTHER: &str = "Use another backup.";
+
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// A slow disk: a server gets one more second for so many bytes.
 const LOADED_BYTES_PER_SECOND: u64 = 10 << 20;
@@ -134,17 +136,10 @@ impl Trial<'_> {
                 ));
                 return Ok(());
             }
-            // This machine can be the cause, so only data that would be replaced is worth a refusal.
-            Err(TrialEnd::Failed(why)) if is_same && self.situation.replaces_data => {
-                return Err(Failure::refused(format!(
-                    "it is not proven that the backup serves: its trial with {server} has failed ({why}). Nothing was stopped"
-                ))
-                .hint("use another backup; or, if this machine is the cause, add --skip-trial"));
-            }
+            // This machine can be the cause.
             Err(TrialEnd::Failed(why)) => {
-                report.warnings.push(format!(
-                    "The backup may not serve: its trial with {server} has failed ({why}). Checked only in the file: {from_file}."
-                ));
+                report.notes.push(format!("Checked only in the file: {from_file}."));
+                report.doubt_backup(format!("its trial with {server} has failed ({why})"), USE_ANOTHER);
                 return Ok(());
             }
             Err(TrialEnd::Exited(why)) => format!("in a sandbox, {server} exits on it ({why})"),
@@ -156,9 +151,7 @@ impl Trial<'_> {
                 .hint("correct that, or use another backup")
                 .hint("if the members have settings with which it does serve, add --skip-trial"));
         }
-        report
-            .warnings
-            .push(format!("The backup may not serve: {failed}. The version of the members is not known."));
+        report.doubt_backup(format!("{failed}; the version of the members is not known"), USE_ANOTHER);
         Ok(())
     }
 }

@@ -10,9 +10,6 @@ use std::path::Path;
 
 const WITH_OLD_KEYS: &str = "if you have the keys from the time of the backup, add --skip-trial";
 
-const OLDER_SEAL_KEY: &str = "The backup is sealed with an earlier key of the seal service, or an earlier version of it. The service \
-                              must still decrypt with that. If the server stays sealed, roll the recovery back.";
-
 impl Trial<'_> {
     /// Whether the cluster has other keys by now than its backup. False for a backup that needs none.
     pub(in crate::recover) async fn has_other_keys(
@@ -67,7 +64,10 @@ impl Trial<'_> {
         match compare_keys(&backup, &present) {
             KeyMatch::Same => Ok(()),
             KeyMatch::SameService => {
-                report.notes.push(OLDER_SEAL_KEY.to_owned());
+                report.doubt_backup(
+                    "it is sealed with an earlier key of the seal service, or an earlier version of that key".to_owned(),
+                    "Prove that the service still decrypts with it: `quorate drill run restore`.",
+                );
                 Ok(())
             }
             KeyMatch::Other => Err(self

@@ -1,14 +1,16 @@
 //! The trial of a ZooKeeper backup. Accounts are in the settings of the servers, and a recovery needs no permission of an ACL: only
 //! a server that cannot load the data is a reason to refuse.
 
-use super::changes::describe_names;
+use super::changes::name_some;
 use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, confirm_exit, limit_for, undecided};
 use super::{Trial, TrialFiles, TrialReport};
+use crate::advice::Advice;
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::zookeeper::Zookeeper;
 use crate::facts::{FileFacts, TroubleKind, ZookeeperFiles, ZookeeperTree};
 use crate::failure::Failure;
 use crate::format::zookeeper::FileName;
+use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::snapshot::ZookeeperNodes;
@@ -125,7 +127,7 @@ impl Trial<'_> {
     ) -> Result<Vec<String>, Box<dyn Error>> {
         let present = self.copy_present_data(files).await?;
         if let (Some(present), Some(backup)) = (&read_zookeeper_files(&present.path, None)?.tree, tree) {
-            report.warnings.extend(warn_about_open_nodes(present, backup));
+            report.defects.extend(find_opened_nodes(present, backup));
         }
         let count = present.keys.max(tree.map_or(0, |tree| tree.nodes));
         let changes =
@@ -148,7 +150,7 @@ fn list_settings(read: &ZookeeperFiles, (limit, extra): (u64, u64)) -> Vec<Strin
 }
 
 /// Top-level nodes below which an ACL protects something now, and less in the backup.
-fn warn_about_open_nodes(present: &ZookeeperTree, backup: &ZookeeperTree) -> Option<String> {
+fn find_opened_nodes(present: &ZookeeperTree, backup: &ZookeeperTree) -> Option<Hazard> {
     let opened = backup.prefixes.iter().filter(|(name, old)| {
         present.prefixes.get(*name).is_some_and(|now| {
             let is_opened = |open_now: u64, open_then: u64| {
@@ -158,10 +160,15 @@ fn warn_about_open_nodes(present: &ZookeeperTree, backup: &ZookeeperTree) -> Opt
             is_opened(now.readable, old.readable) || is_opened(now.writable, old.writable)
         })
     });
-    describe_names(
-        "In the backup, any client can read or change more nodes than now, below",
-        opened.map(|(name, _)| name),
-    )
+    let names = name_some(opened.map(|(name, _)| name))?;
+    Some(Hazard::new(
+        HazardName::OpenAccess,
+        "any client can read or change more nodes than now",
+        format!("the backup lacks ACLs below {names}"),
+        Advice::by_hand(
+            "Use a backup from after those ACLs were set. Otherwise keep clients away until you have set them again.",
+        ),
+    ))
 }
 
 /// The directory with `version-2`. A single snapshot is copied into one.
@@ -201,15 +208,16 @@ mod tests {
     use crate::facts::ZookeeperPrefix;
 
     #[test]
-    fn a_lost_acl_is_a_warning_and_an_open_node_that_comes_back_is_not() {
+    fn a_lost_acl_is_a_hazard_and_an_open_node_that_comes_back_is_not() {
         let tree = |nodes, readable| {
             let prefix = ZookeeperPrefix { nodes, readable, ..ZookeeperPrefix::default() };
             ZookeeperTree { prefixes: [("/app".to_owned(), prefix)].into(), ..ZookeeperTree::default() }
         };
         assert!(
-            warn_about_open_nodes(&tree(5, 0), &tree(5, 5)).is_some_and(|warning| warning.contains("/app"))
+            find_opened_nodes(&tree(5, 0), &tree(5, 5))
+                .is_some_and(|hazard| hazard.record.evidence.contains("/app"))
         );
-        assert_eq!(warn_about_open_nodes(&tree(5, 5), &tree(9, 9)), None);
-        assert_eq!(warn_about_open_nodes(&tree(5, 0), &tree(2, 0)), None);
+        assert_eq!(find_opened_nodes(&tree(5, 5), &tree(9, 9)), None);
+        assert_eq!(find_opened_nodes(&tree(5, 0), &tree(2, 0)), None);
     }
 }

@@ -125,6 +125,24 @@ fn empty_consul_servers_do_not_hide_that_the_quorum_is_lost() {
 }
 
 #[test]
+fn a_copy_whose_settings_are_unread_may_reach_its_original() {
+    for backend in [BackendKind::Consul, BackendKind::Vault] {
+        let others = ["--allow-foreign-snapshot".to_owned()].into();
+        let options = Options { snapshot: Some(BACKUP.into()), others, ..Options::default() };
+        let mut world = find_world(backend, Emergency::Staging, |_| true)();
+        let mut situation = world.observe_situation("r1", &options, &[]);
+        let reaches_original = |situation: &_| {
+            let hazards = plan_recovery(situation).expect("a plan").open_hazards;
+            hazards.iter().any(|hazard| hazard.name() == crate::hazard::HazardName::CopyReachesOriginal)
+        };
+        assert!(!reaches_original(&situation), "{backend:?}");
+        let site = situation.sites.values_mut().next().expect("a site");
+        (site.consul.setup, site.vault.setup) = (None, None);
+        assert!(reaches_original(&situation), "{backend:?}");
+    }
+}
+
+#[test]
 fn a_copy_of_consul_joins_only_its_own_servers() {
     let plan_copy = |join: &str, dead: &[&str]| {
         let options = Options {

@@ -3,6 +3,7 @@
 use super::driver::WorldDriver;
 use super::facts::read_clock;
 use super::world::World;
+use crate::acceptance::settle_hazards;
 use crate::advice::Repeat;
 use crate::failure::Failure;
 use crate::plan::executor::{Executor, StepEvent, can_continue};
@@ -91,7 +92,10 @@ impl Quorate {
         situation.abandoned = AbandonedRun::find(journals, (&options.dead, read_clock()), |path| {
             self.world.state.paths.get(path).map(|_| 1 << 20)
         });
-        Ok(plan_recovery(&situation)?)
+        let plan = plan_recovery(&situation)?;
+        let accepted = options.list_accepted();
+        settle_hazards(&plan.open_hazards, &accepted, |_| Ok(false))?;
+        Ok(plan.accept_hazards(&accepted))
     }
 
     fn begin(&mut self, mut plan: Plan, options: &Options) -> Result<(), Failure> {

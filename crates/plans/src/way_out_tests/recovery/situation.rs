@@ -40,7 +40,6 @@ impl World {
             sites: Default::default(),
             earlier_runs: self.find_earlier_runs(ended),
             assumed_dead: options.dead.clone(),
-            assume_no_jobs: options.has("--assume-no-jobs"),
             replaces_data: options.has("--replace-data"),
             program_here: Observed::Known(("/bin/etcd".into(), "3.6.16".into())),
             ..sample

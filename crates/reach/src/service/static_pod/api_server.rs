@@ -15,7 +15,7 @@ use std::time::Duration;
 /// In this time, a kubelet that does not wait has started the pod.
 const START_TIME: Duration = Duration::from_secs(3);
 
-const MANIFEST_NAME: &str = "kube-apiserver.yaml";
+pub(super) const MANIFEST_NAME: &str = "kube-apiserver.yaml";
 
 /// A kubelet whose certificate has expired keeps running, but does not start again.
 const KUBELET_CERTIFICATE: &str = "/var/lib/kubelet/pki/kubelet-client-current.pem";

@@ -1,6 +1,7 @@
 //! Which objects of a namespace go back, and in which order. They are written past the API server, so nothing validates them, and
 //! controllers act on each one at once.
 
+mod consequences;
 mod observe;
 mod histories;
 mod read_back;
@@ -12,14 +13,16 @@ pub(super) use observe::observe_surroundings;
 pub use read_back::list_deleted_again;
 pub use recheck::recheck_objects;
 
-use super::{ChosenKey, KeyAction, KeyGuard, KeyOptions};
+use super::{ChosenKey, KeyAction, KeyOptions};
 use crate::failure::Failure;
 use crate::format::kubernetes::{ValueEncoding, detect_encoding};
 use crate::format::kubernetes_objects::{
-    AnyObject, Claim, Job, Metadata, NAMESPACES, ObjectKey, Service, Volume, build_object_key, decode_object,
+    AnyObject, Claim, Metadata, NAMESPACES, ObjectKey, Service, Volume, build_object_key, decode_object,
 };
 use crate::format::kubernetes_owners::replace_owners;
+use crate::hazard::Hazard;
 use crate::plan::keys::PlannedKey;
+use consequences::name_some;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -88,12 +91,17 @@ fn read_metadata(value: &[u8]) -> Option<Metadata> {
     Some(decode_object::<AnyObject>(value)?.metadata)
 }
 
-/// Returns notes. `keys` are sorted by name, and end in the order of their writes.
+pub(super) struct Consequences {
+    pub(super) notes: Vec<String>,
+    pub(super) hazards: Vec<Hazard>,
+}
+
+/// `keys` are sorted by name, and end in the order of their writes.
 pub(super) fn apply_rules(
     keys: &mut Vec<ChosenKey>,
     found: &Surroundings,
     options: &KeyOptions,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Consequences, Failure> {
     let metadata: Vec<Option<Metadata>> =
         keys.iter().map(|chosen| read_metadata(&chosen.saved.content.value)).collect();
     let mut notes = check_namespaces(keys, &metadata)?;
@@ -106,10 +114,14 @@ pub(super) fn apply_rules(
         }
     }
     notes.extend(follow_owners(keys, &metadata));
-    notes.extend(check_encodings(keys, found, options)?);
-    notes.extend(list_consequences(keys));
-    notes.extend(describe_other_volumes(keys));
-    Ok(notes)
+    notes.extend(consequences::list_notes(keys));
+    notes.extend(consequences::describe_other_volumes(keys));
+    let hazards = [
+        consequences::find_unreadable_objects(keys, found, options),
+        consequences::find_repeated_jobs(keys),
+        consequences::find_empty_volumes(keys),
+    ];
+    Ok(Consequences { notes, hazards: hazards.into_iter().flatten().collect() })
 }
 
 fn check_namespaces(keys: &[ChosenKey], metadata: &[Option<Metadata>]) -> Result<Vec<String>, Failure> {
@@ -372,113 +384,4 @@ fn rank_object(key: &[u8], is_readable: bool) -> (usize, Option<(&str, bool)>) {
         Some(_) if !is_readable && object.resource != "serviceaccounts" => (FIRST_RESOURCES.len() + 1, None),
         rank => (rank.unwrap_or(FIRST_RESOURCES.len()), None),
     }
-}
-
-/// An API server that cannot decrypt one object fails to list its resource in all namespaces.
-fn check_encodings(
-    keys: &[ChosenKey],
-    found: &Surroundings,
-    options: &KeyOptions,
-) -> Result<Option<String>, Failure> {
-    let mut unproven = BTreeSet::new();
-    for chosen in keys.iter().filter(|chosen| chosen.is_written()) {
-        let Some(ObjectKey { resource, .. }) = ObjectKey::parse(&chosen.key) else { continue };
-        let own = name_encoding(&chosen.saved.content.value);
-        // The keys of two clusters can have the same name.
-        let is_foreign = options.may_be_foreign && own != PLAIN_TEXT;
-        let seen = found.encodings.get(resource).filter(|seen| !seen.is_empty());
-        if !is_foreign && seen.map_or(own == PLAIN_TEXT, |seen| seen.contains_key(&own)) {
-            continue;
-        }
-        // Objects from before the encryption was switched on say nothing about its keys.
-        let other = seen
-            .into_iter()
-            .flatten()
-            .find(|(other, written)| *other != PLAIN_TEXT || **written > chosen.saved.modified);
-        let other = if is_foreign { Some("keys of its own") } else { other.map(|(other, _)| other.as_str()) };
-        if let Some(other) = other.filter(|_| !options.skipped.contains(&KeyGuard::EncryptionKey)) {
-            return Err(Failure::refused(format!(
-                "the backup has {resource} with {own}, and the cluster now uses {other}: an API server that cannot read one of them fails to list {resource} in all namespaces"
-            ))
-            .hint("make sure that the EncryptionConfiguration of every API server has the old provider too, then add --skip encryption-key"));
-        }
-        unproven.insert(format!("{resource} with {own}"));
-    }
-    Ok(name_some("Make sure that the EncryptionConfiguration of the API servers can still read", unproven))
-}
-
-/// A StatefulSet that was deployed again has made new claims.
-fn describe_other_volumes(keys: &[ChosenKey]) -> Option<String> {
-    let describe = |chosen: &ChosenKey| {
-        let claim = ObjectKey::parse(&chosen.key).filter(|object| object.resource == CLAIMS)?;
-        let [old, new] =
-            [&chosen.saved, chosen.live.state()?].map(|state| decode_object::<Claim>(&state.content.value));
-        let old = old?.spec.volume_name;
-        (!old.is_empty() && old != new?.spec.volume_name).then(|| format!("{} (it had {old})", claim.name))
-    };
-    name_some(
-        "These claims were created again, and do NOT have their old volumes",
-        keys.iter().filter_map(describe).collect(),
-    )
-}
-
-fn list_consequences(keys: &[ChosenKey]) -> Vec<String> {
-    let list = |resource: &str, applies: &dyn Fn(&[u8]) -> bool| -> BTreeSet<String> {
-        let objects =
-            list_created(keys).filter(|(object, value)| object.resource == resource && applies(value));
-        objects.map(|(object, _)| object.name.to_owned()).collect()
-    };
-    let read_service = |value: &[u8]| decode_object::<Service>(value).unwrap_or_default().spec;
-    // The claims of a StatefulSet are called TEMPLATE-SET-ORDINAL.
-    let has_lost_claim = |set: &String| {
-        let mut lost = keys
-            .iter()
-            .filter(|chosen| chosen.action == KeyAction::Lost)
-            .filter_map(|chosen| ObjectKey::parse(&chosen.key));
-        lost.any(|object| {
-            object.resource == CLAIMS
-                && object.name.rsplit_once('-').is_some_and(|(start, _)| start.ends_with(&format!("-{set}")))
-        })
-    };
-    let list_all = |applies: fn(&[u8]) -> bool| {
-        list_created(keys).filter(move |(_, value)| applies(value)).map(|(object, _)| object)
-    };
-    let shared = list_all(|value| read_metadata(value).is_some_and(|own| own.owner_references.len() > 1));
-    let encrypted = list_all(|value| name_encoding(value) != PLAIN_TEXT);
-    let notes = [
-        name_some(
-            "Restart kube-controller-manager afterwards. It remembers deleted owners, and would delete these objects together with any one of theirs",
-            shared.map(|object| object.name.to_owned()).collect(),
-        ),
-        name_some(
-            "Only the names of encryption keys are compared. If a key was replaced under its old name, put the old one back first, or the API servers can no longer list",
-            encrypted.map(|object| object.resource.to_owned()).collect(),
-        ),
-        name_some(
-            "These Jobs were not finished, and run again",
-            list("jobs", &|value| !decode_object::<Job>(value).is_some_and(|job| job.is_finished())),
-        ),
-        name_some("These CronJobs may start a run that they have missed", list("cronjobs", &|_| true)),
-        name_some(
-            "These StatefulSets start with empty volumes in the place of lost claims",
-            list("statefulsets", &|_| true).into_iter().filter(has_lost_claim).collect(),
-        ),
-        name_some(
-            "These Services may get a load balancer with another address",
-            list(SERVICES, &|value| read_service(value).r#type == "LoadBalancer"),
-        ),
-        name_some(
-            "The API servers need up to 3 minutes to reserve the node ports of these Services again",
-            list(SERVICES, &|value| read_service(value).list_node_ports().next().is_some()),
-        ),
-    ];
-    notes.into_iter().flatten().collect()
-}
-
-/// `None` without names.
-fn name_some(sentence: &str, names: BTreeSet<String>) -> Option<String> {
-    const NAMED: usize = 8;
-    let more = (names.len() > NAMED).then(|| format!("and {} more", names.len() - NAMED));
-    let names: Vec<String> = names.into_iter().take(NAMED).chain(more).collect();
-    (!names.is_empty()).then(|| format!("{sentence}: {}.", names.join(", ")))
 }

@@ -6,6 +6,7 @@ use crate::failure::Failure;
 use crate::format::keys::{KeyState, name_key};
 use crate::format::kubernetes_objects::{NAMESPACES, ObjectKey, build_object_key};
 use crate::format::kubernetes_owners::replace_owners;
+use crate::hazard::HazardName;
 use crate::maintain::keys::observe::read_keys;
 use crate::maintain::keys::{ChosenKey, KeyAction, KeyGuard, KeyOptions, LiveCluster};
 use crate::maintain::state_skipped;
@@ -50,17 +51,18 @@ pub async fn recheck_objects(plan: &Plan, cluster: &LiveCluster<'_>) -> Result<(
         let action = if is_open && live == LiveKey::Absent { KeyAction::Create } else { KeyAction::Exists };
         keys.push(ChosenKey { key, action, reason: None, saved, live });
     }
-    let is_skipped = |guard: &KeyGuard| {
-        state_skipped([guard.name()]).iter().all(|statement| plan.statements.contains(statement))
-    };
-    let options = KeyOptions {
-        overwrite: false,
-        rate: write.rate,
-        may_be_foreign: false,
-        skipped: KeyGuard::ALL.into_iter().filter(is_skipped).collect(),
-    };
+    let options =
+        KeyOptions { overwrite: false, rate: write.rate, may_be_foreign: false, skipped: Vec::new() };
     let found = observe_surroundings(&keys, cluster).await?;
-    apply_rules(&mut keys, &found, &options)?;
+    let hazards = apply_rules(&mut keys, &found, &options)?.hazards;
+    // Of the hazards, only this one depends on the cluster. Plans before version 15 record its acceptance as a statement.
+    let is_accepted = plan.has_accepted(HazardName::UnreadableSecrets)
+        || state_skipped([KeyGuard::EncryptionKey.name()]).iter().all(|one| plan.statements.contains(one));
+    if let Some(hazard) =
+        hazards.iter().find(|one| one.name() == HazardName::UnreadableSecrets && !is_accepted)
+    {
+        return Err(Failure::refused(format!("the plan lacks a new hazard, {}", hazard.record)));
+    }
     match keys.iter().find_map(|chosen| Some((&chosen.key, chosen.reason.as_ref()?))) {
         Some((key, why)) => {
             Err(Failure::refused(format!("{} can no longer be restored: {why}", name_key(key))))

@@ -41,8 +41,14 @@ fn decide(mut keys: Vec<ChosenKey>, found: &Surroundings) -> String {
     keys.sort_by(|one, other| one.key.cmp(&other.key));
     keys.dedup_by(|one, other| one.key == other.key);
     let options = KeyOptions { overwrite: false, rate: 0, may_be_foreign: false, skipped: Vec::new() };
-    if let Err(refusal) = apply_rules(&mut keys, found, &options) {
-        return refusal.message;
+    let hazards = match apply_rules(&mut keys, found, &options) {
+        Ok(consequences) => consequences.hazards,
+        Err(refusal) => return refusal.message,
+    };
+    if let Some(hazard) =
+        hazards.into_iter().find(|one| one.name() == crate::hazard::HazardName::UnreadableSecrets)
+    {
+        return hazard.record.evidence;
     }
     let describe = |chosen: &ChosenKey| {
         let name = decode_text(chosen.key.rsplit(|byte| *byte == b'/').next().unwrap_or_default());
@@ -188,7 +194,10 @@ fn what_is_not_safe_is_refused() {
         (encrypted("secrets/shop/login", "new"), "shop login"),
         (encrypted("secrets/shop/login", "old"), "the backup has secrets with the key aescbc:v1:old"),
         (missing("secrets/shop/login", None, json!({})), "the backup has secrets with no encryption"),
-        (encrypted("configmaps/shop/first", "new"), "shop first"),
+        (
+            encrypted("configmaps/shop/first", "new"),
+            "the backup has configmaps with the key aescbc:v1:new, which no object",
+        ),
         (encrypted("roles/shop/last", "new"), "the backup has roles with the key"),
         (encrypted("pods/shop/web", "new"), "quorate cannot read pods"),
         (

@@ -63,6 +63,7 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     };
     situation.describe_replacement(&mut plan, common, &position);
     situation.confirm_backup_origin(&mut plan)?;
+    plan.open_hazards.extend(chosen.list_hazards_of_copy(&plan.steps));
     Ok(plan.with_hash())
 }
 
@@ -170,12 +171,6 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
         notes.push("The servers show no common member list. Make sure that the cluster has no server but those of this plan.".to_owned());
     }
     notes.extend(chosen.destination.describe());
-    notes.extend(chosen.warn_about_unread_joins());
-    notes.extend(chosen.situation.is_copy().then(|| {
-        "WARNING: the copy has the leases of its original, and revokes each when it ends, in the database or cloud account that \
-         issued it. Keep it from reaching them."
-            .to_owned()
-    }));
     notes.extend(liveness::describe_liveness_probes(chosen.situation));
     notes.extend(describe_unusable_hosts(chosen.situation));
     if !chosen.situation.is_copy()

@@ -1,0 +1,203 @@
+//! A known danger stops a recovery until it is accepted by name, and a recovery leaves no plain copy of encrypted backups.
+
+use super::helpers::{Running, config_with, with};
+use super::interrupt::runs_until;
+use super::oracle::{Ctl, files, take_disks};
+use super::present_data::{put, start};
+use super::reseed::Store;
+use crate::cluster::Cluster;
+use crate::common::wait;
+use crate::versions;
+use serde_json::{Value, json};
+use std::os::unix::fs::PermissionsExt;
+use std::process::Command;
+use zookeeper_client::{Acls, CreateMode};
+
+fn save(cluster: &Cluster) -> String {
+    cluster.wait_for_quorum_state("healthy");
+    let path = cluster.home.path("backup").display().to_string();
+    cluster.run(&["snapshot", "save", "--to", &path]).exits(0);
+    path
+}
+
+fn list_names(document: &Value) -> Vec<&str> {
+    let hazards = document["hazards"].as_array().expect("a list");
+    hazards.iter().map(|hazard| hazard["name"].as_str().expect("a name")).collect()
+}
+
+/// A backup from before `auth enable`, whose data also has the keys of a Vault. Returns the options that restore it.
+fn start_with_two_hazards() -> (Cluster, Vec<String>) {
+    let cluster = start("etcd", versions::etcd(), 1);
+    assert!(put(&cluster, "vault/core/keyring") && put(&cluster, "vault/core/seal-config"));
+    let backup = save(&cluster);
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.does(&["user", "add", "root:pw"]);
+    ctl.does(&["user", "grant-role", "root", "root"]);
+    ctl.does(&["auth", "enable"]);
+    let password = cluster.home.file("password", "pw");
+    std::fs::set_permissions(&password, PermissionsExt::from_mode(0o600)).expect("a mode");
+    let password = format!("--password-file={}", password.display());
+    (cluster, vec![format!("--snapshot={backup}"), "--replace-data".into(), "--user=root".into(), password])
+}
+
+#[test]
+fn yes_accepts_no_hazard_and_a_resume_does_not_ask_again() {
+    let (cluster, options) = start_with_two_hazards();
+    let options: Vec<&str> = options.iter().map(String::as_str).collect();
+    let recover = |words: &[&str]| cluster.run(&[&["recover"], words, &options].concat());
+    recover(&["plan"]).exits(4).prints(&["HAZARD open-access", "HAZARD running-application"]);
+    recover(&["run", "--dry-run"]).exits(4).prints(&["LOSS: certain", "HAZARD open-access"]);
+    let half = recover(&["run", "--yes", "--accept=open-access", "-o", "json"]).exits(4).json();
+    assert_eq!(list_names(&half), ["running-application"]);
+    let refusal = recover(&["run", "--yes", "-o", "json"]).exits(4).json();
+    assert_eq!(list_names(&refusal), ["open-access", "running-application"]);
+    let steps = refusal["next"].as_array().expect("steps");
+    assert_eq!(steps.iter().map(|step| &step["kind"]).collect::<Vec<_>>(), ["person", "person", "quorate"]);
+    let accept = "--accept=open-access,running-application";
+    for document in [&half, &refusal] {
+        assert!(document["next"].to_string().contains(accept), "{document}");
+    }
+    assert!(!Ctl::new(&cluster, 0).run(&["get", "m-old"]).status.success(), "it still needs a login");
+
+    runs_until(&cluster, "keep-evidence", &[&options[..], &[accept]].concat());
+    let resumed = cluster.run(&[&["recover", "resume", "--yes", "-o", "json"], &options[2..]].concat());
+    let resumed = resumed.exits(0).json();
+    assert_eq!((&resumed["schema"], &resumed["state"]), (&json!("quorate.recover/v1"), &json!("finished")));
+    assert_eq!(list_names(&resumed), ["open-access", "running-application"]);
+    let report = std::fs::read_to_string(resumed["report"].as_str().expect("a path")).expect("a report");
+    assert!(report.contains("**Accepted hazard** open-access"), "{report}");
+}
+
+#[test]
+fn a_terminal_asks_about_each_hazard() {
+    let (cluster, options) = start_with_two_hazards();
+    let mut words = vec!["recover", "run", "--config", cluster.config()];
+    words.extend(options.iter().map(String::as_str));
+    for (answer, next) in [("yes", "Or accept these hazards"), ("running-application", "to continue")] {
+        let mut run = Running::at_a_terminal(&cluster, &words);
+        run.says("Type `open-access`");
+        run.types("open-access");
+        run.says("Type `running-application`");
+        run.types(answer);
+        run.says(next);
+        if next == "to continue" {
+            run.types("no");
+        }
+        assert_eq!(run.ends().0, 4);
+    }
+}
+
+#[test]
+fn a_backup_of_zookeeper_waits_until_the_brokers_have_left() {
+    let cluster = start("zookeeper", versions::zookeeper(), 1);
+    for key in ["brokers", "brokers/ids", "brokers/seqid", "controller_epoch", "isr_change_notification"] {
+        assert!(put(&cluster, key));
+    }
+    let Store::Zookeeper(runtime, broker) = Store::open(cluster.endpoints()[0]) else {
+        panic!("no ZooKeeper")
+    };
+    let ephemeral = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
+    for path in ["/brokers/ids/1", "/of-another-client"] {
+        runtime.block_on(broker.create(path, b"", &ephemeral)).expect("created");
+    }
+    let plan = ["recover", "plan", "--snapshot", &save(&cluster), "--replace-data"];
+    cluster.run(&plan).exits(4).says(&["Kafka is running", "/brokers/ids/1", "Stop all brokers"]);
+    runtime.block_on(broker.delete("/brokers/ids/1", None)).expect("deleted");
+    cluster.run(&plan).exits(0);
+}
+
+fn make_key(cluster: &Cluster) -> (String, String) {
+    let key = cluster.home.path("key.txt").display().to_string();
+    let run = |words: &[&str]| Command::new("age-keygen").args(words).output().expect("age is installed");
+    run(&["-o", &key]);
+    let recipient = String::from_utf8(run(&["-y", &key]).stdout).expect("text").trim().to_owned();
+    (key, recipient)
+}
+
+/// Returns how many encrypted copies there are.
+#[track_caller]
+fn assert_no_plain_copy(cluster: &Cluster) -> usize {
+    let found = files(&cluster.home.path("state/quorate"));
+    for (path, bytes) in &found {
+        let is_copy = bytes.windows(6).any(|part| part == b"CANARY") || bytes.starts_with(&[0x1f, 0x8b]);
+        assert!(!is_copy, "{} is in clear text", path.display());
+    }
+    found.iter().filter(|(path, _)| path.extension().is_some_and(|end| end == "age")).count()
+}
+
+fn no_plain_copy_of_an_encrypted_backup_stays(backend: &str, version: &str) {
+    let cluster = start(backend, version, 1);
+    let (key, recipient) = make_key(&cluster);
+    wait("a write", || put(&cluster, "CANARY"));
+    let backups = cluster.home.path("backups").display().to_string();
+    let keys = format!("snapshots = {backups:?}\nencrypt_to = [{recipient:?}]\nbackend = ");
+    let config = config_with(&cluster, "encrypted.toml", &[("backend = ", &keys)]);
+    cluster.wait_for_quorum_state("healthy");
+    with(&cluster, &config, &["backup"]).exits(0);
+    let restore = |config: &str, backup: &str, more: &[&str]| {
+        let words = ["recover", "run", "--yes", "--identity", &key, "--snapshot", backup];
+        with(&cluster, config, &[&words, more].concat()).exits(0).stdout
+    };
+    wait("a write", || put(&cluster, "later"));
+    let said = restore(&config, &backups, &["--replace-data"]);
+    assert!(assert_no_plain_copy(&cluster) >= 2);
+
+    let present = said.lines().find_map(|line| line.strip_prefix("Its data from before: ")).expect("a path");
+    cluster.run(&["snapshot", "get", present, "--identity", &key, "--all-keys"]).exits(0).prints(&["later"]);
+    let runs = cluster.run(&["recover", "status", "-o", "json"]).json();
+    let run = runs["runs"][0]["run"].as_str().expect("a run");
+    let undone = with(&cluster, &config, &["recover", "rollback", "--yes", "--run", run, "-o", "json"]);
+    assert_eq!(undone.exits(0).json()["state"], "rolled back");
+    let kept = assert_no_plain_copy(&cluster);
+
+    // Without a public key, the copies are removed.
+    cluster.wait_for_quorum_state("healthy");
+    cluster.lab("kill", &["n1"]);
+    take_disks(&cluster, &[0]);
+    restore(cluster.config(), &backups, &[]);
+    assert_eq!(assert_no_plain_copy(&cluster), kept);
+}
+
+cases!(no_plain_copy_of_an_encrypted_backup_stays {
+    etcd("etcd", versions::etcd()),
+    zookeeper("zookeeper", versions::zookeeper()),
+    consul("consul", versions::consul()),
+});
+
+#[test]
+fn upkeep_that_cannot_take_its_lock_is_refused() {
+    let cluster = start("zookeeper", versions::zookeeper(), 3);
+    cluster.wait_for_quorum_state("healthy");
+    Store::open(cluster.endpoints()[0]).forbid_new_nodes();
+    let restart = ["restart", "--yes", "--members=n1"];
+    cluster.run(&restart).exits(4).says(&[
+        "hazard no-upkeep-lock",
+        "quorate restart",
+        "--accept=no-upkeep-lock",
+    ]);
+    cluster.run(&[&restart[..], &["--accept=no-upkeep-lock"]].concat()).exits(0);
+}
+
+#[test]
+fn the_values_of_a_key_restore_are_encrypted_and_still_roll_back() {
+    let cluster = start("etcd", versions::etcd(), 1);
+    let (key, recipient) = make_key(&cluster);
+    let config = config_with(
+        &cluster,
+        "encrypted.toml",
+        &[("backend = ", &format!("encrypt_to = [{recipient:?}]\nbackend = "))],
+    );
+    let backup = save(&cluster);
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.does(&["del", "m-old"]);
+    let restored =
+        with(&cluster, &config, &["snapshot", "restore", &backup, "--key=m-old", "--yes", "-o", "json"])
+            .exits(0)
+            .json();
+    let encrypted = std::path::Path::new(restored["values_file"].as_str().expect("a path"));
+    assert!(encrypted.ends_with("keys.json.zst.age") && !encrypted.with_file_name("keys.json").exists());
+    let rollback = ["recover", "rollback", "--yes", "--run", restored["run"].as_str().expect("a run")];
+    with(&cluster, &config, &rollback).exits(64).says(&["--identity"]);
+    with(&cluster, &config, &[&rollback[..], &["--identity", &key]].concat()).exits(0);
+    assert!(ctl.keys("m-").is_empty() && !encrypted.with_file_name("keys.json").exists());
+}
