@@ -1,5 +1,4 @@
-//! The words of settings in HCL or JSON. JSON is read as HCL with quoted names. Consul and Vault read HCL 1: libraries for HCL 2
-//! refuse files that they accept.
+//! The words of settings in HCL. Consul and Vault read HCL 1: libraries for HCL 2 refuse files that they accept.
 
 use std::iter::Peekable;
 use std::str::Chars;
@@ -10,6 +9,11 @@ pub(super) enum SettingsToken {
     Is,
     Open(char),
     Close(char),
+}
+
+/// `18500.0` is `18500`: the servers convert a float where they need an integer.
+pub(super) fn format_number(number: f64) -> String {
+    number.to_string()
 }
 
 pub(super) struct Tokens<'a>(pub(super) Peekable<Chars<'a>>);
@@ -53,21 +57,35 @@ impl Tokens<'_> {
         }
     }
 
+    /// Escapes are those of Go (hcl/strconv/quote.go). `\x` and three octal digits stand for a byte.
     fn read_quoted(&mut self) -> String {
-        let mut text = String::new();
-        while let Some(character) = self.0.next() {
-            match character {
-                '"' => break,
-                '\\' => match self.0.next() {
-                    Some('n') => text.push('\n'),
-                    Some('t') => text.push('\t'),
-                    Some(other) => text.push(other),
-                    None => break,
-                },
-                other => text.push(other),
-            }
+        let mut bytes = Vec::new();
+        while let Some(character) = self.0.next().filter(|character| *character != '"') {
+            let character = match (character, self.0.next_if(|_| character == '\\')) {
+                (_, Some('n')) => '\n',
+                (_, Some('r')) => '\r',
+                (_, Some('t')) => '\t',
+                (_, Some('u')) => char::from_u32(self.read_digits(0, 4, 16)).unwrap_or_default(),
+                (_, Some('U')) => char::from_u32(self.read_digits(0, 8, 16)).unwrap_or_default(),
+                (_, Some('x')) => {
+                    bytes.extend(u8::try_from(self.read_digits(0, 2, 16)));
+                    continue;
+                }
+                (_, Some(first @ '0'..='7')) => {
+                    bytes.extend(u8::try_from(self.read_digits(u32::from(first) - u32::from('0'), 2, 8)));
+                    continue;
+                }
+                (_, Some(other)) | (other, None) => other,
+            };
+            bytes.extend(character.encode_utf8(&mut [0; 4]).as_bytes());
         }
-        text
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    /// Appends up to `count` digits to `start`.
+    fn read_digits(&mut self, start: u32, count: usize, radix: u32) -> u32 {
+        let digits = std::iter::from_fn(|| self.0.next_if(|c| c.is_digit(radix))?.to_digit(radix));
+        digits.take(count).fold(start, |number, digit| number * radix + digit)
     }
 
     fn read_heredoc(&mut self) -> String {
@@ -91,6 +109,12 @@ impl Tokens<'_> {
         while let Some(character) = self.0.next_if(|c| !ends(c)) {
             text.push(character);
         }
-        text
+        let is_fraction =
+            text.starts_with(|c: char| c.is_ascii_digit() || c == '-') && text.contains(['.', 'e']);
+        match text.strip_prefix("0x") {
+            Some(digits) => i64::from_str_radix(digits, 16).map_or(text, |number| number.to_string()),
+            None if is_fraction => text.parse().map_or(text, format_number),
+            None => text,
+        }
     }
 }

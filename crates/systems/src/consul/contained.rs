@@ -2,7 +2,7 @@ use super::discovery::{Settings, choose_endpoint};
 use crate::address::Address;
 use crate::discovery::contained::credentials::{ServerLogin, ServerTls, find_client_files};
 use crate::discovery::contained::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
-use crate::format::consul::parse_settings;
+use crate::format::consul::{merge_settings, parse_settings};
 use crate::target::{Auth, Secret};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,7 +25,9 @@ fn read_settings(reader: &ServerReader<'_>) -> Settings {
     let files = files.chain(command.flags("config-file").into_iter().map(Path::new));
     let texts = files.filter_map(|path| reader.read_text(path));
     let given = reader.var("CONSUL_LOCAL_CONFIG").into_iter().chain(command.flags("hcl")).map(str::to_owned);
-    Settings(texts.chain(given).flat_map(|text| parse_settings(&text)).collect::<BTreeMap<_, _>>())
+    let mut settings = BTreeMap::new();
+    texts.chain(given).for_each(|text| merge_settings(&mut settings, parse_settings(&text)));
+    Settings(settings)
 }
 
 pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServer, String> {

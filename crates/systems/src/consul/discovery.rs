@@ -5,7 +5,7 @@ use crate::discovery::InstalledServer;
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::needs::find_missing_file;
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
-use crate::format::consul::parse_settings;
+use crate::format::consul::{merge_settings, parse_settings};
 use crate::format::process::SocketTable;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
@@ -66,9 +66,11 @@ impl Settings {
     async fn read(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> Result<Settings, String> {
         let mut settings = BTreeMap::new();
         for path in config_files(server, host, deadline).await? {
-            settings.extend(parse_settings(&server.read_file(host, &path, deadline).await?));
+            merge_settings(&mut settings, parse_settings(&server.read_file(host, &path, deadline).await?));
         }
-        settings.extend(server.command.flags("hcl").into_iter().flat_map(parse_settings));
+        for text in server.command.flags("hcl") {
+            merge_settings(&mut settings, parse_settings(text));
+        }
         Ok(Settings(settings))
     }
 

@@ -40,6 +40,6 @@ pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, par
 pub use log_changes::{ConsulChange, ConsulEntry, play_back_entries, scan_recent_entries};
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
 pub use seed::{SeedSnapshot, append_key_write};
-pub use settings::parse_settings;
+pub use settings::{merge_settings, parse_settings};
 pub use tokens::StoredTokens;
 pub use usage::count_by_prefix;

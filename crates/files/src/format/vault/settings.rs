@@ -1,6 +1,7 @@
 //! The settings of a server, in HCL or JSON. Blocks such as `listener` and `retry_join` can be repeated.
 
-use crate::format::hcl::{SettingsToken, Tokens};
+use crate::format::hcl::SettingsToken;
+use crate::format::settings_tokens::{JsonDialect, read_tokens};
 use std::collections::BTreeMap;
 
 /// No setting that is read lies deeper.
@@ -95,7 +96,7 @@ impl VaultSettings {
         let mut block = Block::default();
         let mut names: Vec<String> = Vec::new();
         let mut is_value = false;
-        for token in Tokens(text.chars().peekable()) {
+        for token in read_tokens(text, JsonDialect::Vault) {
             let follows_sign = std::mem::take(&mut is_value);
             match token {
                 SettingsToken::Is => is_value = true,
@@ -153,5 +154,20 @@ impl VaultSettings {
             }
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_has_escapes_and_repeats_a_block_by_its_key() {
+        let json = r#"{"storage": {"raft": {"path": "/donn\u00e9es"}},
+            "listener": {"tcp": {"address": "a:1", "tls_disable": 1.0}}, "listener": {"tcp": {"address": "b:1"}}}"#;
+        let settings = VaultSettings::parse(&[json.to_owned()], &BTreeMap::new());
+        assert_eq!(settings.path.as_deref(), Some("/données"));
+        let listeners: Vec<_> = settings.listeners.iter().map(|one| (&*one.address, one.uses_tls)).collect();
+        assert_eq!(listeners, [("a:1", false), ("b:1", true)]);
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::backend::exposure::is_world_readable;
 use crate::facts::{Observed, PeerFiles, TlsKeyPair};
-use crate::format::consul::parse_settings;
+use crate::format::consul::{merge_settings, parse_settings};
 use crate::host::local::LocalHost;
 use crate::host::trusted::{self, ServerData};
 use crate::host::{HostError, Process};
@@ -94,7 +94,7 @@ impl ServerProcess {
         if settings.iter().any(is_secret) {
             self.secret_flags.push(format!("the command line (-{flag})"));
         }
-        self.settings.extend(settings);
+        merge_settings(&mut self.settings, settings);
     }
 
     fn apply_file(&mut self, path: PathBuf) -> Option<()> {
@@ -104,7 +104,7 @@ impl ServerProcess {
         if read.iter().any(is_secret) {
             self.secret_files.push(path);
         }
-        self.settings.extend(read);
+        merge_settings(&mut self.settings, read);
         Some(())
     }
 
