@@ -91,13 +91,11 @@ fn advise_to_add(failure: Failure, name: &str, subject: &ObservedCluster) -> Fai
     failure.hint(format!("if it has been removed from the cluster, add it again: `{add}`"))
 }
 
-/// A ZooKeeper server is added with its client address too.
 pub fn own_addresses(member: &Member, subject: &ObservedCluster) -> Vec<String> {
-    let client = member
-        .client_urls
-        .first()
-        .filter(|_| subject.target.backend.profile().members.joining == JoinMethod::ByNumber);
-    member.peer_urls.iter().chain(client).cloned().collect()
+    match subject.backend.membership() {
+        Some(api) => api.list_join_addresses(member),
+        None => member.peer_urls.clone(),
+    }
 }
 
 fn live_member_failure(member: &Member, subject: &ObservedCluster) -> Failure {

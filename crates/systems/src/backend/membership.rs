@@ -1,7 +1,7 @@
 //! Changes of the membership. `crate::membership` decides whether a change is safe.
 
 use crate::consent::Consent;
-use crate::facts::{Facts, ListedMember, Trouble};
+use crate::facts::{Facts, ListedMember, Member, Trouble};
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -84,6 +84,11 @@ pub trait Membership {
 
     /// A lower-case phrase; `None` if unknown.
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String>;
+
+    /// The addresses with which a replacement takes the place of this member.
+    fn list_join_addresses(&self, member: &Member) -> Vec<String> {
+        member.peer_urls.clone()
+    }
 
     /// How to start the server of a member that was added.
     fn join_settings(&self, members: &ListedMembers, name: &str, peer_urls: &[String]) -> JoinSettings;

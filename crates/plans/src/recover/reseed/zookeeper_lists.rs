@@ -10,8 +10,10 @@ use super::zookeeper::CopiedData;
 use super::zookeeper_guards::refuse_unknown_id;
 use crate::address::Address;
 use crate::advice::Advice;
+use crate::backend::zookeeper::server_line::ServerLine;
 use crate::facts::Member;
 use crate::format::java::properties::{PropertyLine, split_lines};
+use crate::format::zookeeper::settings::list_settings;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::run_path;
 use crate::plan::{Phase, WriteFile};
@@ -52,6 +54,13 @@ impl ServerConfig {
     fn find_line(&self, id: &str) -> Option<String> {
         let list = split_lines(self.dynamic.as_deref().unwrap_or(&self.text));
         Some(list.filter(|line| read_key(line) == Some(format!("server.{id}"))).last()?.to_portable_text())
+    }
+
+    fn parse_line(&self, id: &str) -> Option<ServerLine> {
+        let list = list_settings(self.dynamic.as_deref().unwrap_or(&self.text));
+        list.filter(|(key, _)| *key == format!("server.{id}"))
+            .last()
+            .map(|(_, line)| ServerLine::parse(&line))
     }
 
     /// Whether it has each of these servers at its address, and no other voter.
@@ -136,19 +145,26 @@ fn describe_server(situation: &Situation, member: &Member, site: &Site) -> Resul
             site.zookeeper.config.known().and_then(|config| config.find_line(&id))
         }
         ([quorum, election], _) => {
-            let port = election.rsplit(':').next().unwrap_or_default();
-            let role =
-                if own.as_ref().map_or(!member.voter, |(_, line)| line.observer) { ":observer" } else { "" };
-            // The address of its clients may be an old one too.
-            let client = own.as_ref().and_then(|(_, line)| line.client.as_ref()?.rsplit(':').next());
-            Some(format!(
-                "server.{id}={quorum}:{port}{role}{}",
-                client.map_or(String::new(), |port| format!(";{port}"))
-            ))
+            let is_observer = own.as_ref().map_or(!member.voter, |(_, line)| line.observer);
+            let new = ServerLine::new(quorum, election).with_role(is_observer);
+            let old = own.as_ref().and_then(|(id, _)| site.zookeeper.config.known()?.parse_line(id));
+            let line = match &old {
+                Some(old) => keep_listeners(new, old, |host| site.addresses.has_ip(host)),
+                None => new,
+            };
+            Some(line.format(&id))
         }
         _ => site.zookeeper.config.known().and_then(|config| config.find_line(&id)),
     };
     Ok(ListedServer { name: member.name.clone(), id, address: member.peer_urls.first().cloned(), line })
+}
+
+/// A server listens for clients as before, except at an address that its host does not have: it could not start with that.
+fn keep_listeners(new: ServerLine, old: &ServerLine, has_ip: impl Fn(&str) -> Option<bool>) -> ServerLine {
+    new.with_listeners_of(old).with_own_host(|host| match has_ip(host) {
+        Some(is_here) => !is_here,
+        None => host == old.host(),
+    })
 }
 
 /// `None` if its list stays, or was not read.
@@ -305,6 +321,22 @@ impl ReseedSteps<'_> {
 mod tests {
     use super::*;
     use crate::plan::Ownership;
+
+    #[test]
+    fn a_moved_server_keeps_the_listeners_that_its_host_can_have() {
+        let has_ip = |host: &str| host.parse::<std::net::IpAddr>().ok().map(|ip| ip.is_loopback());
+        for (old, new) in [
+            ("", ""),
+            (";0.0.0.0:2181;2281", ";0.0.0.0:2181;2281"),
+            (";127.0.0.1:2181", ";127.0.0.1:2181"),
+            (";clients:2181", ";clients:2181"),
+            (";old:2181;10.0.0.1:2281", ";new:2181;new:2281"),
+        ] {
+            let old = ServerLine::parse(&format!("old:1:2{old}"));
+            let line = keep_listeners(ServerLine::new("new:1", "new:2"), &old, has_ip);
+            assert_eq!(line.format(1), format!("server.1=new:1:2:participant{new}"));
+        }
+    }
 
     fn lone(text: &str, dynamic: Option<&str>) -> Option<String> {
         let config = ServerConfig {

@@ -78,10 +78,15 @@ pub(super) async fn query_session(
     let root_digest = acl.map(|acls| acls.iter().any(|acl| acl.scheme() == "digest"));
     let config = match config {
         Err(trouble) => Observed::unknown(format!("/zookeeper/config: {}", trouble.detail)),
-        Ok((data, _)) => parse::require_member_list(
-            parse::parse_member_list(&String::from_utf8_lossy(&data)),
-            "/zookeeper/config names no server",
-        ),
+        Ok((data, _)) => {
+            let text = String::from_utf8_lossy(&data);
+            let list = parse::parse_member_list(&text);
+            let list = parse::require_member_list(list, "/zookeeper/config names no server");
+            if list.known().is_some() {
+                zookeeper.seen_lines().record(&text);
+            }
+            list
+        }
     };
     let id = client.session_id().0.cast_unsigned();
     session.close(session_deadline).await;

@@ -4,23 +4,20 @@
 use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
 use super::parse::parse_member_list;
+use super::server_line::{ServerLine, ServerLines};
 use crate::backend::membership::{
     ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
 use crate::consent::Consent;
 use crate::diagnostic;
 use crate::facts::{
-    Facts, ListedMember, Observed, Role, Trouble, TroubleKind, ZookeeperConfig, ZookeeperServer,
-    ZookeeperSettings,
+    Facts, ListedMember, Member, Observed, Role, Trouble, TroubleKind, ZookeeperConfig, ZookeeperSettings,
 };
 use crate::transport::Deadline;
-use crate::transport::address::Address;
 use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use zookeeper_client::{EnsembleUpdate, Error};
-
-const DEFAULT_CLIENT_PORT: u16 = 2181;
 
 /// Codes that the client library does not know (KeeperException.Code).
 const NEW_CONFIG_NO_QUORUM: i32 = -13;
@@ -36,7 +33,7 @@ const DISABLED: &str = "dynamic reconfiguration is off (reconfigEnabled)";
 impl Membership for Zookeeper {
     async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble> {
         let session = self.open_session(through, deadline).await?;
-        let config = read_config(&session, deadline).await?;
+        let config = self.read_config(&session, deadline).await?;
         let list = parse_member_list(&config)
             .ok_or_else(|| Trouble::new(TroubleKind::Garbage, "/zookeeper/config names no server"))?;
         Ok(to_listed_members(&list))
@@ -61,14 +58,13 @@ impl Membership for Zookeeper {
         deadline: Deadline,
     ) -> Result<String, MemberChangeError> {
         self.reconfigure(through, deadline, move |config| {
-            let list = parse_member_list(config).unwrap_or_default();
-            let id = parse_server_number(name).unwrap_or_else(|| next_id(&list));
-            if list.servers.contains_key(&id) {
+            let lines = ServerLines::parse(config);
+            let id = parse_server_number(name).unwrap_or_else(|| lines.next_id());
+            if lines.0.contains_key(&id) {
                 return Err(MemberChangeError::Refused(format!("there is already a server.{id}")));
             }
-            let server = new_server(member, &list).map_err(MemberChangeError::Refused)?;
-            let server = bind_like_others(server, &list);
-            Ok((id.clone(), Update::Join(format_server(&id, &server))))
+            let line = self.build_new_line(id, member, &lines)?;
+            Ok((id.to_string(), Update::Join(line.format(id))))
         })
         .await
     }
@@ -91,14 +87,11 @@ impl Membership for Zookeeper {
         deadline: Deadline,
     ) -> Result<(), MemberChangeError> {
         let session = self.open_session(through, deadline).await.map_err(MemberChangeError::NotAsked)?;
-        let config = read_config(&session, deadline).await.map_err(MemberChangeError::NotAsked)?;
-        // Its line as it is, because it may have several addresses.
-        let line = config.lines().find(|line| line.starts_with(&format!("server.{id}=")));
-        let line = line
-            .ok_or_else(|| MemberChangeError::Refused(format!("server.{id} is not in the configuration")))?;
-        let promoted = self.join_server(through, id, line.replacen(":observer", ":participant", 1), deadline);
-        match promoted.await {
-            Err(MemberChangeError::NotYet(_)) if count_voters(&config) == 1 => {
+        let config = self.read_config(&session, deadline).await.map_err(MemberChangeError::NotAsked)?;
+        let lines = ServerLines::parse(&config);
+        let line = find_line(&lines, id)?;
+        match self.join_server(through, id, line.clone().with_role(false), deadline).await {
+            Err(MemberChangeError::NotYet(_)) if lines.count_voters() == 1 => {
                 self.promote_second_voter(through, id, line, deadline).await
             }
             result => result,
@@ -114,13 +107,11 @@ impl Membership for Zookeeper {
         deadline: Deadline,
     ) -> Result<(), MemberChangeError> {
         let update = |config: &str| {
-            let list = parse_member_list(config).unwrap_or_default();
-            let missing = || MemberChangeError::Refused(format!("server.{id} is not in the configuration"));
-            let old = list.servers.get(id).ok_or_else(missing)?;
+            let lines = ServerLines::parse(config);
+            let old = find_line(&lines, id)?;
             let member = NewMember { peer_urls, learner: old.observer };
-            let new = new_server(member, &list).map_err(MemberChangeError::Refused)?;
-            let client = if peer_urls.len() > 2 { new.client.clone() } else { old.client.clone() };
-            Ok((id.to_owned(), Update::Join(format_server(id, &ZookeeperServer { client, ..new }))))
+            let new = build_line(member, |line| line.with_listeners_of(old))?;
+            Ok((id.to_owned(), Update::Join(new.format(id))))
         };
         self.reconfigure(through, deadline, update).await.map(drop)
     }
@@ -155,7 +146,7 @@ impl Membership for Zookeeper {
         let is_off = servers.iter().any(|server| is_reconfig_off(&server.settings));
         is_off.then(|| ChangeObstacle {
             why: DISABLED.to_owned(),
-            instead: describe_manual_change(facts, change, &leader),
+            instead: self.describe_manual_change(facts, change, &leader),
         })
     }
 
@@ -166,37 +157,46 @@ impl Membership for Zookeeper {
         Some(format!("it has {} of {} nodes", of(id)?, of(&leader.id)?))
     }
 
+    /// The third address is where it listens for clients, which is not always where they connect.
+    fn list_join_addresses(&self, member: &Member) -> Vec<String> {
+        let line = member.peer_urls.first().and_then(|quorum| self.find_seen_line(&member.id, quorum));
+        let listener = line.as_ref().and_then(ServerLine::plain_listener).filter(|at| at.contains(':'));
+        member.peer_urls.iter().cloned().chain(listener.map(str::to_owned)).collect()
+    }
+
     fn join_settings(&self, members: &ListedMembers, name: &str, peer_urls: &[String]) -> JoinSettings {
-        let mut servers: BTreeMap<u64, ZookeeperServer> = members
-            .iter()
-            .filter_map(|(id, member)| Some((id.parse().ok()?, from_listed_member(member)?)))
-            .collect();
-        let is_new = |server: &ZookeeperServer| peer_urls.first() == Some(&server.quorum);
-        let own = servers.iter().find(|(_, server)| is_new(server)).map(|(id, _)| *id);
+        let mut servers = self.restore_lines(members);
+        let is_new = |line: &ServerLine| peer_urls.first().is_some_and(|at| line.has_quorum_address(at));
+        let own = servers.0.iter().find(|(_, line)| is_new(line)).map(|(id, _)| *id);
+        let id = own.or_else(|| parse_server_number(name)).unwrap_or_else(|| servers.next_id());
         // Before it is added, it is shown as it will be.
-        let config = config_of(&servers);
-        let named = || parse_server_number(name).unwrap_or_else(|| next_id(&config));
-        let id = own.or_else(|| named().parse().ok()).unwrap_or_default();
-        if let (None, Ok(server)) = (own, new_server(NewMember { peer_urls, learner: true }, &config)) {
-            servers.insert(id, server);
+        if own.is_none()
+            && let Ok(line) = self.build_new_line(id, NewMember { peer_urls, learner: true }, &servers)
+        {
+            servers.0.insert(id, line);
         }
         let mut lines = vec!["reconfigEnabled=true".to_owned()];
         // By default, a server does not start with observers and only one voter.
-        if servers.values().filter(|server| !server.observer).count() < 2 {
+        if servers.count_voters() < 2 {
             lines.push("standaloneEnabled=false".to_owned());
         }
-        lines.extend(servers.iter().map(|(id, server)| format_server(&id.to_string(), server)));
+        lines.extend(servers.0.iter().map(|(id, line)| line.format(id)));
+        let has_port = servers.0.get(&id).is_none_or(|line| line.plain_listener().is_some());
+        let unwanted = if has_port { "dynamicConfigFile, clientPort" } else { "dynamicConfigFile" };
         JoinSettings {
             files: BTreeMap::from([("myid".to_owned(), vec![id.to_string()]), ("zoo.cfg".to_owned(), lines)]),
             remember: vec![
                 "Start it with an empty dataDir (and dataLogDir) that has only the file myid.".to_owned(),
-                "Its other settings are those of the other servers, without dynamicConfigFile, clientPort and peerType."
-                    .to_owned(),
+                format!(
+                    "Its other settings are those of the other servers, without {unwanted} and peerType."
+                ),
             ],
             ..JoinSettings::default()
         }
     }
 }
+
+const NEEDS_ADDRESSES: &str = "it needs its addresses as HOST:2888,HOST:3888";
 
 const NO_TRANSFER: &str = "ZooKeeper has no command that moves leadership";
 
@@ -213,14 +213,89 @@ impl Zookeeper {
         Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await
     }
 
+    async fn read_config(&self, session: &Session, deadline: Deadline) -> Result<String, Trouble> {
+        let (data, _) = session.await_response(deadline, session.client.get_config()).await?;
+        let config = String::from_utf8_lossy(&data).into_owned();
+        self.seen_lines().record(&config);
+        Ok(config)
+    }
+
+    fn find_seen_line(&self, id: &str, quorum: &str) -> Option<ServerLine> {
+        self.seen_lines().lines.find(id).filter(|line| line.has_quorum_address(quorum)).cloned()
+    }
+
+    /// A member whose line was not seen gets one without a client address.
+    fn restore_lines(&self, members: &ListedMembers) -> ServerLines {
+        let lines = members.iter().filter_map(|(id, member)| {
+            let [quorum, election] = member.peer_urls.as_slice() else { return None };
+            let line = self.find_seen_line(id, quorum).unwrap_or_else(|| ServerLine::new(quorum, election));
+            Some((id.parse().ok()?, line.with_role(!member.voter)))
+        });
+        ServerLines(lines.collect())
+    }
+
+    /// A server that takes the number and the address of a removed one also listens where that one did.
+    fn build_new_line(
+        &self,
+        id: u64,
+        member: NewMember<'_>,
+        others: &ServerLines,
+    ) -> Result<ServerLine, MemberChangeError> {
+        let replaced = member.peer_urls.first().and_then(|at| self.find_seen_line(&id.to_string(), at));
+        build_line(member, |line| match &replaced {
+            Some(replaced) => line.with_listeners_of(replaced),
+            None => line.with_listeners_like(others),
+        })
+    }
+
+    /// Which lines to write, and in which order to restart.
+    fn describe_manual_change(&self, facts: &Facts, change: ProposedChange<'_>, leader: &str) -> String {
+        let others = self.restore_lines(&facts.common.listed_members());
+        let id = others.next_id();
+        let restart = format!(
+            "Then restart the others one at a time, {leader} (the leader) last; before each: `quorate check --before-restart MEMBER`."
+        );
+        match change {
+            ProposedChange::Add(member) => {
+                match self.build_new_line(id, NewMember { learner: false, ..member }, &others) {
+                    Ok(line) => {
+                        let line = line.format(id);
+                        format!(
+                            "Write `{line}` in the zoo.cfg of all servers, start the new one with myid {id}. {restart}"
+                        )
+                    }
+                    Err(_) => format!("Give --peer-urls: {NEEDS_ADDRESSES}."),
+                }
+            }
+            ProposedChange::Remove(id) => {
+                format!(
+                    "Stop this server, and delete the line `server.{id}` in the zoo.cfg of the others. {restart}"
+                )
+            }
+            ProposedChange::Promote(id) => {
+                format!(
+                    "Delete `:observer` in the line `server.{id}` in the zoo.cfg of all servers. {restart}"
+                )
+            }
+            ProposedChange::Update(id) => {
+                format!(
+                    "Change the line `server.{id}` in the zoo.cfg of all servers, and restart this one. {restart}"
+                )
+            }
+            ProposedChange::MoveLeader => restart,
+        }
+    }
+
     async fn join_server(
         &self,
         through: &str,
         id: &str,
-        line: String,
+        line: ServerLine,
         deadline: Deadline,
     ) -> Result<(), MemberChangeError> {
-        self.reconfigure(through, deadline, |_| Ok((id.to_owned(), Update::Join(line)))).await.map(drop)
+        self.reconfigure(through, deadline, |_| Ok((id.to_owned(), Update::Join(line.format(id)))))
+            .await
+            .map(drop)
     }
 
     /// Two voters need both for a quorum, and ZooKeeper does not count an observer as up to date. A server that is in no list
@@ -229,19 +304,18 @@ impl Zookeeper {
         &self,
         through: &str,
         id: &str,
-        line: &str,
+        line: &ServerLine,
         deadline: Deadline,
     ) -> Result<(), MemberChangeError> {
         self.reconfigure(through, deadline, |_| Ok((id.to_owned(), Update::Leave))).await?;
         let waits = Deadline::after(FOLLOWER_TIMEOUT);
         loop {
-            let voter = line.replacen(":observer", ":participant", 1);
-            match self.join_server(through, id, voter, deadline).await {
+            match self.join_server(through, id, line.clone().with_role(false), deadline).await {
                 Err(MemberChangeError::NotYet(_)) if !waits.remaining().is_zero() => {
                     diagnostic::pause(FOLLOWER_INTERVAL).await;
                 }
                 Err(MemberChangeError::NotYet(why)) => {
-                    self.join_server(through, id, line.to_owned(), deadline).await?;
+                    self.join_server(through, id, line.clone(), deadline).await?;
                     return Err(MemberChangeError::NotYet(why));
                 }
                 result => return result,
@@ -257,7 +331,7 @@ impl Zookeeper {
         plan: impl FnOnce(&str) -> Result<(String, Update), MemberChangeError>,
     ) -> Result<String, MemberChangeError> {
         let session = self.open_session(through, deadline).await.map_err(MemberChangeError::NotAsked)?;
-        let config = read_config(&session, deadline).await.map_err(MemberChangeError::NotAsked)?;
+        let config = self.read_config(&session, deadline).await.map_err(MemberChangeError::NotAsked)?;
         let (id, update) = plan(&config)?;
         let (joining, leaving) = match &update {
             Update::Join(line) => (line.as_str(), ""),
@@ -304,16 +378,6 @@ fn classify_change_error(error: &Error) -> MemberChangeError {
     }
 }
 
-fn count_voters(config: &str) -> usize {
-    let list = parse_member_list(config).unwrap_or_default();
-    list.servers.values().filter(|server| !server.observer).count()
-}
-
-async fn read_config(session: &Session, deadline: Deadline) -> Result<String, Trouble> {
-    let (data, _) = session.await_response(deadline, session.client.get_config()).await?;
-    Ok(String::from_utf8_lossy(&data).into_owned())
-}
-
 fn to_listed_members(config: &ZookeeperConfig) -> ListedMembers {
     let listed = config.servers.iter().map(|(id, server)| {
         let member = ListedMember {
@@ -327,73 +391,30 @@ fn to_listed_members(config: &ZookeeperConfig) -> ListedMembers {
     listed.collect()
 }
 
-fn from_listed_member(member: &ListedMember) -> Option<ZookeeperServer> {
-    let [quorum, election] = member.peer_urls.as_slice() else { return None };
-    Some(ZookeeperServer {
-        quorum: quorum.clone(),
-        election: election.clone(),
-        client: member.client_urls.first().cloned(),
-        observer: !member.voter,
-    })
-}
-
-fn config_of(servers: &BTreeMap<u64, ZookeeperServer>) -> ZookeeperConfig {
-    let servers = servers.iter().map(|(id, server)| (id.to_string(), server.clone())).collect();
-    ZookeeperConfig { servers, ..ZookeeperConfig::default() }
-}
-
 /// `4` or `server.4`.
-fn parse_server_number(name: &str) -> Option<String> {
-    let number: u64 = name.strip_prefix("server.").unwrap_or(name).parse().ok()?;
-    Some(number.to_string())
+fn parse_server_number(name: &str) -> Option<u64> {
+    name.strip_prefix("server.").unwrap_or(name).parse().ok()
 }
 
-/// No id of a present server, and none below them, which a removed one may have had.
-fn next_id(config: &ZookeeperConfig) -> String {
-    let last = config.servers.keys().filter_map(|id| id.parse::<u64>().ok()).max().unwrap_or(0);
-    (last + 1).to_string()
+fn find_line<'a>(lines: &'a ServerLines, id: &str) -> Result<&'a ServerLine, MemberChangeError> {
+    lines
+        .find(id)
+        .ok_or_else(|| MemberChangeError::Refused(format!("server.{id} is not in the configuration")))
 }
 
-/// From the addresses `HOST:QUORUM,HOST:ELECTION[,HOST:CLIENT]`. Without the last, the client port is that of the others.
-fn new_server(member: NewMember<'_>, config: &ZookeeperConfig) -> Result<ZookeeperServer, String> {
-    let (quorum, election, client) = match member.peer_urls {
-        [quorum, election] => (quorum, election, None),
-        [quorum, election, client] => (quorum, election, Some(client.clone())),
-        _ => return Err("it needs its addresses as HOST:2888,HOST:3888".to_owned()),
+/// From the addresses `HOST:QUORUM,HOST:ELECTION[,HOST:CLIENT]`. The last one counts over what `add_listeners` adds.
+fn build_line(
+    member: NewMember<'_>,
+    add_listeners: impl FnOnce(ServerLine) -> ServerLine,
+) -> Result<ServerLine, MemberChangeError> {
+    let ([quorum, election] | [quorum, election, _]) = member.peer_urls else {
+        return Err(MemberChangeError::Refused(NEEDS_ADDRESSES.to_owned()));
     };
-    let port = |client: &String| client.rsplit(':').next()?.parse::<u16>().ok();
-    let usual = config.servers.values().find_map(|server| port(server.client.as_ref()?));
-    let default = usual.unwrap_or(DEFAULT_CLIENT_PORT).to_string();
-    Ok(ZookeeperServer {
-        quorum: quorum.clone(),
-        election: election.clone(),
-        client: Some(client.unwrap_or(default)),
-        observer: member.learner,
+    let line = add_listeners(ServerLine::new(quorum, election).with_role(member.learner));
+    Ok(match member.peer_urls.get(2) {
+        Some(client) => line.with_plain_listener(client),
+        None => line,
     })
-}
-
-/// A port alone means all interfaces. Where each of the others listens on one address, so does the new server.
-fn bind_like_others(server: ZookeeperServer, config: &ZookeeperConfig) -> ZookeeperServer {
-    let is_specific =
-        |client: &String| Address::parse(client, false, 1).is_ok_and(|address| !address.is_unspecified());
-    let are_specific = config
-        .servers
-        .values()
-        .all(|other| other.client.iter().any(|client| client.contains(':') && is_specific(client)));
-    match (server.quorum.rsplit_once(':'), &server.client) {
-        (Some((host, _)), Some(port)) if are_specific && !port.contains(':') => {
-            ZookeeperServer { client: Some(format!("{host}:{port}")), ..server.clone() }
-        }
-        _ => server,
-    }
-}
-
-/// A line of the member list. A client address may be a port alone, which means all interfaces.
-fn format_server(id: &str, server: &ZookeeperServer) -> String {
-    let role = if server.observer { "observer" } else { "participant" };
-    let election = server.election.rsplit(':').next().unwrap_or_default();
-    let client = server.client.as_deref().map_or_else(String::new, |client| format!(";{client}"));
-    format!("server.{id}={}:{election}:{role}{client}", server.quorum)
 }
 
 /// Whether it is certain: a property of the command line is visible only on the machine or through the AdminServer.
@@ -403,65 +424,40 @@ fn is_reconfig_off(settings: &ZookeeperSettings) -> bool {
         && is_on(settings.parsed_setting("reconfigEnabled")) != Some(true)
 }
 
-/// Which lines to write, and in which order to restart.
-fn describe_manual_change(facts: &Facts, change: ProposedChange<'_>, leader: &str) -> String {
-    let members = facts.common.listed_members();
-    let servers: BTreeMap<u64, ZookeeperServer> = members
-        .iter()
-        .filter_map(|(id, member)| Some((id.parse().ok()?, from_listed_member(member)?)))
-        .collect();
-    let config = config_of(&servers);
-    let restart = format!(
-        "Then restart the others one at a time, {leader} (the leader) last; before each: `quorate check --before-restart MEMBER`."
-    );
-    match change {
-        ProposedChange::Add(member) => match new_server(NewMember { learner: false, ..member }, &config) {
-            Ok(server) => {
-                let id = next_id(&config);
-                let line = format_server(&id, &server);
-                format!(
-                    "Write `{line}` in the zoo.cfg of all servers, start the new one with myid {id}. {restart}"
-                )
-            }
-            Err(why) => format!("Give --peer-urls: {why}."),
-        },
-        ProposedChange::Remove(id) => {
-            format!(
-                "Stop this server, and delete the line `server.{id}` in the zoo.cfg of the others. {restart}"
-            )
-        }
-        ProposedChange::Promote(id) => {
-            format!("Delete `:observer` in the line `server.{id}` in the zoo.cfg of all servers. {restart}")
-        }
-        ProposedChange::Update(id) => {
-            format!(
-                "Change the line `server.{id}` in the zoo.cfg of all servers, and restart this one. {restart}"
-            )
-        }
-        ProposedChange::MoveLeader => restart,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::BackendKind;
+    use crate::target::Target;
+
+    const CONFIG: &str = "server.1=zk1:2888:3888:participant;0.0.0.0:2199\n\
+                          server.3=zk3:2888:3888:participant;0.0.0.0:2183;0.0.0.0:2283\nversion=100000000";
+
+    /// The `server.N` lines for the `zoo.cfg` of a new server, after `removed` has left.
+    fn list_lines(name: &str, urls: &[&str], removed: &str) -> Vec<String> {
+        let target = Target::new("zk".into(), BackendKind::Zookeeper, vec!["zk1:2199".into()]);
+        let zookeeper = Zookeeper::open(target).expect("a target");
+        zookeeper.seen_lines().record(CONFIG);
+        let mut members = to_listed_members(&parse_member_list(CONFIG).expect("a list"));
+        members.remove(removed);
+        let urls: Vec<String> = urls.iter().map(|url| (*url).to_owned()).collect();
+        let lines = zookeeper.join_settings(&members, name, &urls).files["zoo.cfg"].clone();
+        lines.into_iter().filter(|line| line.starts_with("server.")).collect()
+    }
 
     #[test]
-    fn a_new_server_gets_the_next_number_and_the_usual_client_port() {
-        let text = "server.1=zk1:2888:3888:participant;0.0.0.0:2199\nserver.3=zk3:2888:3888:participant;0.0.0.0:2199\n\
-                    version=100000000";
-        let config = parse_member_list(text).expect("a list");
-        let line = |urls: &[&str]| {
-            let urls: Vec<String> = urls.iter().map(|url| (*url).to_owned()).collect();
-            let server = new_server(NewMember { peer_urls: &urls, learner: true }, &config)?;
-            Ok::<_, String>(format_server(&next_id(&config), &server))
-        };
-        let expected = "server.4=zk4:2888:3888:observer;2199".to_owned();
-        assert_eq!(line(&["zk4:2888", "zk4:3888"]), Ok(expected.clone()));
-        let given = line(&["zk4:2888", "zk4:3888", "zk4:2181"]);
-        assert_eq!(given, Ok(expected.replace(";2199", ";zk4:2181")));
-        assert!(line(&["zk4:2888"]).is_err());
-        let joining = [to_listed_members(&config)["1"].clone()];
-        assert_eq!(from_listed_member(&joining[0]).expect("complete").quorum, "zk1:2888");
+    fn a_new_server_gets_the_lines_as_they_are_and_the_next_number() {
+        let mut expected: Vec<&str> = CONFIG.lines().take(2).collect();
+        expected.push("server.4=zk4:2888:3888:observer;0.0.0.0:2199");
+        assert_eq!(list_lines("", &["zk4:2888", "zk4:3888"], ""), expected);
+        let given = list_lines("", &["zk4:2888", "zk4:3888", "zk4:2181"], "");
+        assert_eq!(given[2], "server.4=zk4:2888:3888:observer;zk4:2181");
+        assert_eq!(list_lines("", &["zk4:2888"], "").len(), 2);
+    }
+
+    #[test]
+    fn a_replacement_listens_where_its_predecessor_did() {
+        let lines = list_lines("server.3", &["zk3:2888", "zk3:3888"], "3");
+        assert_eq!(lines[1], "server.3=zk3:2888:3888:observer;0.0.0.0:2183;0.0.0.0:2283");
     }
 }

@@ -27,6 +27,7 @@ mod relay;
 mod response;
 mod running_config;
 mod login;
+pub mod server_line;
 mod shared_address;
 mod snapshots;
 mod tree_usage;
@@ -57,7 +58,8 @@ use crate::transport::address::Address;
 use crate::transport::four_letter;
 use async_trait::async_trait;
 use client_port::ClientPorts;
-use std::sync::Arc;
+use server_line::SeenLines;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// A ZooKeeper ensemble, or one server.
 #[derive(Debug)]
@@ -67,6 +69,7 @@ pub struct Zookeeper {
     /// A server logs an exception for each probe of a TLS port or a peer port.
     kept_listeners: Kept<Address, Listener>,
     kept_quorum_ports: Kept<Address, (listeners::QuorumProtocol, Observed<ZookeeperQuorumPort>)>,
+    seen_lines: Mutex<SeenLines>,
 }
 
 impl Zookeeper {
@@ -79,7 +82,12 @@ impl Zookeeper {
             connection,
             kept_listeners: Kept::default(),
             kept_quorum_ports: Kept::default(),
+            seen_lines: Mutex::default(),
         })
+    }
+
+    fn seen_lines(&self) -> MutexGuard<'_, SeenLines> {
+        self.seen_lines.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The address of a member by its `HOST:PORT` in facts, with TLS if the target uses it there.

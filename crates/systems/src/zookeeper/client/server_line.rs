@@ -1,0 +1,221 @@
+//! The `server.N` lines that quorate writes.
+//!
+//! The part of a line after its first `;` says where the server listens for clients. Facts have that part in the form in which
+//! a client connects, which is another address. So a line is never built from facts: a server whose client address changes
+//! binds again, and with Netty it then closes its client port.
+
+use super::parse::list_settings;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::IpAddr;
+
+const DEFAULT_CLIENT_PORT: &str = "2181";
+
+/// The value of a `server.N` line.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ServerLine {
+    /// `HOST:QUORUM:ELECTION`; several are separated by `|`.
+    peers: String,
+    pub observer: bool,
+    /// `[ADDRESS:]PORT` as written: for plain connections, then for TLS. Either can be empty.
+    listeners: Vec<String>,
+}
+
+impl ServerLine {
+    pub fn parse(value: &str) -> ServerLine {
+        let mut parts = value.split(';');
+        let peers = parts.next().unwrap_or_default();
+        ServerLine {
+            observer: peers.contains(":observer"),
+            peers: peers.replace(":participant", "").replace(":observer", ""),
+            listeners: parts.map(str::to_owned).collect(),
+        }
+    }
+
+    /// A server without a client address. `quorum` and `election` are `HOST:PORT`.
+    pub fn new(quorum: &str, election: &str) -> ServerLine {
+        let peers = format!("{quorum}:{}", split_listener(election).1);
+        ServerLine { peers, observer: false, listeners: Vec::new() }
+    }
+
+    pub fn has_quorum_address(&self, quorum: &str) -> bool {
+        self.peers.strip_prefix(quorum).is_some_and(|rest| rest.starts_with(':'))
+    }
+
+    /// The host of its first peer address.
+    pub fn host(&self) -> &str {
+        let first = self.peers.split('|').next().unwrap_or_default();
+        first.rsplitn(3, ':').last().unwrap_or_default()
+    }
+
+    /// Where it listens for plain connections, if its line says so.
+    pub fn plain_listener(&self) -> Option<&str> {
+        self.listeners.first().map(String::as_str).filter(|listener| !listener.is_empty())
+    }
+
+    #[must_use]
+    pub fn with_role(self, observer: bool) -> ServerLine {
+        ServerLine { observer, ..self }
+    }
+
+    #[must_use]
+    pub fn with_listeners_of(self, other: &ServerLine) -> ServerLine {
+        ServerLine { listeners: other.listeners.clone(), ..self }
+    }
+
+    /// Its TLS listener stays.
+    #[must_use]
+    pub fn with_plain_listener(mut self, listener: &str) -> ServerLine {
+        self.listeners.splice(..self.listeners.len().min(1), [listener.to_owned()]);
+        self
+    }
+
+    /// Gives its own host to each listener whose address `is_foreign`. Listeners on all interfaces stay.
+    #[must_use]
+    pub fn with_own_host(mut self, is_foreign: impl Fn(&str) -> bool) -> ServerLine {
+        let own = self.host().to_owned();
+        for listener in &mut self.listeners {
+            if let (Some(host), port) = split_listener(listener)
+                && !parse_ip(host).is_some_and(|ip| ip.is_unspecified())
+                && is_foreign(host)
+            {
+                *listener = format!("{own}:{port}");
+            }
+        }
+        self
+    }
+
+    /// A new server listens as the others do: on the same ports, and on all interfaces, on loopback or on its own address.
+    #[must_use]
+    pub(super) fn with_listeners_like(self, others: &ServerLines) -> ServerLine {
+        let Some(model) = others.0.values().find(|other| !other.listeners.is_empty()) else {
+            return self.with_plain_listener(DEFAULT_CLIENT_PORT);
+        };
+        let is_loopback =
+            |host: &str| host == "localhost" || parse_ip(host).is_some_and(|ip| ip.is_loopback());
+        self.with_listeners_of(model).with_own_host(|host| host == model.host() || !is_loopback(host))
+    }
+
+    pub fn format(&self, id: impl fmt::Display) -> String {
+        let role = if self.observer { "observer" } else { "participant" };
+        let listeners: String = self.listeners.iter().flat_map(|listener| [";", listener]).collect();
+        format!("server.{id}={}:{role}{listeners}", self.peers)
+    }
+}
+
+/// The address, if there is one, and the port.
+fn split_listener(listener: &str) -> (Option<&str>, &str) {
+    listener.rsplit_once(':').map_or((None, listener), |(host, port)| (Some(host), port))
+}
+
+fn parse_ip(host: &str) -> Option<IpAddr> {
+    host.trim_matches(['[', ']']).parse().ok()
+}
+
+/// The lines of a member list by id.
+#[derive(Debug, Clone, Default)]
+pub(super) struct ServerLines(pub(super) BTreeMap<u64, ServerLine>);
+
+impl ServerLines {
+    pub(super) fn parse(config: &str) -> ServerLines {
+        let lines = list_settings(config).filter_map(|(key, value)| {
+            Some((key.strip_prefix("server.")?.parse().ok()?, ServerLine::parse(&value)))
+        });
+        ServerLines(lines.collect())
+    }
+
+    pub(super) fn find(&self, id: &str) -> Option<&ServerLine> {
+        self.0.get(&id.parse().ok()?)
+    }
+
+    /// No id of a present server, and none below them, which a removed one may have had.
+    pub(super) fn next_id(&self) -> u64 {
+        self.0.keys().next_back().map_or(1, |last| last.saturating_add(1))
+    }
+
+    pub(super) fn count_voters(&self) -> usize {
+        self.0.values().filter(|line| !line.observer).count()
+    }
+}
+
+/// The newest line of each server that `/zookeeper/config` has shown. That of a removed server stays, for its replacement.
+#[derive(Debug, Default)]
+pub(super) struct SeenLines {
+    version: Option<u64>,
+    pub(super) lines: ServerLines,
+}
+
+impl SeenLines {
+    pub(super) fn record(&mut self, config: &str) {
+        let version = super::parse::parse_member_list(config).and_then(|list| list.version);
+        if version >= self.version {
+            self.version = version;
+            self.lines.0.extend(ServerLines::parse(config).0);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LISTENERS: [&str; 8] = [
+        "",
+        ";2181",
+        ";0.0.0.0:2181",
+        ";[0:0:0:0:0:0:0:0]:2181",
+        ";127.0.0.1:2181",
+        ";clients.example:2181",
+        ";0.0.0.0:2181;0.0.0.0:2281",
+        ";;0.0.0.0:2281",
+    ];
+
+    #[test]
+    fn other_peer_addresses_and_another_role_keep_the_listeners() {
+        for listeners in LISTENERS {
+            let old = ServerLine::parse(&format!("a:1:2|b:1:2:observer{listeners}"));
+            let moved = ServerLine::new("c:3", "c:4").with_listeners_of(&old);
+            assert_eq!(moved.format(7), format!("server.7=c:3:4:participant{listeners}"));
+            assert_eq!(
+                old.with_role(false).format(7),
+                format!("server.7=a:1:2|b:1:2:participant{listeners}")
+            );
+        }
+    }
+
+    #[test]
+    fn another_client_address_keeps_the_tls_listener() {
+        for (old, new) in
+            [("", ";c:9"), (";2181", ";c:9"), (";2181;2281", ";c:9;2281"), (";;2281", ";c:9;2281")]
+        {
+            let line = ServerLine::parse(&format!("a:1:2{old}")).with_plain_listener("c:9");
+            assert_eq!(line.format(1), format!("server.1=a:1:2:participant{new}"));
+        }
+    }
+
+    #[test]
+    fn a_new_server_listens_like_the_others() {
+        for (other, new) in [
+            ("a:1:2", ";2181"),
+            ("a:1:2;0.0.0.0:2199", ";0.0.0.0:2199"),
+            ("a:1:2;a:2199;a:2299", ";[fd00::4]:2199;[fd00::4]:2299"),
+            ("a:1:2;;0.0.0.0:2281", ";;0.0.0.0:2281"),
+            ("a:1:2;127.0.0.1:12181", ";127.0.0.1:12181"),
+            ("127.0.0.11:1:2;127.0.0.11:2181", ";[fd00::4]:2181"),
+        ] {
+            let others = ServerLines::parse(&format!("server.3={other}"));
+            let line = ServerLine::new("[fd00::4]:1", "[fd00::4]:2").with_listeners_like(&others);
+            assert_eq!(line.format(others.next_id()), format!("server.4=[fd00::4]:1:2:participant{new}"));
+        }
+    }
+
+    #[test]
+    fn an_older_list_does_not_replace_a_line_and_a_removed_line_stays() {
+        let mut seen = SeenLines::default();
+        seen.record("server.1=a:1:2;5\nserver.2=b:1:2;6\nversion=2");
+        seen.record("server.1=a:1:2;7\nversion=3");
+        seen.record("server.1=a:1:2;8\nversion=1");
+        let listeners = ["1", "2"].map(|id| seen.lines.find(id).and_then(ServerLine::plain_listener));
+        assert_eq!(listeners, [Some("7"), Some("6")]);
+    }
+}
