@@ -6,10 +6,11 @@ use super::suggest::complete_commands;
 use super::{ColorChoice, GlobalArgs, OutputFormat};
 use crate::address::redact_urls;
 use crate::failure::{Failure, FailureKind};
-use crate::render::{Page, Style, escape_lines};
+use crate::render::{Page, Style, escape, escape_lines};
 use crate::target::Target;
 use jiff::Timestamp;
 use serde::Serialize;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
@@ -170,7 +171,13 @@ impl Context {
     }
 
     /// Writes data to stdout in one go. A reader that went away is not an error.
-    pub fn print(&self, data: &[u8]) -> io::Result<()> {
+    /// Control characters are escaped, whoever has forgotten that.
+    pub fn print(&self, text: &[u8]) -> io::Result<()> {
+        self.print_raw(&self.escape_output(text))
+    }
+
+    /// The same for bytes that a program reads as they are, and for quorate's own movements of the cursor.
+    pub fn print_raw(&self, data: &[u8]) -> io::Result<()> {
         self.has_printed.store(true, Ordering::Relaxed);
         match write_stdout(data) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
@@ -195,7 +202,15 @@ impl Context {
 
     /// Writes a part of the output. Unlike [`Context::print`], it reports a reader that went away, so that the command
     /// can end.
-    pub fn print_part(&self, data: &[u8]) -> Result<(), Failure> {
+    pub fn print_part(&self, text: &[u8]) -> Result<(), Failure> {
+        self.print_raw_part(&self.escape_output(text))
+    }
+
+    pub(super) fn escape_output<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {
+        escape_controls(text, if self.has_color() { &OWN_STYLES } else { &[] })
+    }
+
+    pub(super) fn print_raw_part(&self, data: &[u8]) -> Result<(), Failure> {
         write_stdout(data).map_err(|error| match error.kind() {
             io::ErrorKind::BrokenPipe => Failure::new(FailureKind::BrokenPipe, error.to_string()),
             _ => error.into(),
@@ -236,8 +251,42 @@ fn find_size(terminal: impl std::os::fd::AsFd) -> Option<(usize, usize)> {
         .filter(|(columns, rows)| *columns > 0 && *rows > 0)
 }
 
+/// Reset, bold, underlined and six colours: none of them hides text or moves the cursor.
+const OWN_STYLES: [&str; 9] =
+    ["\x1b[0m", "\x1b[1m", "\x1b[4m", "\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[34m", "\x1b[35m", "\x1b[36m"];
+
+/// Keeps line ends, tabs and `styles`.
+fn escape_controls<'a>(text: &'a [u8], styles: &[&str]) -> Cow<'a, [u8]> {
+    if text.iter().all(|byte| matches!(byte, b' '..=b'~' | b'\n' | b'\t')) {
+        return Cow::Borrowed(text);
+    }
+    let text = String::from_utf8_lossy(text);
+    let (mut safe, mut rest) = (String::with_capacity(text.len()), &*text);
+    while let Some(at) = rest.find(['\n', '\t', '\x1b']) {
+        safe.push_str(&escape(&rest[..at]));
+        rest = &rest[at..];
+        let kept = ["\n", "\t"].iter().chain(styles).find(|kept| rest.starts_with(**kept));
+        safe.push_str(kept.unwrap_or(&"\\x1b"));
+        rest = &rest[kept.map_or(1, |kept| kept.len())..];
+    }
+    Cow::Owned((safe + &escape(rest)).into_bytes())
+}
+
 fn write_stdout(data: &[u8]) -> io::Result<()> {
     let _writing = Writing::begin();
     let mut out = io::stdout().lock();
     out.write_all(data).and_then(|()| out.flush())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_line_ends_tabs_and_own_styles_pass() {
+        let text = "é\t\x1b[31mn1\x1b[2J\x1b]0;x\x07\r\u{9b}\n".as_bytes();
+        let rest = r"n1\x1b[2J\x1b]0;x\x07\x0d\x9b";
+        assert_eq!(escape_controls(text, &OWN_STYLES), format!("é\t\x1b[31m{rest}\n").as_bytes());
+        assert_eq!(escape_controls(text, &[]), format!("é\t\\x1b[31m{rest}\n").as_bytes());
+    }
 }

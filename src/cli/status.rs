@@ -91,11 +91,11 @@ pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
     };
     let screen = context.stdout_terminal && !context.is_dumb_terminal() && args.output == OutputFormat::Table;
     if screen {
-        context.print(HIDE_CURSOR)?;
+        context.print_raw(HIDE_CURSOR)?;
     }
     let watched = block_on(watch_status(args, interval, &backends, style, screen, context));
     if screen {
-        context.print(SHOW_CURSOR)?;
+        context.print_raw(SHOW_CURSOR)?;
     }
     watched?
 }
@@ -182,7 +182,7 @@ async fn watch_status(
         updates += u64::from(report.is_some());
         let Some(report) = report.or(last.take()) else { continue };
         if screen {
-            context.print_part(&render_screen(&report, style, interval, context)?)?;
+            context.print_raw_part(&render_screen(&report, style, interval, context)?)?;
         } else {
             context.print_part(&separate_documents(
                 render_report(&report, args.output, style, true)?,
@@ -205,7 +205,7 @@ fn render_screen(
     let window = context.terminal_size();
     let style = Style { width: window.map(|(columns, _)| columns).or(style.width), ..style };
     let drawn = render_report(report, OutputFormat::Table, style, true)?;
-    Ok(redraw_screen(&drawn, interval, window.map_or(usize::MAX, |(_, rows)| rows)))
+    Ok(redraw_screen(&context.escape_output(&drawn), interval, window.map_or(usize::MAX, |(_, rows)| rows)))
 }
 
 /// Draws over the previous output line by line, so that nothing flickers, then clears the rest. Output that is too

@@ -24,7 +24,9 @@ pub(super) fn print_script(made: &PlannedRecovery, context: &Context) -> Result<
         return Err(Failure::usage(format!("the plan is for {} hosts: {}", all.len(), hosts.join(", ")))
             .hint("write a script for each with `-o script --to DIR`"));
     };
-    Ok(context.print(script.text.as_bytes())?)
+    // A shell needs each name as it is.
+    let text = script.text.as_bytes();
+    Ok(if context.stdout_terminal { context.print(text) } else { context.print_raw(text) }?)
 }
 
 /// Writes everything to a directory in which none of it may exist.

@@ -124,6 +124,6 @@ fn show_keys(
             Some(keys.keys().map(|key| escape(&decode_text(key)) + "\n").collect::<String>().into_bytes())
         }
     };
-    context.print(&output.unwrap_or_default())?;
+    context.print_raw(&output.unwrap_or_default())?;
     Ok(code)
 }
