@@ -17,6 +17,15 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+/// What a command needs of the server on this machine, if that is its target.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum LocalNeed {
+    Address,
+    AllSettings,
+    /// What this user may not read is read through sudo.
+    AllSettingsWithSudo,
+}
+
 /// Environment, options, clock and output of one run.
 #[derive(Clone)]
 pub struct Context {
@@ -26,6 +35,7 @@ pub struct Context {
     pub kubectl: Option<super::plugin::PluginOptions>,
     /// The command line after the name of the program, without the options of kubectl.
     pub arguments: Vec<String>,
+    pub(super) local_need: LocalNeed,
     /// The cluster that the command changes, once it is known. The advice of a failure is about it.
     pub(super) subject: Arc<OnceLock<Target>>,
     /// Whether stdout has something.
@@ -49,6 +59,7 @@ impl Context {
     pub fn from_process() -> Context {
         let stdout_terminal = io::stdout().is_terminal();
         Context {
+            local_need: LocalNeed::Address,
             options: GlobalArgs::default(),
             kubectl: None,
             arguments: Vec::new(),

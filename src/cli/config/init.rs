@@ -2,6 +2,7 @@
 
 use super::observe_cluster;
 use crate::address::redact_user;
+use crate::cli::context::LocalNeed;
 use crate::cli::files::check_destination;
 use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
@@ -47,7 +48,8 @@ pub(in crate::cli) struct InitArgs {
     ssh: Option<String>,
     /// Become root with sudo after the SSH login
     ///
-    /// sudo must not ask for a password. If quorate does not run as root, it also uses SSH for a member on this machine.
+    /// sudo must not ask for a password. If quorate does not run as root, it also uses sudo to find the server on this
+    /// machine, and SSH for that member.
     #[arg(long, requires = "ssh")]
     sudo: bool,
     /// Name of the cluster in the file [default: name of its system]
@@ -70,7 +72,8 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
     if !to_stdout {
         check_destination(&args.to, context)?;
     }
-    let settings = load_settings(&args.target, context)?;
+    let local_need = if args.sudo { LocalNeed::AllSettingsWithSudo } else { LocalNeed::AllSettings };
+    let settings = load_settings(&args.target, &Context { local_need, ..context.clone() })?;
     let [target] = settings.targets.as_slice() else {
         return Err(Failure::usage("config init writes one cluster at a time").hint("give one target"));
     };

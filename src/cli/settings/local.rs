@@ -2,13 +2,15 @@
 
 use super::containers::ContainerSearch;
 use super::{TargetArgs, credentials, no_target_hint, vault};
+use crate::cli::context::LocalNeed;
 use crate::cli::{Context, block_on};
-use crate::discovery::{self, InstalledServer};
+use crate::discovery::{self, InstalledServer, Inventory};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
-use crate::host::HostSpec;
 use crate::host::local::LocalHost;
 use crate::host::path_map::PathMap;
+use crate::host::ssh::SshHost;
+use crate::host::{Host, HostError, HostSpec};
 use crate::suggest::{ad_hoc_name, suggest_command};
 use crate::target::{Target, TlsFiles};
 use crate::transport::Deadline;
@@ -16,6 +18,8 @@ use std::time::Duration;
 
 /// To read the processes and the files that they name.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// sudo starts once for each file that is read.
+const SUDO_SEARCH_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Finds the server that runs, or is to run, on this machine. Of several clusters, none is chosen.
 pub(super) fn find_local_target(
@@ -24,16 +28,24 @@ pub(super) fn find_local_target(
     context: &Context,
     containers: &mut ContainerSearch<'_>,
 ) -> Result<Target, Failure> {
-    let search =
-        discovery::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
-    let mut found = match crate::os::IS_LINUX {
-        true => block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?,
-        false => discovery::Inventory {
-            unused: vec![crate::os::NO_LOCAL_SERVERS.to_owned()],
-            ..Default::default()
-        },
-    };
-    found.servers.retain(|server| asked.is_none_or(|asked| server.backend == asked));
+    let mut found = search_machine(&LocalHost, asked, context.local_need)?;
+    if context.local_need == LocalNeed::AllSettingsWithSudo
+        && (!found.denied.is_empty() || found.forbidden.is_some())
+    {
+        let root = SshHost::local_root().map_err(|error| Failure::failed(error.to_string()))?;
+        found = search_machine(&root, asked, context.local_need)
+            .map_err(|failure| failure.hint(suggest_sudo(context)))?;
+    }
+    if let Some(denial) = found.denied.first().filter(|_| found.servers.is_empty()) {
+        // The process in a container is of another user too, and the engine has its settings.
+        if containers.find_local_targets(asked)?.is_empty() {
+            return Err(
+                Failure::usage(format!("no target: this machine has {denial}")).hint(suggest_sudo(context))
+            );
+        }
+    } else {
+        found.denied.iter().for_each(|denial| context.notify(&format!("skipped {denial}")));
+    }
     // A server in a container is found as a process too, if root runs it, but then without its peers and its log.
     let is_contained =
         |server: &InstalledServer| server.member.service.is_none() && server.paths != PathMap::default();
@@ -72,15 +84,11 @@ pub(super) fn find_local_target(
     }
     match targets.as_slice() {
         [] if let Some(path) = &found.forbidden => {
-            let again = crate::quote::shell_join(&context.arguments);
             let failure = Failure::usage(format!(
                 "no target, and only root may read {}, where static pods such as etcd are declared",
                 path.display()
             ));
-            Err(found
-                .unused
-                .into_iter()
-                .fold(failure.hint(format!("run `sudo quorate {again}`, or give a TARGET")), Failure::hint))
+            Err(found.unused.into_iter().fold(failure.hint(suggest_sudo(context)), Failure::hint))
         }
         [] => {
             let failure =
@@ -102,6 +110,38 @@ pub(super) fn find_local_target(
             Err(several.iter().map(hint).fold(failure, Failure::hint))
         }
     }
+}
+
+/// A server of which `need` could not be read counts as denied.
+fn search_machine(
+    host: &dyn Host,
+    asked: Option<BackendKind>,
+    need: LocalNeed,
+) -> Result<Inventory, Failure> {
+    if !crate::os::IS_LINUX {
+        return Ok(Inventory {
+            unused: vec![crate::os::NO_LOCAL_SERVERS.to_owned()],
+            ..Inventory::default()
+        });
+    }
+    let limit = if host.is_local() { SEARCH_TIMEOUT } else { SUDO_SEARCH_TIMEOUT };
+    let search = discovery::find_servers(host, &HostSpec::Local, false, Deadline::after(limit));
+    let mut found = block_on(search)?.map_err(|error| match error {
+        HostError::Sudo(_) => Failure::refused(error.to_string()),
+        _ => Failure::usage(format!("no target: {error}")),
+    })?;
+    if need != LocalNeed::Address {
+        found.denied.extend(found.servers.iter().filter_map(InstalledServer::find_denial));
+        found.servers.retain(|server| server.unread.is_none());
+    }
+    let is_asked = |backend| asked.is_none_or(|asked| backend == asked);
+    found.servers.retain(|server| is_asked(server.backend));
+    found.denied.retain(|denial| is_asked(denial.backend));
+    Ok(found)
+}
+
+fn suggest_sudo(context: &Context) -> String {
+    format!("run `sudo quorate {}`, or give a TARGET", crate::quote::shell_join(&context.arguments))
 }
 
 /// Servers that were configured with a common member are one cluster.

@@ -43,7 +43,9 @@ fn add_found_members(
     let backend = target.backend;
     let endpoints = target.endpoints.clone();
     let is_target = |server: &InstalledServer| {
-        server.backend == backend && endpoints.iter().any(|endpoint| is_same_port(endpoint, &server.endpoint))
+        server.backend == backend
+            && server.unread.is_none()
+            && endpoints.iter().any(|endpoint| is_same_port(endpoint, &server.endpoint))
     };
     for server in found.servers.into_iter().filter(is_target) {
         let declared = target.members.entry(server.name).or_default();

@@ -79,12 +79,18 @@ fn pick_server(
         endpoint.is_some_and(|url| url.rsplit(':').next() != server.endpoint.rsplit(':').next())
     };
     let by_name = of_system.iter().filter(|server| server.name == name).min_by_key(has_other_port);
+    let complete = |server: &InstalledServer| match server.find_denial() {
+        Some(denial) => Err(format!("{denial}: use --sudo")),
+        None => Ok(server.clone()),
+    };
+    let denied = found.denied.iter().find(|denial| denial.backend == backend);
     match (by_name, of_system.as_slice()) {
-        (Some(server), _) => Ok((*server).clone()),
+        (Some(server), _) => complete(server),
+        (None, _) if let Some(denial) = denied => Err(format!("{denial}: use --sudo")),
         (None, [only]) if members.contains_key(&only.name) => {
             Err(format!("only the server of {} was found there", only.name))
         }
-        (None, [only]) => Ok((*only).clone()),
+        (None, [only]) => complete(only),
         (None, []) => {
             let forbidden = found
                 .forbidden
@@ -140,6 +146,7 @@ mod tests {
     fn a_stopped_member_does_not_get_the_server_of_another() {
         let server = InstalledServer {
             pid: None,
+            unread: None,
             backend: BackendKind::Etcd,
             name: "n1".into(),
             endpoint: String::new(),
@@ -159,6 +166,11 @@ mod tests {
         let own =
             pick_server(Ok(&twins), "n1", Some("http://10.0.0.1:3379"), BackendKind::Etcd, &BTreeMap::new());
         assert_eq!(own.map(|server| server.endpoint), Ok(at("3379").endpoint));
+        let unread = Some(crate::host::launch::Denied::Variables);
+        let partial =
+            Inventory { servers: vec![InstalledServer { unread, ..server.clone() }], ..Inventory::default() };
+        let refused = pick_server(Ok(&partial), "n1", None, BackendKind::Etcd, &BTreeMap::new());
+        assert!(refused.is_err_and(|why| why.ends_with("use --sudo")));
         let found = Inventory { servers: vec![server], ..Inventory::default() };
         let pick = |names: &[&str]| {
             let members = names.iter().map(|name| ((*name).to_owned(), HostSpec::Local)).collect();

@@ -15,6 +15,25 @@ pub struct LaunchCommand {
     pub argv: Vec<String>,
     pub env: BTreeMap<String, String>,
     pub cwd: PathBuf,
+    pub unread: UnreadParts,
+}
+
+/// What of a command is missing, because this user may not read it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct UnreadParts {
+    pub variables: Option<Denied>,
+    pub directory: bool,
+}
+
+/// What only root, or another user, may read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Denied {
+    #[error("no permission to read {}", .0.display())]
+    File(PathBuf),
+    #[error("no permission to read the environment variables of its process")]
+    Variables,
+    #[error("no permission to read the working directory of its process")]
+    Directory,
 }
 
 impl LaunchCommand {
@@ -24,6 +43,10 @@ impl LaunchCommand {
             argv: process.argv.iter().map(text).collect(),
             env: process.env.iter().flatten().map(|(name, value)| (text(name), text(value))).collect(),
             cwd: process.cwd.clone().unwrap_or_else(|| "/".into()),
+            unread: UnreadParts {
+                variables: process.env.is_none().then_some(Denied::Variables),
+                directory: process.cwd.is_none(),
+            },
         }
     }
 
@@ -108,6 +131,7 @@ impl UnitLaunch {
                     })
                     .collect(),
                 cwd: cwd.unwrap_or("/").into(),
+                unread: UnreadParts::default(),
             },
             variable_files: files.filter(|path| !path.is_empty()).map(PathBuf::from).collect(),
         }

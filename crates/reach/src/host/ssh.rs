@@ -54,6 +54,8 @@ pub struct SshOptions {
     pub host_timeout: Option<Duration>,
     /// Whether commands run as root, through sudo.
     pub sudo: bool,
+    /// Whether a shell on this machine takes the place of ssh.
+    pub is_local: bool,
 }
 
 impl Default for SshOptions {
@@ -64,6 +66,7 @@ impl Default for SshOptions {
             share: true,
             host_timeout: None,
             sudo: false,
+            is_local: false,
         }
     }
 }
@@ -89,6 +92,14 @@ impl SshHost {
             shared: SharedConnection::default(),
             kept_copies: None,
         })
+    }
+
+    /// This machine, as root through sudo. It needs no SSH login.
+    pub fn local_root() -> Result<SshHost, HostError> {
+        SshHost::new(
+            "this machine",
+            SshOptions { share: false, sudo: true, is_local: true, ..SshOptions::default() },
+        )
     }
 
     /// For one look at a cluster, in which several readers ask the same host: a file that has not changed is transferred once,

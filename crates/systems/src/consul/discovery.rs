@@ -1,9 +1,9 @@
 //! Settings of a Consul server, from its arguments and its files, JSON or HCL.
 
 use crate::address::Address;
-use crate::discovery::InstalledServer;
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::needs::find_missing_file;
+use crate::discovery::{InstalledServer, SettingsError};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::{merge_settings, parse_settings};
 use crate::format::process::SocketTable;
@@ -63,7 +63,11 @@ pub(super) fn is_server(command: &LaunchCommand) -> bool {
 pub(super) struct Settings(pub(super) BTreeMap<String, String>);
 
 impl Settings {
-    async fn read(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> Result<Settings, String> {
+    async fn read(
+        server: &LaunchedServer,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<Settings, SettingsError> {
         let mut settings = BTreeMap::new();
         for path in config_files(server, host, deadline).await? {
             merge_settings(&mut settings, parse_settings(&server.read_file(host, &path, deadline).await?));
@@ -87,21 +91,28 @@ impl Settings {
     }
 }
 
-/// The files that it reads, in its order: those of a directory by name, if they end in `.json` or `.hcl`.
+/// The files that it reads, in its order: those of a directory by name, if they end in `.json` or `.hcl`. With
+/// `-config-format`, it reads all files of a directory.
 pub(super) async fn config_files(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<Vec<PathBuf>, String> {
+) -> Result<Vec<PathBuf>, SettingsError> {
     let mut files = Vec::new();
     for file in server.command.flags("config-file") {
         files.push(server.on_host(file)?);
     }
     for dir in server.command.flags("config-dir") {
         let dir = server.on_host(dir)?;
-        let names = host.list_dir(&dir, deadline).await.map_err(|error| error.to_string())?;
-        let known = |path: &PathBuf| path.extension().is_some_and(|end| end == "json" || end == "hcl");
-        files.extend(names.iter().map(|name| dir.join(name)).filter(known));
+        let names =
+            host.list_dir(&dir, deadline).await.map_err(|error| SettingsError::from_host(&error, &dir))?;
+        for path in names.iter().map(|name| dir.join(name)) {
+            let is_read = match server.command.flag("config-format") {
+                Some(_) => host.list_dir(&path, deadline).await.is_err(),
+                None => path.extension().is_some_and(|end| end == "json" || end == "hcl"),
+            };
+            files.extend(is_read.then_some(path));
+        }
     }
     Ok(files)
 }
@@ -110,12 +121,12 @@ pub(super) async fn describe_server(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<InstalledServer, String> {
+) -> Result<InstalledServer, SettingsError> {
     let settings = Settings::read(server, host, deadline).await?;
     let command = &server.command;
     let is_dev = command.has_switch("dev");
     if !is_dev && !command.has_switch("server") && !settings.is_true("server") {
-        return Err("it is a client agent, not a server".to_owned());
+        return Err("it is a client agent, not a server".into());
     }
     let mut endpoint = choose_endpoint(command, &settings)?;
     let addresses = ["client_addr", "addresses.http", "addresses.https"].map(|key| settings.text(key));
@@ -129,9 +140,12 @@ pub(super) async fn describe_server(
         endpoint = find_listener(server, &endpoint, host, deadline).await.unwrap_or(endpoint);
     }
     let data_dir = command.flag("data-dir").map(str::to_owned).or_else(|| settings.text("data_dir"));
-    let hostname = server.read_file(host, Path::new("/proc/sys/kernel/hostname"), deadline).await;
-    let name = command.flag("node").map(str::to_owned).or_else(|| settings.text("node_name"));
-    let name = name.or_else(|| hostname.ok().map(|name| name.trim().to_owned())).unwrap_or_default();
+    let name = match command.flag("node").map(str::to_owned).or_else(|| settings.text("node_name")) {
+        Some(name) => name,
+        None => {
+            server.read_file(host, Path::new("/proc/sys/kernel/hostname"), deadline).await?.trim().to_owned()
+        }
+    };
     let tls =
         if endpoint.starts_with("https://") { client_files(server, &settings) } else { TlsFiles::default() };
     Ok(InstalledServer {
@@ -157,6 +171,7 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,
+        unread: None,
     })
 }
 

@@ -10,7 +10,7 @@ mod validator;
 use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::{Discovery, InstalledServer};
+use crate::discovery::{Discovery, InstalledServer, SettingsError};
 use crate::facts::StartSettings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
@@ -53,7 +53,7 @@ impl Discovery for ConsulSystem {
         server: &LaunchedServer,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<InstalledServer, String> {
+    ) -> Result<InstalledServer, SettingsError> {
         discovery::describe_server(server, host, deadline).await
     }
 

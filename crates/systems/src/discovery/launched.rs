@@ -1,8 +1,9 @@
 //! A server whose start is known: what it is called, and what its files say.
 
+use super::SettingsError;
 use crate::facts::BackendKind;
 use crate::host::cgroup::ProcessOrigin;
-use crate::host::launch::LaunchCommand;
+use crate::host::launch::{Denied, LaunchCommand};
 use crate::host::path_map::PathMap;
 use crate::host::{Host, Process};
 use crate::service::ServiceManager;
@@ -47,9 +48,12 @@ impl LaunchedServer {
         deadline: Deadline,
     ) -> LaunchedServer {
         let paths = PathMap::of_process(host, process.id.pid, deadline).await;
-        let service = match origin {
-            ProcessOrigin::Unit(unit) => Some(ServiceManager::systemd(unit_name(&unit))),
-            _ => None,
+        let (command, service) = match origin {
+            ProcessOrigin::Unit(unit) => (
+                super::units::complete_from_unit(command, &unit, host, deadline).await,
+                Some(ServiceManager::systemd(unit_name(&unit))),
+            ),
+            _ => (command, None),
         };
         LaunchedServer {
             backend,
@@ -74,9 +78,12 @@ impl LaunchedServer {
     }
 
     /// A path that the server names, as its host has it.
-    pub(crate) fn on_host(&self, path: &str) -> Result<PathBuf, String> {
+    pub(crate) fn on_host(&self, path: &str) -> Result<PathBuf, SettingsError> {
+        if self.command.unread.directory && Path::new(path).is_relative() {
+            return Err(Denied::Directory.into());
+        }
         let path = self.command.resolve(path);
-        self.paths.to_host(&path).ok_or_else(|| format!("{} is only in its container", path.display()))
+        self.paths.to_host(&path).ok_or_else(|| format!("{} is only in its container", path.display()).into())
     }
 
     pub(crate) async fn read_file(
@@ -84,9 +91,9 @@ impl LaunchedServer {
         host: &dyn Host,
         path: &Path,
         deadline: Deadline,
-    ) -> Result<String, String> {
+    ) -> Result<String, SettingsError> {
         String::from_utf8(read_bytes(host, path, deadline).await?)
-            .map_err(|_| format!("{} is not a text file", path.display()))
+            .map_err(|_| format!("{} is not a text file", path.display()).into())
     }
 
     pub(crate) async fn read_properties(
@@ -94,13 +101,13 @@ impl LaunchedServer {
         host: &dyn Host,
         path: &Path,
         deadline: Deadline,
-    ) -> Result<String, String> {
+    ) -> Result<String, SettingsError> {
         Ok(crate::format::java::properties::decode_properties(&read_bytes(host, path, deadline).await?))
     }
 }
 
-async fn read_bytes(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, String> {
-    host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())
+async fn read_bytes(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, SettingsError> {
+    host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| SettingsError::from_host(&error, path))
 }
 
 /// `etcd` of `etcd.service`.

@@ -21,15 +21,18 @@ mod pods;
 pub(crate) mod rancher;
 mod running;
 pub(crate) mod needs;
+mod settings_error;
 pub mod start;
 pub(crate) mod units;
 pub(crate) mod validator;
 
 pub use crate::consul::discovery::ConsulSetup;
 pub use crate::vault::discovery::VaultSetup;
+pub use settings_error::DeniedServer;
+pub(crate) use settings_error::SettingsError;
 
 use crate::facts::{BackendKind, StartSettings};
-use crate::host::launch::LaunchCommand;
+use crate::host::launch::{Denied, LaunchCommand};
 use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError, HostSpec, is_same_dir};
 use crate::system::find_system;
@@ -66,6 +69,15 @@ pub struct InstalledServer {
     pub found_as: String,
     /// If it runs.
     pub pid: Option<u32>,
+    /// Set if its address is known, but not all of the rest. Then it can be asked, but not be declared.
+    pub unread: Option<Denied>,
+}
+
+impl InstalledServer {
+    pub fn find_denial(&self) -> Option<DeniedServer> {
+        let denied = self.unread.clone()?;
+        Some(DeniedServer { backend: self.backend, found_as: self.found_as.clone(), denied })
+    }
 }
 
 /// How the servers of one system are recognised and read. Errors are phrases.
@@ -78,7 +90,7 @@ pub(crate) trait Discovery {
         server: &LaunchedServer,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<InstalledServer, String>;
+    ) -> Result<InstalledServer, SettingsError>;
 
     /// With the directory of its log, if that decides whether it has data.
     async fn read_start_settings(
@@ -118,6 +130,8 @@ pub struct Inventory {
     pub unused: Vec<String>,
     /// A manifest of a static pod, or their directory, that only root may read. It can be that of a server.
     pub forbidden: Option<PathBuf>,
+    /// Servers whose address or data directory only root could find.
+    pub denied: Vec<DeniedServer>,
 }
 
 /// Environment variables that set what arguments can set too.
@@ -201,7 +215,7 @@ async fn add_declared_servers(
     let manifest_dirs = kubelet::find_manifest_dirs(host, &running.kubelets, deadline).await;
     let pods::PodServers { servers: pods, forbidden } =
         pods::find_pod_servers(host, &manifest_dirs, deadline).await;
-    let mut found = Inventory { servers: Vec::new(), unused: running.unused.clone(), forbidden };
+    let mut found = Inventory { unused: running.unused.clone(), forbidden, ..Inventory::default() };
     if found.forbidden.is_none() {
         found.unused.extend(running.describe_unknown_pods(&pods, &manifest_dirs));
     }
@@ -248,13 +262,25 @@ impl Inventory {
         host: &dyn Host,
         deadline: Deadline,
     ) -> Option<InstalledServer> {
-        let why = match find_system(server.backend).discovery().describe_server(server, host, deadline).await
-        {
-            Ok(server) => return Some(server),
-            Err(why) => format!("{} ({}): {why}", server.backend.name(), server.found_as()),
+        let (backend, found_as) = (server.backend, server.found_as());
+        // The variables of a unit are also put into its arguments.
+        let described = match server.command.unread.variables.clone().filter(|_| server.pid.is_none()) {
+            Some(denied) => Err(denied.into()),
+            None => find_system(backend).discovery().describe_server(server, host, deadline).await,
         };
-        if !self.unused.contains(&why) {
-            self.unused.push(why);
+        match described {
+            Ok(server) => return Some(server),
+            Err(SettingsError::Denied(denied)) => {
+                if !self.denied.iter().any(|known| known.found_as == found_as) {
+                    self.denied.push(DeniedServer { backend, found_as, denied });
+                }
+            }
+            Err(SettingsError::Unusable(why)) => {
+                let why = format!("{} ({found_as}): {why}", backend.name());
+                if !self.unused.contains(&why) {
+                    self.unused.push(why);
+                }
+            }
         }
         None
     }

@@ -62,6 +62,7 @@ mod tests {
                 argv: argv.split(' ').map(str::to_owned).collect(),
                 env: variables.map(|(name, value)| (name.to_owned(), value)).into(),
                 cwd: "/".into(),
+                ..LaunchCommand::default()
             };
             find_data_dir(&LocalHost, "k3s", &command, Deadline::after(Duration::from_secs(10))).await
         };

@@ -3,7 +3,7 @@
 use super::find_server_command;
 use super::launched::{LaunchedServer, unit_name};
 use crate::facts::BackendKind;
-use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
+use crate::host::launch::{Denied, LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
 use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError};
 use crate::service::ServiceManager;
@@ -118,13 +118,36 @@ pub(super) async fn read_units(
 }
 
 async fn complete_command(host: &dyn Host, unit: UnitLaunch, deadline: Deadline) -> LaunchCommand {
-    let mut texts = Vec::new();
+    let (mut texts, mut unread) = (Vec::new(), None);
     for path in &unit.variable_files {
-        // A missing file sets no variables.
-        let bytes = host.read_file(path, FILE_LIMIT, deadline).await.unwrap_or_default();
-        texts.push(String::from_utf8_lossy(&bytes).into_owned());
+        match host.read_file(path, FILE_LIMIT, deadline).await {
+            Ok(bytes) => texts.push(String::from_utf8_lossy(&bytes).into_owned()),
+            // A missing file sets no variables.
+            Err(HostError::NotFound(_)) => {}
+            Err(_) => unread = Some(Denied::File(path.clone())),
+        }
     }
-    unit.with_variables(texts.iter().map(String::as_str))
+    let mut command = unit.with_variables(texts.iter().map(String::as_str));
+    command.unread.variables = unread;
+    command
+}
+
+/// A user who may not read the variables and the directory of a process can often read them in the unit that has started it.
+pub(super) async fn complete_from_unit(
+    mut process: LaunchCommand,
+    unit: &str,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> LaunchCommand {
+    if process.unread.variables.is_some()
+        && let Ok(unit) = read_unit_command(host, unit_name(unit), deadline).await
+        && let Some((_, started)) = find_server_command(&unit)
+        // A script between the two can change both.
+        && started.program() == process.program()
+    {
+        process = LaunchCommand { argv: process.argv, ..started };
+    }
+    process
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use crate::discovery::launched::LaunchedServer;
 use crate::discovery::needs::find_missing_file;
 use crate::discovery::rancher::find_data_dir;
 use crate::discovery::units::read_unit_command;
-use crate::discovery::{InstalledServer, find_server_command};
+use crate::discovery::{InstalledServer, SettingsError, find_server_command};
 use crate::facts::{BackendKind, ListedMember, StartSettings};
 use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
@@ -63,7 +63,7 @@ impl<'a> Settings<'a> {
         server: &'a LaunchedServer,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<Settings<'a>, String> {
+    ) -> Result<Settings<'a>, SettingsError> {
         let command = &server.command;
         let path = match command.etcd_setting("config-file") {
             _ if is_k3s(command) => find_k3s_settings(server, host, deadline).await,
@@ -119,8 +119,14 @@ pub(super) async fn describe_server(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<InstalledServer, String> {
+) -> Result<InstalledServer, SettingsError> {
     let settings = Settings::read(server, host, deadline).await?;
+    let unread = server.command.unread.variables.clone().filter(|_| settings.file.is_none());
+    if let Some(denied) = &unread
+        && ["name", "data-dir", "listen-client-urls"].iter().any(|flag| settings.get(flag).is_none())
+    {
+        return Err(denied.clone().into());
+    }
     let name = settings.get("name").unwrap_or_else(|| DEFAULT_NAME.to_owned());
     let listens = settings.urls("listen-client-urls");
     let endpoint = choose_client_url(&listens, &settings.urls("advertise-client-urls"))?;
@@ -169,6 +175,7 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,
+        unread,
     })
 }
 
@@ -294,6 +301,28 @@ mod tests {
         );
         assert_eq!(choose(&[], &[]).as_deref(), Ok("http://localhost:2379"));
         assert_eq!(choose(&["unix:///run/etcd.sock"], &[]).as_deref(), Ok("unix:///run/etcd.sock"));
+    }
+
+    #[tokio::test]
+    async fn a_setting_that_could_not_be_read_is_not_the_default() {
+        use crate::host::launch::{Denied, UnreadParts};
+        let describe = async |line: &str| {
+            let command = LaunchCommand {
+                argv: line.split(' ').map(str::to_owned).collect(),
+                unread: UnreadParts { variables: Some(Denied::Variables), directory: true },
+                ..LaunchCommand::default()
+            };
+            let server = LaunchedServer { command, ..LaunchedServer::sample(BackendKind::Etcd) };
+            let deadline = Deadline::after(std::time::Duration::from_secs(10));
+            let found = describe_server(&server, &crate::host::local::LocalHost, deadline).await;
+            found.map(|server| (server.name, server.unread))
+        };
+        assert_eq!(describe("etcd").await, Err(Denied::Variables.into()));
+        assert_eq!(describe("etcd --name a --data-dir /a").await, Err(Denied::Variables.into()));
+        assert_eq!(describe("etcd --config-file etcd.yml").await, Err(Denied::Directory.into()));
+        let flags = "etcd --name a --listen-client-urls http://a:1 --data-dir";
+        assert_eq!(describe(&format!("{flags} a")).await, Err(Denied::Directory.into()));
+        assert_eq!(describe(&format!("{flags} /a")).await, Ok(("a".to_owned(), Some(Denied::Variables))));
     }
 
     #[test]

@@ -2,11 +2,11 @@
 
 use super::client::{parse_api_address, parse_cluster_address};
 use crate::address::Address;
-use crate::discovery::InstalledServer;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::contained::keep_literal;
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::needs::find_missing_file;
+use crate::discovery::{InstalledServer, SettingsError};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::vault::{TcpListener, VaultSettings};
 use crate::host::Host;
@@ -85,7 +85,7 @@ async fn read_settings(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<VaultSettings, String> {
+) -> Result<VaultSettings, SettingsError> {
     let mut texts = Vec::new();
     for path in server.command.flags("config") {
         let path = server.on_host(path)?;
@@ -107,11 +107,14 @@ pub(super) async fn describe_server(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<InstalledServer, String> {
+) -> Result<InstalledServer, SettingsError> {
     let settings = read_settings(server, host, deadline).await?;
     require_raft(&server.command, &settings)?;
-    let data_dir =
-        server.on_host(settings.path.as_ref().ok_or("its settings have no path for the storage raft")?)?;
+    let data_dir = match (&settings.path, &server.command.unread.variables) {
+        (Some(path), _) => server.on_host(path)?,
+        (None, Some(denied)) => return Err(denied.clone().into()),
+        (None, None) => return Err("its settings have no path for the storage raft".into()),
+    };
     let (listens, listener) = choose_listener(&settings).ok_or("it has no TCP listener")?;
     let endpoint = choose_endpoint(listens, &settings).url();
     let name = match &settings.node_id {
@@ -142,6 +145,7 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,
+        unread: server.command.unread.variables.clone(),
     })
 }
 

@@ -3,9 +3,9 @@
 use super::client::parse::{SERVER_CLASSES, parse_member_list, parse_settings};
 use super::client::read_quorum_stores;
 use crate::address::Address;
-use crate::discovery::InstalledServer;
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::needs::find_missing_file;
+use crate::discovery::{InstalledServer, SettingsError};
 use crate::facts::{BackendKind, StartSettings, ZookeeperConfig, ZookeeperServer, ZookeeperStartFiles};
 use crate::format::zookeeper::settings::parse_start_settings;
 use crate::host::launch::LaunchCommand;
@@ -76,22 +76,32 @@ pub(super) async fn describe_server(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<InstalledServer, String> {
+) -> Result<InstalledServer, SettingsError> {
     let (config, text) = read_config(server, host, deadline).await?;
     let settings = parse_settings(&text);
     let data_dir = settings.get("dataDir").ok_or("its configuration names no dataDir")?;
     let data_dir = server.on_host(data_dir)?;
-    let id = server.read_file(host, &data_dir.join("myid"), deadline).await.ok();
+    let mut unread = None;
+    // A standalone server has no `myid`.
+    let mut keep_read = |read| match read {
+        Ok(text) => Some(text),
+        Err(SettingsError::Denied(denied)) => {
+            unread = Some(denied);
+            None
+        }
+        Err(SettingsError::Unusable(_)) => None,
+    };
+    let id: Option<String> = keep_read(server.read_file(host, &data_dir.join("myid"), deadline).await);
     let id = id.map(|id| id.trim().to_owned());
     // Since 3.5 the list may be in a file of its own.
     let dynamic = match settings.get("dynamicConfigFile") {
-        Some(path) => {
-            server.read_properties(host, &server.on_host(path)?, deadline).await.unwrap_or_default()
-        }
-        None => String::new(),
+        Some(path) => keep_read(server.read_properties(host, &server.on_host(path)?, deadline).await),
+        None => None,
     };
+    let dynamic = dynamic.unwrap_or_default();
     let list = parse_member_list(&dynamic).or_else(|| parse_member_list(&text)).unwrap_or_default();
-    let endpoint = choose_endpoint(&settings, id.as_ref().and_then(|id| list.servers.get(id)))?;
+    let endpoint = choose_endpoint(&settings, id.as_ref().and_then(|id| list.servers.get(id)))
+        .map_err(|why| unread.clone().map_or(SettingsError::Unusable(why), SettingsError::Denied))?;
     let tls = match endpoint.starts_with(TLS_SCHEME) {
         true => find_stores(&settings, &config, server),
         false => TlsFiles::default(),
@@ -125,6 +135,7 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
         pid: server.pid,
+        unread,
     })
 }
 
@@ -187,8 +198,13 @@ async fn read_config(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<(PathBuf, String), String> {
-    let mut why = "its start command names no configuration".to_owned();
+) -> Result<(PathBuf, String), SettingsError> {
+    let argv = &server.command.argv;
+    if let Some(given) = class_position(&server.command).and_then(|class| argv.get(class + 1)) {
+        // A relative path needs the directory of the process.
+        server.on_host(given)?;
+    }
+    let mut why = SettingsError::from("its start command names no configuration");
     for path in config_paths(&server.command) {
         let on_host = server.on_host(&path.display().to_string())?;
         match server.read_properties(host, &on_host, deadline).await {
@@ -197,6 +213,8 @@ async fn read_config(
                 let given = class.and_then(|class| server.command.argv.get(class + 1)).map(PathBuf::from);
                 return Ok((given.unwrap_or(path), text));
             }
+            // The next file would be that of another server.
+            Err(denied @ SettingsError::Denied(_)) => return Err(denied),
             Err(error) => why = error,
         }
     }

@@ -9,7 +9,7 @@ mod lock;
 use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::{Discovery, InstalledServer};
+use crate::discovery::{Discovery, InstalledServer, SettingsError};
 use crate::facts::StartSettings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
@@ -52,7 +52,7 @@ impl Discovery for ZookeeperSystem {
         server: &LaunchedServer,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<InstalledServer, String> {
+    ) -> Result<InstalledServer, SettingsError> {
         discovery::describe_server(server, host, deadline).await
     }
 

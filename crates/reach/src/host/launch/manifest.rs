@@ -136,6 +136,7 @@ impl Container {
                 argv: self.command.iter().chain(&self.args).cloned().collect(),
                 env: variables.map(|one| (one.name.clone(), one.value.clone().unwrap_or_default())).collect(),
                 cwd: self.working_dir.clone().unwrap_or_else(|| "/".into()),
+                ..LaunchCommand::default()
             },
             liveness_probe: self.liveness_probe.clone(),
             user: [self.security_context, pod.security_context]

@@ -63,7 +63,7 @@ impl LaunchCommand {
 
     /// One command from its program on. What redirects its output is no argument.
     fn skip_starters(&self, words: &[String]) -> LaunchCommand {
-        let mut command = LaunchCommand { argv: Vec::new(), env: self.env.clone(), cwd: self.cwd.clone() };
+        let mut command = LaunchCommand { argv: Vec::new(), ..self.clone() };
         let mut options: &[&str] = &[];
         let mut rest = words.iter().take_while(|word| !word.contains('>'));
         while let Some(word) = rest.next() {
@@ -101,7 +101,7 @@ mod tests {
     fn started(argv: &[&str]) -> Vec<String> {
         let argv = argv.iter().map(|word| (*word).to_owned()).collect();
         let env = [("ETCD_NAME".to_owned(), "n1".to_owned())].into();
-        let command = LaunchCommand { argv, env, cwd: "/".into() };
+        let command = LaunchCommand { argv, env, cwd: "/".into(), ..LaunchCommand::default() };
         command.started_commands().iter().map(|command| command.argv.join(" ")).collect()
     }
 

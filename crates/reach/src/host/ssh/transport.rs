@@ -136,6 +136,12 @@ impl SshHost {
     }
 
     pub(super) fn ssh_command(&self, deadline: Deadline) -> Command {
+        if self.options.is_local {
+            // Its arguments are those of ssh: `--`, the destination, and the line.
+            let mut shell = trust::async_command("/bin/sh");
+            shell.args(["-c", r#"eval "$3""#, "sh"]);
+            return shell;
+        }
         let mut command = trust::async_command(&self.options.program);
         if let Some(caller) = self.shared.find_ssh_user() {
             command.uid(caller.uid).gid(caller.gid);

@@ -228,6 +228,7 @@ impl Container {
                 argv,
                 env: env.collect(),
                 cwd: Path::new("/").join(read_text(&config["WorkingDir"])),
+                ..LaunchCommand::default()
             },
             ports: exposed
                 .filter_map(|(port, _)| Some((String::new(), port.strip_suffix("/tcp")?.parse().ok()?)))

@@ -137,7 +137,12 @@ pub(super) fn describe_container(pod: &Value, name: &str, referenced: &Reference
     };
     ContainerSpec {
         image: read_text(&container["image"]).to_owned(),
-        command: LaunchCommand { argv, env, cwd: container["workingDir"].as_str().unwrap_or("/").into() },
+        command: LaunchCommand {
+            argv,
+            env,
+            cwd: container["workingDir"].as_str().unwrap_or("/").into(),
+            ..LaunchCommand::default()
+        },
         ports: read_list(&container["ports"]).iter().filter_map(read_port).collect(),
         hosts: list_hosts(pod, &hostname),
         hostname,

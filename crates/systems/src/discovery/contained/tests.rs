@@ -11,6 +11,7 @@ fn container(image: &str, argv: &[&str], env: &[(&str, &str)]) -> ContainerSpec 
             argv: argv.iter().map(|word| (*word).to_owned()).collect(),
             env,
             cwd: "/".into(),
+            ..LaunchCommand::default()
         },
         hostname: "m-0".into(),
         hosts: vec!["m-0.all.ns.svc".into()],
