@@ -1,7 +1,7 @@
 //! The file of `diagnose --save`: a gzipped tar with `diagnosis.json` first, then `logs/CLUSTER/MEMBER.log`.
 
 use super::SavedLog;
-use super::scrub::{scrub_facts, scrub_log};
+use super::scrub::export_facts;
 use crate::facts::{FACTS_FORMAT, Facts};
 use crate::stored::{ParseError, StoredFormat};
 use crate::transport::limits::MAX_MEMBERS;
@@ -50,8 +50,7 @@ pub fn write_archive(clusters: &[(&Facts, &[SavedLog])]) -> io::Result<Vec<u8>> 
         archive.append_data(&mut header, path, bytes)
     };
     let all = clusters.iter().map(|(facts, _)| *facts);
-    let mut scrubbed = all.clone().map(serde_json::to_value).collect::<Result<Vec<_>, _>>()?;
-    scrubbed.iter_mut().try_for_each(scrub_facts).map_err(io::Error::other)?;
+    let scrubbed = all.clone().map(export_facts).collect::<Result<Vec<_>, _>>()?;
     let document = Document { quorate: env!("CARGO_PKG_VERSION").to_owned(), clusters: scrubbed };
     append(DOCUMENT, all.clone().next(), &serde_json::to_vec(&FORMAT.add_version(&document))?)?;
     let mut paths = std::collections::BTreeSet::new();
@@ -63,7 +62,7 @@ pub fn write_archive(clusters: &[(&Facts, &[SavedLog])]) -> io::Result<Vec<u8>> 
             format!("{stem}_{}.log", paths.len())
         };
         paths.insert(path.clone());
-        append(&path, Some(facts), scrub_log(&log.text).map_err(io::Error::other)?.as_bytes())?;
+        append(&path, Some(facts), log.text.as_bytes())?;
     }
     archive.into_inner()?.finish()
 }

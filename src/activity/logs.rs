@@ -222,12 +222,7 @@ fn digest_files(
     if digests.is_empty() {
         digests.push(LogDigest::default());
     }
-    Ok(RecentLog {
-        digests,
-        command: String::new(),
-        text: reader.kept.map(KeptLines::into_text).transpose()?,
-        shortfall,
-    })
+    Ok(RecentLog { digests, command: String::new(), text: reader.kept.map(KeptLines::into_text), shortfall })
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ mod links;
 mod logs;
 mod place;
 mod process;
-mod scrub;
+pub mod scrub;
 mod stored;
 mod traffic;
 mod upkeep;

@@ -104,7 +104,7 @@ async fn run_command(argv: &[String]) -> Result<(), ScenarioError> {
     if output.status.success() {
         return Ok(());
     }
-    let messages = String::from_utf8_lossy(&output.stderr);
+    let messages = crate::quote::secrets::hide_secrets(&String::from_utf8_lossy(&output.stderr));
     Err(ScenarioError(format!("{}: {}", argv[0], messages.trim().lines().last().unwrap_or("no message"))))
 }
 

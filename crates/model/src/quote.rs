@@ -1,5 +1,9 @@
 //! The one place where an argument vector becomes a line for a shell, for ssh as well as for people who copy a command
 //! that quorate suggests. Names come from members and files: none may become a second command or an option.
+//!
+//! `secrets` decides what may be quoted of the text of a server.
+
+pub mod secrets;
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};

@@ -1,6 +1,7 @@
 //! The file that `--save-facts` writes, and that a later check judges again.
 
 use super::{Context, Failure, write_failure};
+use crate::activity::scrub::export_facts;
 use crate::facts::{FACTS_FORMAT, Facts};
 use crate::render::{Page, Style};
 use crate::stored::StoredFormat;
@@ -32,6 +33,8 @@ pub(super) fn save_facts(path: &Path, clusters: &[Facts], context: &Context) -> 
     FILE_FORMAT.check_version(&old).map_err(|newer| {
         Failure::usage(format!("--save-facts {}: {newer}", path.display())).hint("give another file name")
     })?;
+    let clusters =
+        clusters.iter().map(export_facts).collect::<Result<Vec<_>, _>>().map_err(std::io::Error::from)?;
     let bytes = Page::draw(Style::FILE, |page| page.json(&clusters))?;
     crate::cli::files::replace_private_file(path, &bytes, context)
         .map_err(|error| write_failure("--save-facts: cannot write the facts file", path, &error))

@@ -85,7 +85,7 @@ pub fn read_probed_log(
 ) -> Result<LogReading, BuiltInError> {
     let mut scanner = Scanner::new(catalogue(backend)?, probes);
     parse_lines(text).try_for_each(|line| scanner.read_line(&line?))?;
-    scanner.finish()
+    Ok(scanner.finish())
 }
 
 /// Reads a log of any system, which may have the lines of several containers. Those of other programs are left out.
@@ -105,9 +105,8 @@ pub fn read_any_log(text: &[u8]) -> Result<Vec<LoggedServer>, BuiltInError> {
     }
     let mut servers = Vec::new();
     for (source, scanners) in sources {
-        let read =
-            scanners.into_iter().map(|(backend, scanner)| Ok((scanner.marks, scanner.finish()?, backend)));
-        servers.extend(choose_system(source, read.collect::<Result<_, BuiltInError>>()?));
+        let read = scanners.into_iter().map(|(backend, scanner)| (scanner.marks, scanner.finish(), backend));
+        servers.extend(choose_system(source, read.collect()));
     }
     if servers.iter().any(|server| server.backend.is_some()) {
         servers.retain(|server| server.backend.is_some());

@@ -4,7 +4,8 @@ use super::BuiltInError;
 use super::ProbeRoute;
 use super::catalogue::{Catalogue, Effect, Meaning, capture_values};
 use crate::facts::{LogReading, LoggedCause};
-use crate::logs::{ElectionCaller, Line, REDACTED, redact, shorten};
+use crate::logs::{ElectionCaller, Line, shorten};
+use crate::quote::secrets::{REDACTED, hide_secrets};
 use std::collections::{BTreeMap, VecDeque};
 
 const ERROR_LINES: usize = 3;
@@ -234,29 +235,28 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    pub(super) fn finish(self) -> Result<LogReading, BuiltInError> {
+    pub(super) fn finish(self) -> LogReading {
         // In a restart loop, the last run may not have come as far as the one that failed before it.
         let may_fail_again = |earlier: &Run| {
             self.run.is_blank(self.catalogue) && self.run.lines < earlier.lines && !earlier.has_served
         };
         let run = self.earlier.filter(may_fail_again).unwrap_or(self.run);
-        let show = |line: &str| redact(line).map(|line| shorten(line, LINE_BYTES));
-        let describe = |at: usize| -> Result<LoggedCause, BuiltInError> {
+        let show = |line: &str| shorten(hide_secrets(line), LINE_BYTES);
+        let describe = |at: usize| {
             let cause = &self.catalogue.causes[at];
             let read = |patterns: &[String], hit: &Hit| {
-                redact(&hit.text).map(|text| capture_values(&patterns[hit.pattern], &text, REDACTED))
+                capture_values(&patterns[hit.pattern], &hide_secrets(&hit.text), REDACTED)
             };
-            let mut values =
-                run.with.get(&at).map(|hit| read(&cause.with, hit)).transpose()?.unwrap_or_default();
-            values.extend(read(&cause.patterns, &run.hits[&at])?);
+            let mut values = run.with.get(&at).map(|hit| read(&cause.with, hit)).unwrap_or_default();
+            values.extend(read(&cause.patterns, &run.hits[&at]));
             let values =
                 values.into_iter().map(|(name, value)| (name, shorten(value, VALUE_BYTES))).collect();
-            Ok(LoggedCause { id: cause.id.clone(), values, line: show(run.hits[&at].text.trim_start())? })
+            LoggedCause { id: cause.id.clone(), values, line: show(run.hits[&at].text.trim_start()) }
         };
-        Ok(LogReading {
-            causes: run.rank_causes(self.catalogue).into_iter().map(describe).collect::<Result<_, _>>()?,
-            errors: run.errors.iter().map(|line| show(line)).collect::<Result<_, _>>()?,
+        LogReading {
+            causes: run.rank_causes(self.catalogue).into_iter().map(describe).collect(),
+            errors: run.errors.iter().map(|line| show(line)).collect(),
             has_served: run.has_served && !run.is_leaderless,
-        })
+        }
     }
 }

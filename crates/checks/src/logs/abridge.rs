@@ -26,3 +26,13 @@ fn keep_ends(text: &str, most: usize) -> String {
     }
     chars[..most / 2].iter().chain(&['…']).chain(&chars[chars.len() - most / 2..]).collect()
 }
+
+/// Keeps both ends. A secret must be taken out first, because a part of it is not recognised.
+pub(crate) fn shorten(text: String, bytes: usize) -> String {
+    if text.len() <= bytes {
+        return text;
+    }
+    let head = text.floor_char_boundary(bytes / 2);
+    let tail = text.ceil_char_boundary(text.len() - bytes / 2);
+    format!("{} … {}", &text[..head], &text[tail..])
+}

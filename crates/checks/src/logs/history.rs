@@ -1,18 +1,19 @@
 //! What happened in a cluster, by the logs of its members.
 
 use super::BuiltInError;
+use super::abridge::shorten;
 use super::digest::PREAMBLE;
 use super::elections::list_elections;
 use super::events::Event;
 use super::members::{LabelledDigest, Member, add_group, join_members, name_peer, replace_ids};
 use super::messages::Group;
 use super::outlier::find_outlier;
-use super::redact::{redact, shorten};
 use super::rules::Rules;
 use super::template::ERROR_MARK;
 use crate::facts::history::{
     EventKind, History, LoggedWait, MemberLog, MessageGroup, Sign, SignKind, TimelineEvent,
 };
+use crate::quote::secrets::hide_secrets;
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,21 +70,21 @@ pub(super) fn describe_members(
         other_messages,
         notices,
         waits: waits.collect(),
-        signs: list_signs(&members)?,
+        signs: list_signs(&members),
     })
 }
 
-fn list_signs(members: &[Member]) -> Result<Vec<Sign>, BuiltInError> {
+fn list_signs(members: &[Member]) -> Vec<Sign> {
     let mut signs: Vec<(&Member, &Sign)> =
         members.iter().flat_map(|member| member.signs.iter().map(move |sign| (member, sign))).collect();
     signs.sort_by_key(|(_, sign)| sign.last);
     let describe = |(member, sign): &(&Member, &Sign)| {
         let name = |subject: &str| match sign.kind {
-            SignKind::LoneCandidate => redact(&name_peer(subject, members)),
-            _ => redact(subject),
+            SignKind::LoneCandidate => hide_secrets(&name_peer(subject, members)),
+            _ => hide_secrets(subject),
         };
-        let subject = sign.subject.as_deref().map(name).transpose()?;
-        Ok(Sign { member: member.name.clone(), subject, ..(*sign).clone() })
+        let subject = sign.subject.as_deref().map(name);
+        Sign { member: member.name.clone(), subject, ..(*sign).clone() }
     };
     signs[signs.len().saturating_sub(MAX_SIGNS)..].iter().map(describe).collect()
 }
@@ -170,17 +171,17 @@ fn rank_messages(
     let describe = |(routine, key, mut group): (bool, Vec<u8>, Group)| {
         group.addresses.sort_by_key(|(_, count)| Reverse(*count));
         let count_of = |member: &Member| Some((member.name.clone(), groups_of(member).get(&key)?.count));
-        Ok(MessageGroup {
+        MessageGroup {
             level: group.level,
             routine,
-            example: shorten(redact(&replace_ids(group.example, members))?, EXAMPLE_BYTES),
+            example: shorten(hide_secrets(&replace_ids(group.example, members)), EXAMPLE_BYTES),
             count: group.count,
             members: members.iter().filter_map(count_of).collect(),
             first: group.first,
             last: group.last,
             worst_ms: group.worst_ms,
             addresses: group.addresses.into_iter().map(|(host, _)| host).collect(),
-        })
+        }
     };
-    Ok((ranked.into_iter().map(describe).collect::<Result<_, BuiltInError>>()?, others.sum()))
+    Ok((ranked.into_iter().map(describe).collect(), others.sum()))
 }

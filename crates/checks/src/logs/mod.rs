@@ -2,7 +2,7 @@
 //!
 //! - `line.rs` reads one line, and `digest.rs` a whole log. The events of each system are in its `.toml`.
 //! - `history.rs` joins the logs of a cluster into a timeline, and `blame.rs` finds the cause of each election.
-//! - `signs.rs`: the lines that explanations use. `harmless.rs`: the values that an archive may keep.
+//! - `signs.rs`: the lines that explanations use.
 
 mod abridge;
 mod blame;
@@ -12,7 +12,6 @@ mod election_caller;
 mod elections;
 mod events;
 mod fields;
-mod harmless;
 mod header;
 mod history;
 mod identity;
@@ -22,7 +21,6 @@ mod messages;
 mod order;
 mod outlier;
 mod recent;
-mod redact;
 mod rules;
 mod signs;
 mod splitter;
@@ -35,17 +33,16 @@ mod trace;
 pub use crate::facts::history::*;
 pub use abridge::{abridge_message, abridge_to_row};
 pub use digest::{LogDigest, LogReader};
-pub use harmless::{is_harmless, keep_harmless_fields};
 pub use history::build_history;
 pub use members::LabelledDigest;
 pub use order::reverse_if_newest_first;
 pub use recent::{KeptLines, RecentPast, build_recent_history};
 pub use splitter::{LineSplitter, ParsedLines};
 
+pub(crate) use abridge::shorten;
 pub(crate) use digest::MAX_SOURCES;
 pub(crate) use election_caller::ElectionCaller;
 pub(crate) use line::{Line, compile};
-pub(crate) use redact::{REDACTED, redact, shorten};
 pub(crate) use rules::is_routine;
 
 /// A catalogue or a pattern is invalid. Then no log is read, and the rest of a check goes on.

@@ -3,9 +3,9 @@
 use super::BuiltInError;
 use super::history::describe_members;
 use super::members::{LabelledDigest, join_members};
-use super::redact::redact;
 use crate::facts::Member;
 use crate::facts::history::History;
+use crate::quote::secrets::{hide_secrets, is_verbose};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::VecDeque;
 
@@ -52,9 +52,19 @@ impl KeptLines {
         }
     }
 
-    /// Without secrets.
-    pub fn into_text(self) -> Result<String, BuiltInError> {
-        self.lines.into_iter().map(|line| Ok(redact(&String::from_utf8_lossy(&line))? + "\n")).collect()
+    /// Without secrets, and without the entries of the levels debug and trace. A line without a time continues the one before.
+    pub fn into_text(self) -> String {
+        let (mut kept, mut is_dropped) = (String::new(), false);
+        for line in self.lines {
+            let line = String::from_utf8_lossy(&line);
+            let begins_entry =
+                line.starts_with(|first: char| first.is_ascii_digit() || matches!(first, '{' | '['));
+            is_dropped = is_verbose(&line) || is_dropped && !begins_entry;
+            if !is_dropped {
+                kept.extend([&hide_secrets(&line), "\n"]);
+            }
+        }
+        kept
     }
 }
 
@@ -97,5 +107,18 @@ fn name_member(history: &mut History, member: &Member) {
         {
             *text = text.replace(&member.id, &name);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_further_lines_of_a_debug_entry_go_too() {
+        let mut kept = KeptLines::default();
+        let log = "2027-01-04 DEBUG request\n\thunter2\n2027-01-04 WARN failed login=hunter2\n\tat Main.java";
+        log.lines().for_each(|line| kept.add(line.as_bytes()));
+        assert_eq!(kept.into_text(), "2027-01-04 WARN failed login=REDACTED\n\tat Main.java\n");
     }
 }

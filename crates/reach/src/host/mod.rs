@@ -323,6 +323,11 @@ pub const OUTPUT_LIMIT: usize = 1 << 20;
 pub const STDERR_LIMIT: usize = 16 << 10;
 
 impl CommandOutput {
+    /// Its standard error as it may be quoted: without secrets.
+    pub fn messages(&self) -> String {
+        crate::quote::secrets::hide_secrets(String::from_utf8_lossy(&self.stderr).trim())
+    }
+
     /// [`HostError::Failed`] if the exit code is not 0.
     pub fn require_success(
         self,
@@ -336,7 +341,7 @@ impl CommandOutput {
             host: host.name().to_owned(),
             argv0: argv.first().map(|word| word.to_string_lossy().into_owned()).unwrap_or_default(),
             code: self.code,
-            stderr: String::from_utf8_lossy(&self.stderr).trim().to_owned(),
+            stderr: self.messages(),
         })
     }
 }

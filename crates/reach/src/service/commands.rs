@@ -106,8 +106,7 @@ impl Manager for CommandLines {
         Ok(match output.code {
             0 => RunStatus::Running,
             4 | 126.. => {
-                let stderr = String::from_utf8_lossy(&output.stderr);
-                RunStatus::Unknown(format!("`{line}` exited with {}: {}", output.code, stderr.trim()))
+                RunStatus::Unknown(format!("`{line}` exited with {}: {}", output.code, output.messages()))
             }
             _ => RunStatus::Stopped,
         })
@@ -130,11 +129,10 @@ impl Manager for CommandLines {
         if output.code == 0 {
             return Ok(());
         }
-        let stderr = String::from_utf8_lossy(&output.stderr);
         Err(service.not_started_error(format_args!(
             "the command exited with {}: {}",
             output.code,
-            stderr.trim()
+            output.messages()
         )))
     }
 
@@ -159,7 +157,7 @@ impl Manager for CommandLines {
             host: service.host.name().to_owned(),
             argv0: format!("`{line}`"),
             code: output.code,
-            stderr: String::from_utf8_lossy(&output.stderr).trim().to_owned(),
+            stderr: output.messages(),
         }
         .into())
     }

@@ -50,7 +50,15 @@ impl Validator {
             .filter(|output| output.code != 0)?;
         let rejection =
             (self.find_rejection)(&String::from_utf8_lossy(&[output.stderr, output.stdout].concat()))?;
-        Some(rejection.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(MOST_CHARS).collect())
+        Some(
+            crate::quote::secrets::hide_secrets(&rejection)
+                .split_whitespace()
+                .collect::<Vec<_>>()
+                .join(" ")
+                .chars()
+                .take(MOST_CHARS)
+                .collect(),
+        )
     }
 }
 

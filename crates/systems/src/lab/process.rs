@@ -163,7 +163,7 @@ pub(super) fn kill_after(lab: &Lab, member: &LabMember, pid: u32, grace: Duratio
 /// The first and last lines of a log: a server with wrong arguments prints the reason first, and then its usage.
 pub(super) fn log_excerpt(log: &Path, first: usize, last: usize) -> Vec<String> {
     let bytes = trust::read_record(log).unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
+    let text = crate::quote::secrets::hide_secrets(&String::from_utf8_lossy(&bytes));
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     let owned = |lines: &[&str]| lines.iter().map(|line| (*line).to_owned()).collect::<Vec<_>>();
     if lines.len() <= first + last {

@@ -56,7 +56,7 @@ impl Operation for RunCommand {
                 }
                 Err(error) => return Err(error_text(error)),
             };
-        let text = String::from_utf8_lossy(&output.stderr);
+        let text = output.messages();
         let lines: Vec<&str> = text.lines().collect();
         for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
             driver.supervisor()?.notify(&format!("  | {line}"));

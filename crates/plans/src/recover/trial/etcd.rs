@@ -236,7 +236,7 @@ async fn restore_snapshot(
         .kill_on_drop(true);
     let output =
         deadline.run(command.output()).await.ok_or_else(|| undecided("the restore took too long"))??;
-    let messages = String::from_utf8_lossy(&output.stderr);
+    let messages = crate::quote::secrets::hide_secrets(&String::from_utf8_lossy(&output.stderr));
     match output.status.success() {
         true => Ok(()),
         false => Err(TrialEnd::Failed(format!(

@@ -61,7 +61,7 @@ impl DockerCluster {
         let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
         match output.code {
             0 => Ok(text(&output.stdout)),
-            _ => Err(format!("`{}` failed: {}", self.engine.format_command(arguments), text(&output.stderr))),
+            _ => Err(format!("`{}` failed: {}", self.engine.format_command(arguments), output.messages())),
         }
     }
 

@@ -287,11 +287,7 @@ impl Platform for DockerCluster {
         }
         let output = self.engine.run(&[self.engine.program, "restart", name], None, deadline).await?;
         *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
-        if output.code == 0 {
-            Ok(None)
-        } else {
-            Err(String::from_utf8_lossy(&output.stderr).trim().to_owned())
-        }
+        if output.code == 0 { Ok(None) } else { Err(output.messages()) }
     }
 
     fn restart_command(&self, name: &str) -> Vec<String> {

@@ -34,7 +34,7 @@ impl StatefulSetPods {
             code => Err(format!(
                 "a command in the pod {} failed with exit code {code}: {}",
                 command.pod,
-                String::from_utf8_lossy(&output.stderr).trim()
+                output.messages()
             )),
         }
     }

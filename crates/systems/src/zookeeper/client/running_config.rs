@@ -36,7 +36,7 @@ impl RunningConfig {
     ) -> Result<RunningConfig, String> {
         let output = platform.run_read_only(container, &["sh", "-c", PRINT_CONFIG], None, deadline).await?;
         if output.code != 0 {
-            return Err(format!("in {container}: {}", String::from_utf8_lossy(&output.stderr).trim()));
+            return Err(format!("in {container}: {}", output.messages()));
         }
         let mut parts = output.stdout.splitn(3, |byte| *byte == b'\n');
         let mut next_path = || PathBuf::from(&*String::from_utf8_lossy(parts.next().unwrap_or_default()));

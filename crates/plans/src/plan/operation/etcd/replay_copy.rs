@@ -244,7 +244,7 @@ fn describe_early_exit(ended: Result<CommandOutput, HostError>) -> String {
     match ended {
         Err(error) => error_text(error),
         Ok(output) => {
-            let text = String::from_utf8_lossy(&output.stderr).into_owned();
+            let text = output.messages();
             let line = text
                 .lines()
                 .rev()

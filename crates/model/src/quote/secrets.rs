@@ -1,22 +1,32 @@
-//! What of logs and settings may leave the machine in an archive. A value is kept only if its name or its form is known to be harmless.
-//! The free text of messages has no names, so [`super::redact`] still looks at that.
+//! The one rule for secrets in text that quorate quotes from servers and commands. A value is kept only if its name or its form
+//! is known to be harmless. In free text, the secrets of `formats.rs` are hidden.
+//!
+//! Text passes it where it is read, so that every output has the same text.
 
-use super::BuiltInError;
-use super::line::compile;
-use super::redact::REDACTED;
-use regex::bytes::{Captures, Regex};
+mod formats;
+
+use regex::bytes::{Captures, Regex, RegexBuilder};
 use std::sync::LazyLock;
+
+/// Takes the place of a secret.
+pub const REDACTED: &str = "REDACTED";
 
 /// Fields of logs, and settings, whose text says what a server is or does. A name matches also at the end of a longer one.
 const HARMLESS_NAMES: &str = "level caller msg message error err logger module routine network name type kind mode state status \
     reason version sha os arch suffix protocol method action event area cluster member members attributes node peer leader follower \
     server servers host hostname address addresses addr from to target id ids partition namespace datacenter dc signal alarm metric \
     stacktrace steps step took size duration latency time timestamp ts expiration expiry index term zxid myid \
-    vendor provider factory class classname scheme whitelist suites protocols ciphers gates deprecation outputs format prefix \
+    vendor provider factory class classname scheme schemes whitelist suites protocols ciphers gates deprecation outputs format prefix \
     retention policy clientAuth required verification cn cors metrics origin loginContext principal";
 
 /// Settings whose value is a path if it begins with `/`.
 const PATH_NAMES: &str = "path file filename dir home location socket url";
+
+/// Those of them whose value can also be a relative path.
+const FILE_NAMES: &str = "file filename dir";
+
+/// How the names of ZooKeeper's numbered settings begin: its member list, and classes.
+const NUMBERED_SETTINGS: [&str; 4] = ["server.", "group.", "weight.", "authProvider."];
 
 /// Not even a number is kept of these.
 const SECRET_WORDS: [&str; 8] =
@@ -43,14 +53,19 @@ struct Patterns {
     verbose: Regex,
 }
 
-static PATTERNS: LazyLock<Result<Patterns, BuiltInError>> = LazyLock::new(|| {
+fn compile(pattern: &str) -> Option<Regex> {
+    RegexBuilder::new(pattern).unicode(false).build().ok()
+}
+
+/// If a pattern were invalid, nothing would be kept.
+static PATTERNS: LazyLock<Option<Patterns>> = LazyLock::new(|| {
     let quoted = r#""(?:[^"\\]|\\.)*"?"#;
     let nested = format!(r#"\[(?:{quoted}|[^"\]])*\]?"#);
     let one = concat!(
         r"[-+]?[\d.:,TZ+ -]+(?:[a-zA-Z%]{0,3}|\xc2\xb5s)(?:[\d.]+[a-z]{1,2})*|0x[0-9a-f]+|[0-9a-f]{15,16}|true|false|null|yes|no|none|",
         r"(?:[\w.-]+=)?(?:\w+://)?(?:[\w.-]+|\[[0-9a-f:]+\])(?::\d+)+(?::participant|:observer)?/?"
     );
-    Ok(Patterns {
+    Some(Patterns {
         field: compile(&format!(
             r#"(?P<json>"[^"\\\s]{{1,80}}": ?)(?P<a>{quoted}|{nested})|(?P<variable>\b[A-Z][A-Z0-9]*_[A-Z0-9_]+=)(?P<b>.*)|(?P<name>\b[A-Za-z][\w.-]*=)(?P<c>\\"(?:[^"\\]|\\[^"])*(?:\\")?|{quoted}|{nested}|[^\s"\\]+)"#
         ))?,
@@ -74,40 +89,56 @@ fn ends_with_any(name: &str, words: &str) -> bool {
 }
 
 /// Whether this value of a setting or a field may be kept.
-pub fn is_harmless(name: &str, value: &str) -> Result<bool, BuiltInError> {
+pub fn is_harmless(name: &str, value: &str) -> bool {
     let text = value.trim_matches(['"', '\\']);
-    let is_path = text.starts_with('/') && !text.contains(['?', ' ']) && ends_with_any(name, PATH_NAMES);
+    let is_path = ends_with_any(name, PATH_NAMES)
+        && !text.contains(['?', ' '])
+        && (text.starts_with('/') || ends_with_any(name, FILE_NAMES) && !text.contains(':'));
     let lower = name.to_lowercase();
-    Ok(match () {
-        () if matches!(text, "" | "true" | "false" | REDACTED | "(set)") || is_path => true,
+    // etcd's `--auth-token` says which kind of token it gives out, and where the keys are.
+    let is_token_kind = lower.ends_with("auth-token") && (text == "simple" || text.starts_with("jwt,"));
+    let is_plain = || PATTERNS.as_ref().is_some_and(|patterns| patterns.plain.is_match(value.as_bytes()));
+    match () {
+        () if matches!(text, "" | "true" | "false" | REDACTED | "(set)") || is_path || is_token_kind => true,
         () if SECRET_WORDS.iter().any(|word| lower.contains(word)) || ends_with_any(name, SECRET_ENDS) => {
             false
         }
-        () if text.contains("://") && ends_with_any(name, ADDRESS_NAMES) => {
-            PATTERNS.as_ref()?.plain.is_match(value.as_bytes())
+        () if NUMBERED_SETTINGS.iter().any(|start| name.starts_with(start))
+            || text.starts_with("unix://") =>
+        {
+            true
         }
-        () => ends_with_any(name, HARMLESS_NAMES) || PATTERNS.as_ref()?.plain.is_match(value.as_bytes()),
-    })
-}
-
-/// One line of a log. `None` for a line of the levels debug and trace.
-pub fn keep_harmless_fields(line: &str) -> Result<Option<String>, BuiltInError> {
-    match PATTERNS.as_ref()?.verbose.is_match(line.as_bytes()) {
-        true => Ok(None),
-        false => hide_other_paths(&hide_other_fields(line, 0)?).map(Some),
+        () if text.contains("://") && ends_with_any(name, ADDRESS_NAMES) => is_plain(),
+        () => ends_with_any(name, HARMLESS_NAMES) || is_plain(),
     }
 }
 
-fn hide_other_paths(text: &str) -> Result<String, BuiltInError> {
+/// Lines of a log, or the messages of a command. Shorten a text only afterwards, because a part of a secret is not recognised.
+pub fn hide_secrets(text: &str) -> String {
+    let hide = |line: &str| match is_verbose(line) {
+        true => Some(REDACTED.to_owned()),
+        false => hide_other_paths(&hide_other_fields(line, 0)?),
+    };
+    let lines = formats::hide_known_formats(text)
+        .and_then(|text| text.split('\n').map(hide).collect::<Option<Vec<_>>>());
+    lines.map_or_else(|| REDACTED.to_owned(), |lines| lines.join("\n"))
+}
+
+/// Whether a line has the level debug or trace. Nothing of it is kept.
+pub fn is_verbose(line: &str) -> bool {
+    PATTERNS.as_ref().is_none_or(|patterns| patterns.verbose.is_match(line.as_bytes()))
+}
+
+fn hide_other_paths(text: &str) -> Option<String> {
     let kept = PATTERNS.as_ref()?.url.replace_all(text.as_bytes(), |found: &Captures<'_>| {
         let first = found[2].split(|byte| !byte.is_ascii_alphanumeric()).next();
         let is_known = KNOWN_PATHS.split(' ').any(|known| Some(known.as_bytes()) == first);
         [&found[1], if is_known { &found[2] } else { REDACTED.as_bytes() }].concat()
     });
-    Ok(String::from_utf8_lossy(&kept).into_owned())
+    Some(String::from_utf8_lossy(&kept).into_owned())
 }
 
-fn hide_other_fields(text: &str, depth: usize) -> Result<String, BuiltInError> {
+fn hide_other_fields(text: &str, depth: usize) -> Option<String> {
     /// A message in JSON can quote a URL with parameters.
     const MOST_DEPTH: usize = 3;
     let (mut kept, mut end) = (Vec::new(), 0);
@@ -119,7 +150,7 @@ fn hide_other_fields(text: &str, depth: usize) -> Result<String, BuiltInError> {
         };
         let ((name, _), (value, range)) =
             (part(&found, ["json", "variable", "name"]), part(&found, ["a", "b", "c"]));
-        let is_kept = depth < MOST_DEPTH && is_harmless(name.trim_matches(['"', ':', ' ', '=']), &value)?;
+        let is_kept = depth < MOST_DEPTH && is_harmless(name.trim_matches(['"', ':', ' ', '=']), &value);
         let shown = match (is_kept, value.chars().next()) {
             (true, _) => hide_other_fields(&value, depth + 1)?,
             (false, Some('"' | '[')) => format!("\"{REDACTED}\""),
@@ -132,7 +163,7 @@ fn hide_other_fields(text: &str, depth: usize) -> Result<String, BuiltInError> {
         end = range.end;
     }
     kept.extend(&text.as_bytes()[end..]);
-    Ok(String::from_utf8_lossy(&kept).into_owned())
+    Some(String::from_utf8_lossy(&kept).into_owned())
 }
 
 #[cfg(test)]
@@ -153,9 +184,11 @@ mod tests {
             "INFO Server environment:plugin.login=hunter2",
             "[myid:1] - DEBUG [main] Processing ACL: 31,s{'auth,'me:hunter2}",
             "door.pin=2222",
+            r#"agent.watch: Failed to invoke handler: error="Post \"http://a:1/api/hook?code=hunter2\": EOF""#,
+            "cannot start\nlogin=hunter2",
             r#"[ERROR] agent: failed to invoke http watch handler: error="Post \"http://a:1/hook/hunter2\": EOF""#,
         ] {
-            let kept = keep_harmless_fields(line).expect("a line").unwrap_or_default();
+            let kept = hide_secrets(line);
             assert!(!kept.contains("hunter2") && !kept.contains("2222"), "{kept}");
             assert_eq!(
                 serde_json::from_str::<serde_json::Value>(&kept).is_ok(),
@@ -174,7 +207,7 @@ mod tests {
             r#"{"msg":"failed to reach the peer URL","error":"Get \"https://10.0.0.2:2380/version\": EOF"}"#,
             "[myid:1] - INFO  Created server with tickTime=2000 dataDir=/var/lib/zookeeper maxCommittedLog=0x100000004",
         ] {
-            assert_eq!(keep_harmless_fields(line).expect("a line").as_deref(), Some(line));
+            assert_eq!(hide_secrets(line), line);
         }
     }
 
@@ -185,6 +218,9 @@ mod tests {
             ("server.1", "zk1:2888:3888:participant;0.0.0.0:2181", true),
             ("ssl.keyStore.passwordPath", "/etc/zk/password", true),
             ("4lw.commands.whitelist", "srvr, mntr", true),
+            ("data-dir", "n1.etcd", true),
+            ("auth-token", "simple", true),
+            ("auth-token", "abc", false),
             ("plugin.apiKey", "abc", false),
             ("plugin.hook", "https://a:1/abc", false),
             ("my.password", "123456", false),
@@ -193,7 +229,7 @@ mod tests {
             ("plugin.hook.address", "https://h/hook/abc", false),
             ("leader.address", "https://h:8200", true),
         ] {
-            assert_eq!(is_harmless(name, value).expect("judged"), expected, "{name}");
+            assert_eq!(is_harmless(name, value), expected, "{name}");
         }
     }
 }

@@ -1,14 +1,11 @@
-//! Takes secrets out of a line of a log before it is kept or shown.
+//! Secrets that are known by their format. The free text of a message has no names by which its values could be judged.
 
-use super::BuiltInError;
-use super::line::compile;
+use super::{REDACTED, compile};
 use regex::bytes::Regex;
 use std::sync::LazyLock;
 
-pub(crate) const REDACTED: &str = "REDACTED";
-
 /// In each, the first group stays and the rest is a secret.
-static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
+static SECRETS: LazyLock<Option<Vec<Regex>>> = LazyLock::new(|| {
     [
         // A setting, a flag, a header or a parameter, also within escaped JSON.
         r#"(?i)((?:token|passw(?:or)?d|api_?key|variable-value|secret(?:_?id|_?key|_access_key)?|encrypt|superDigest|management|agent_recovery|discovery)\\?"?(?: ?= ?|":\s?))(?:\\?"[^"]*"|'[^']*'|[^\s,"]+)"#,
@@ -24,11 +21,11 @@ static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
         r#"((?:^|[\s"'=:\[]))[A-Za-z0-9+/]{22,43}={1,2}(?:\B|$)"#,
     ]
     .into_iter()
-    .map(|pattern| Ok(compile(pattern)?))
+    .map(compile)
     .collect()
 });
 
-pub(crate) fn redact(text: &str) -> Result<String, BuiltInError> {
+pub(super) fn hide_known_formats(text: &str) -> Option<String> {
     let mut bytes = text.as_bytes().to_vec();
     for secret in SECRETS.as_ref()? {
         let hide = |found: &regex::bytes::Captures<'_>| {
@@ -37,17 +34,7 @@ pub(crate) fn redact(text: &str) -> Result<String, BuiltInError> {
         };
         bytes = secret.replace_all(&bytes, hide).into_owned();
     }
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
-}
-
-/// Keeps both ends. A secret must be taken out first, because a part of it is not recognised.
-pub(crate) fn shorten(text: String, bytes: usize) -> String {
-    if text.len() <= bytes {
-        return text;
-    }
-    let head = text.floor_char_boundary(bytes / 2);
-    let tail = text.ceil_char_boundary(text.len() - bytes / 2);
-    format!("{} … {}", &text[..head], &text[tail..])
+    Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]
@@ -75,7 +62,7 @@ mod tests {
             "auth eyJhunter2hunter2.a.b failed",
             "-----BEGIN EC PRIVATE KEY-----\nhunter2",
         ] {
-            let hidden = redact(line).expect("a line");
+            let hidden = hide_known_formats(line).expect("a line");
             assert!(!hidden.contains("hunter2") && hidden.contains(REDACTED), "{hidden}");
         }
     }
@@ -87,7 +74,7 @@ mod tests {
             "key-file=/etc/etcd/key.pem auth-token-ttl=300 error=invalid token: expired",
             "path=/var/lib/zookeeper/version2/x=1 url=http://10.0.0.1:2380",
         ] {
-            assert_eq!(redact(line).expect("a line"), line);
+            assert_eq!(hide_known_formats(line).expect("a line"), line);
         }
     }
 }
