@@ -90,7 +90,7 @@ fn modelled() -> BTreeMap<&'static str, Answer> {
         "Stats": {
             "build": { "version_metadata": "" }, "raft": raft,
             "consul": { "leader": "true", "leader_addr": "127.0.0.1:1" },
-            "serf_lan": { "encrypted": "true" },
+            "serf_lan": { "encrypted": "true", "members": "1", "left": "0" },
         },
     });
     let sample = |name: &str, mean: f64, max: f64| {

@@ -24,8 +24,8 @@ pub(super) const CHECK: Check = Check {
     sources: &[
         "https://developer.hashicorp.com/consul/docs/security/encryption",
         "Consul agent/consul keyring.go: the option encrypt is ignored once the keyring file exists",
-        "serf.go, Create: the query for the keys can crash an agent in the moment of its start. quorate sends it only if all \
-         servers answer, and does not know when a client agent starts. A token without keyring = \"read\" cannot send it",
+        "serf.go, Create: the query for the keys can crash an agent in the moment of its start. quorate sends it only if the \
+         pool has no client agent, and all servers answer",
         "serf/local.keyring and the files of configuration, on members with host = { local = true } in the config file",
     ],
     rules: &[Rule::Consul {

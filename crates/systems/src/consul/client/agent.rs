@@ -178,6 +178,12 @@ impl Agent {
             .is_none_or(|raft| raft.state == RaftStats::LEADER || raft.last_contact_ms.is_some())
     }
 
+    /// The agents of its LAN pool, with the failed ones. Those that have left get no gossip.
+    pub(super) fn count_gossip_members(&self) -> Option<usize> {
+        let count = |name| self.find_stat("serf_lan", name)?.parse::<usize>().ok();
+        count("members")?.checked_sub(count("left")?)
+    }
+
     /// Raft's configuration in `Stats.raft`, without names.
     pub(super) fn raft_configuration(&self) -> Option<Vec<RaftServer>> {
         parse_stats_configuration(self.find_stat("raft", "latest_configuration")?)

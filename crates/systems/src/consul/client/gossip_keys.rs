@@ -1,8 +1,9 @@
 //! Gossip keys, compared without being kept.
 
+use super::agent::Agent;
 use super::response::MemberStatus;
 use super::responses::{Responses, first_known};
-use super::shared_queries::SharedQueries;
+use super::shared_queries::{SharedQueries, list_pool};
 use crate::facts::{GossipKeys, GossipServer, Observed};
 use crate::value::version_numbers;
 use std::collections::BTreeSet;
@@ -12,17 +13,25 @@ use std::collections::BTreeSet;
 /// - Before 0.9.8, an agent crashes if its keys do not fit into one answer (serf pull request 649; seen with Consul 1.7.3 and
 ///   26 keys).
 /// - An agent that starts can get the query before `serf.Create` has set its `memberlist` (seen with Consul 1.14.11). A
-///   server that is down may start at any time.
+///   server that is down may start at any time, and so may a client agent, which quorate does not ask.
 pub(super) async fn find_crash_risk(status: &MemberStatus, shared: &SharedQueries) -> Option<&'static str> {
     let own = status.agent.iter().map(|agent| &agent.config.version);
     let others = status.gossip.iter().flatten().filter(|server| server.status == GossipServer::ALIVE);
     if own.chain(others.map(|server| &server.version)).any(|version| is_too_old(version)) {
         Some("Consul before 1.13")
+    } else if may_have_clients(status) {
+        Some("a client agent that starts")
     } else if !shared.is_pool_running(status).await {
         Some("a server that starts, and not all servers answer")
     } else {
         None
     }
+}
+
+/// The list of members has only the nodes that the token may read, but the agent counts all.
+fn may_have_clients(status: &MemberStatus) -> bool {
+    let agents = status.agent.as_ref().ok().and_then(Agent::count_gossip_members);
+    agents.is_none_or(|agents| agents > list_pool(status).len())
 }
 
 fn is_too_old(version: &str) -> bool {

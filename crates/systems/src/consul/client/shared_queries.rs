@@ -53,7 +53,7 @@ impl SharedQueries {
 }
 
 /// RPC addresses of the servers to which this one may send gossip. It does so also for servers that have failed.
-fn list_pool(status: &MemberStatus) -> BTreeSet<String> {
+pub(super) fn list_pool(status: &MemberStatus) -> BTreeSet<String> {
     match &status.gossip {
         Ok(servers) if !servers.is_empty() => {
             let servers = servers.iter().filter(|server| server.status != GossipServer::LEFT);
