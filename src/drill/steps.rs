@@ -259,7 +259,7 @@ impl DrillContext<'_> {
     pub(super) async fn run_verify_command(&self) -> Result<(), ScenarioError> {
         let Some(command) = &self.request.verify_with else { return Ok(()) };
         let lab = self.read_lab()?;
-        let mut child = trust::async_command("sh");
+        let mut child = trust::ChildRole::UsersProgram.async_command("sh");
         child.arg("-c").arg(command).kill_on_drop(true).stdin(std::process::Stdio::null());
         child.env("QUORATE_CONFIG", &lab.config).env("QUORATE_DRILL_ENDPOINTS", lab.endpoints().join(","));
         child.envs(self.system.list_client_variables(&self.target));

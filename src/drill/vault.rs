@@ -242,7 +242,7 @@ impl DrillContext<'_> {
         let mut deadline = Deadline::after(self.request.max_outage);
         if let Some(line) = &self.request.unseal_with {
             // Neither the line nor its output is kept: both can contain a key.
-            let mut command = trust::async_command("sh");
+            let mut command = trust::ChildRole::UsersProgram.async_command("sh");
             command
                 .arg("-c")
                 .arg(line)

@@ -176,6 +176,20 @@ fn a_modelled_1_22_is_understood() {
 }
 
 #[test]
+fn the_keyring_is_queried_only_in_a_pool_without_client_agents() {
+    for (members, left, is_queried) in [("1", "0", true), ("2", "1", true), ("2", "0", false), ("", "", false)] {
+        let mut answers = modelled();
+        let mut agent: Value = serde_json::from_str(&answers["/v1/agent/self"].2).expect("JSON");
+        agent["Stats"]["serf_lan"] = json!({ "encrypted": "true", "members": members, "left": left });
+        answers.insert("/v1/agent/self", json_answer(agent));
+        let (address, asked) = pages(answers);
+        check(&Home::new(), &address).exits(0);
+        let asked = asked.lock().expect("unpoisoned");
+        assert_eq!(asked.iter().any(|request| request.contains("/keyring")), is_queried, "{members} {left}");
+    }
+}
+
+#[test]
 fn no_answer_of_consul() {
     let home = Home::new();
     let html = |status: u16| {

@@ -77,10 +77,12 @@ fn commands_of_services_do_not_inherit_secrets() {
         ("ETCDCTL_PASSWORD", "canary-3"),
         ("CONSUL_HTTP_TOKEN", "canary-4"),
         ("CONSUL_HTTP_AUTH", "canary-5"),
+        ("AWS_SECRET_ACCESS_KEY", "canary-6"),
+        ("ANY_OTHER", "canary-7"),
     ];
     let mut command: Command = cluster.home.quorate();
-    command.envs(secrets).env("ORDINARY", "kept").args(["recover", "plan", "--config", &config]);
+    command.envs(secrets).env("LANGUAGE", "kept").args(["recover", "plan", "--config", &config]);
     command.output().expect("quorate starts");
     let environment = std::fs::read_to_string(&seen).expect("the status command ran");
-    assert!(environment.contains("ORDINARY=kept") && !environment.contains("canary"), "{environment}");
+    assert!(environment.contains("LANGUAGE=kept") && !environment.contains("canary"), "{environment}");
 }

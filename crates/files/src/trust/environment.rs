@@ -1,34 +1,104 @@
-//! Starts commands without passing quorate's secrets on to them.
+//! The environment of the programs that quorate starts. A program gets only the variables that its [`ChildRole`] allows.
 
 use std::ffi::OsStr;
 use std::process::Command;
 use std::sync::OnceLock;
 
 /// Variables in which quorate and the clients of etcd and Consul are given secrets.
-pub const SECRET_VARIABLES: [&str; 4] =
+const SECRET_VARIABLES: [&str; 4] =
     ["ETCDCTL_USER", "ETCDCTL_PASSWORD", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH"];
+
+/// The account, its locale and its directories, as after a login. A `*` stands for the rest of a name.
+const ACCOUNT: &str =
+    "PATH HOME USER LOGNAME SHELL TERM TZ LANG LANGUAGE LC_* TMPDIR XDG_* SUDO_UID SUDO_GID SUDO_USER";
+
+/// Where programs find their libraries, their Java, the system's CA certificates and quorate's config file.
+const INSTALLATION: &str = "LD_LIBRARY_PATH JAVA_HOME SSL_CERT_FILE SSL_CERT_DIR QUORATE_CONFIG";
+
+/// Where systemctl, kubectl, crictl, ctr, docker and podman find the service that they talk to.
+const SERVICE_MANAGERS: &str = "DBUS_SESSION_BUS_ADDRESS DBUS_SYSTEM_BUS_ADDRESS KUBECONFIG CRI_CONFIG_FILE \
+    CONTAINER_RUNTIME_ENDPOINT CONTAINERD_ADDRESS CONTAINERD_NAMESPACE DOCKER_HOST DOCKER_CONTEXT DOCKER_CONFIG \
+    DOCKER_CERT_PATH DOCKER_TLS DOCKER_TLS_VERIFY DOCKER_API_VERSION CONTAINER_HOST CONTAINER_CONNECTION CONTAINER_SSHKEY \
+    CONTAINERS_CONF CONTAINERS_CONF_OVERRIDE CONTAINERS_STORAGE_CONF CONTAINERS_REGISTRIES_CONF";
+
+/// How a client reaches an engine on another machine. The URL of a proxy can have a password.
+const REMOTE_ENGINE: &str =
+    "SSH_AUTH_SOCK HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY http_proxy https_proxy all_proxy no_proxy";
 
 static TOKEN_VARIABLE: OnceLock<String> = OnceLock::new();
 
-/// quorate has taken its own token from this variable. Until then `VAULT_TOKEN` is passed on: the job under a lock of another
-/// system may need it.
+/// What a program is to quorate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChildRole {
+    /// A server, a tool, or a command on a member's host. Any of them can start a server that keeps its variables.
+    Tool,
+    /// docker or podman, which passes no variable of its own to a container that exists.
+    ContainerEngine,
+    /// ssh, or the login program of a kubeconfig. The user's settings let it run any program, such as `aws`, with any variable.
+    Login,
+    /// The user's own job under a lock, or a command with which the user tests or unseals the cluster of a drill.
+    UsersProgram,
+    /// The next stage of a sandbox. This process already has the environment that was chosen for the server.
+    SandboxStage,
+}
+
+impl ChildRole {
+    /// Whether the program gets this variable of quorate's own environment.
+    fn inherits(self, name: &str) -> bool {
+        let is_in = |lists: &[&str]| {
+            lists.iter().flat_map(|list| list.split_whitespace()).any(|allowed| {
+                match allowed.strip_suffix('*') {
+                    Some(start) => name.starts_with(start),
+                    None => name == allowed,
+                }
+            })
+        };
+        match self {
+            ChildRole::Tool => is_in(&[ACCOUNT, INSTALLATION, SERVICE_MANAGERS]),
+            ChildRole::ContainerEngine => is_in(&[ACCOUNT, INSTALLATION, SERVICE_MANAGERS, REMOTE_ENGINE]),
+            ChildRole::Login | ChildRole::UsersProgram => {
+                !SECRET_VARIABLES.contains(&name) && TOKEN_VARIABLE.get().is_none_or(|token| token != name)
+            }
+            ChildRole::SandboxStage => true,
+        }
+    }
+
+    /// The variables of this process that the program does not get.
+    #[expect(clippy::disallowed_methods, reason = "a child inherits the real environment")]
+    pub fn list_withheld(self) -> impl Iterator<Item = std::ffi::OsString> {
+        let names = std::env::vars_os().map(|(name, _)| name);
+        names.filter(move |name| !self.inherits(&name.to_string_lossy()))
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the one place where commands are made")]
+    pub fn command(self, program: impl AsRef<OsStr>) -> Command {
+        let mut command = Command::new(program);
+        for name in self.list_withheld() {
+            command.env_remove(name);
+        }
+        command
+    }
+
+    /// The same, to be waited for without a thread.
+    pub fn async_command(self, program: impl AsRef<OsStr>) -> tokio::process::Command {
+        self.command(program).into()
+    }
+}
+
+/// quorate has taken its own token from this variable. Until then the user's programs get `VAULT_TOKEN`: the job under a lock
+/// of another system may need it.
 pub fn withhold_token_variable(name: &str) {
     TOKEN_VARIABLE.get_or_init(|| name.to_owned());
 }
 
-/// A command with the environment of this process, but without the secrets in it.
-#[expect(clippy::disallowed_methods, reason = "the one place where commands are made")]
+/// A command with the minimal environment of [`ChildRole::Tool`].
 pub fn command(program: impl AsRef<OsStr>) -> Command {
-    let mut command = Command::new(program);
-    for name in SECRET_VARIABLES.into_iter().chain(TOKEN_VARIABLE.get().map(String::as_str)) {
-        command.env_remove(name);
-    }
-    command
+    ChildRole::Tool.command(program)
 }
 
 /// The same, to be waited for without a thread.
 pub fn async_command(program: impl AsRef<OsStr>) -> tokio::process::Command {
-    command(program).into()
+    ChildRole::Tool.async_command(program)
 }
 
 #[cfg(test)]
@@ -36,20 +106,41 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_inherits_no_secret() {
-        let command = command("true");
-        let removed: Vec<&OsStr> =
-            command.get_envs().filter(|(_, value)| value.is_none()).map(|(name, _)| name).collect();
-        assert!(SECRET_VARIABLES.iter().all(|name| removed.contains(&OsStr::new(name))));
+    fn each_role_gets_what_it_needs() {
+        let roles = [ChildRole::Tool, ChildRole::ContainerEngine, ChildRole::Login, ChildRole::UsersProgram];
+        for (name, expected) in [
+            ("PATH", [true; 4]),
+            ("LC_ALL", [true; 4]),
+            ("DOCKER_HOST", [true; 4]),
+            ("SSH_AUTH_SOCK", [false, true, true, true]),
+            ("https_proxy", [false, true, true, true]),
+            ("AWS_SECRET_ACCESS_KEY", [false, false, true, true]),
+            ("AZURE_STORAGE_KEY", [false, false, true, true]),
+            ("PATH_OF_MY_PASSWORD", [false, false, true, true]),
+            ("ETCD_FORCE_NEW_CLUSTER", [false, false, true, true]),
+            ("ETCDCTL_PASSWORD", [false; 4]),
+        ] {
+            assert_eq!(roles.map(|role| role.inherits(name)), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_tool_has_only_allowed_variables() {
+        let output = command("env").arg("-0").output().expect("env runs");
+        let text = String::from_utf8_lossy(&output.stdout);
+        let names: Vec<&str> = text.split('\0').filter_map(|pair| Some(pair.split_once('=')?.0)).collect();
+        assert!(
+            names.contains(&"PATH") && names.iter().all(|name| ChildRole::Tool.inherits(name)),
+            "{names:?}"
+        );
     }
 
     #[test]
     fn the_secrets_of_every_system_are_listed() {
         withhold_token_variable("VAULT_TOKEN");
-        let command = command("true");
         for names in crate::facts::BackendKind::ALL.map(|system| &system.profile().variables) {
             for name in [names.user, names.password, names.token, names.proxy_login].into_iter().flatten() {
-                assert!(command.get_envs().any(|variable| variable == (OsStr::new(name), None)), "{name}");
+                assert!(!ChildRole::UsersProgram.inherits(name), "{name}");
             }
         }
     }

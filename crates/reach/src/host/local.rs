@@ -17,7 +17,7 @@ use super::{
     Signal,
 };
 use crate::deadline::Deadline;
-use crate::trust;
+use crate::trust::ChildRole;
 use async_trait::async_trait;
 use std::ffi::OsString;
 use std::fmt::Display;
@@ -42,7 +42,7 @@ impl Host for LocalHost {
     }
 
     async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError> {
-        run_command(argv, ChildInput::Nothing, None, deadline).await
+        run_command(ChildRole::Tool, argv, ChildInput::Nothing, None, deadline).await
     }
 
     async fn run_into(
@@ -51,7 +51,7 @@ impl Host for LocalHost {
         into: &File,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
-        run_command(argv, ChildInput::Nothing, Some(into), deadline).await
+        run_command(ChildRole::Tool, argv, ChildInput::Nothing, Some(into), deadline).await
     }
 
     async fn run(
@@ -63,7 +63,7 @@ impl Host for LocalHost {
     ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
         check_here(consent, NAME)?;
-        run_command(argv, input, None, deadline).await
+        run_command(ChildRole::Tool, argv, input, None, deadline).await
     }
 
     async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {
@@ -210,7 +210,17 @@ impl Host for LocalHost {
     }
 }
 
+/// Runs docker or podman. Its standard output goes `into` the file, if there is one.
+pub async fn run_engine(
+    argv: &[OsString],
+    into: Option<&File>,
+    deadline: Deadline,
+) -> Result<CommandOutput, HostError> {
+    run_command(ChildRole::ContainerEngine, argv, ChildInput::Nothing, into, deadline).await
+}
+
 async fn run_command(
+    role: ChildRole,
     argv: &[OsString],
     input: ChildInput,
     into: Option<&File>,
@@ -223,7 +233,7 @@ async fn run_command(
     if argv.iter().any(|word| word.as_bytes().contains(&0)) {
         return Err(operation.refused_error("an argument contains a NUL byte"));
     }
-    let mut command = trust::async_command(program);
+    let mut command = role.async_command(program);
     command.args(arguments);
     let limit = TimeLimit::until_deadline(deadline);
     let sink = child::OutputSink::choose(into).map_err(|error| operation.clone().error_from(error.into()))?;

@@ -237,7 +237,9 @@ fn describe_user(
     let mut info: AuthInfo = serde_json::from_value(described)
         .map_err(|_| "`exec`, `auth-provider` or `as-…` of its user has an unexpected value")?;
     if let Some(exec) = &mut info.exec {
-        exec.drop_env = Some(trust::SECRET_VARIABLES.map(str::to_owned).into());
+        exec.drop_env = Some(
+            trust::ChildRole::Login.list_withheld().filter_map(|name| name.into_string().ok()).collect(),
+        );
         exec.cluster =
             exec.provide_cluster_info.then(|| describe_cluster(&context.cluster, files)).transpose()?;
         if !around.has_terminal {

@@ -142,7 +142,7 @@ impl SshHost {
             shell.args(["-c", r#"eval "$3""#, "sh"]);
             return shell;
         }
-        let mut command = trust::async_command(&self.options.program);
+        let mut command = trust::ChildRole::Login.async_command(&self.options.program);
         if let Some(caller) = self.shared.find_ssh_user() {
             command.uid(caller.uid).gid(caller.gid);
         }

@@ -4,7 +4,7 @@ use crate::address::{Address, redact_credentials};
 use crate::deadline::Deadline;
 use crate::dialer::{FarEnd, Route, connect_directly, describe_failure, run_shared};
 use crate::facts::Trouble;
-use crate::host::local::LocalHost;
+use crate::host::local::run_engine;
 use crate::host::ssh::{SshHost, SshOptions, open_tunnel};
 use crate::host::{CommandOutput, Host};
 use crate::os;
@@ -92,11 +92,12 @@ impl Engine {
     ) -> Result<CommandOutput, String> {
         let argv: Vec<OsString> = argv.iter().map(Into::into).collect();
         let into = into.map(File::try_clone).transpose().map_err(|error| error.to_string())?;
-        let host: Arc<dyn Host> = self.ssh.clone().map_or_else(|| Arc::new(LocalHost) as _, |ssh| ssh as _);
+        let ssh = self.ssh.clone();
         let ran = run_shared(async move {
-            match &into {
-                Some(file) => host.run_into(&argv, file, deadline).await,
-                None => host.run_read_only(&argv, deadline).await,
+            match (ssh, &into) {
+                (Some(ssh), Some(file)) => ssh.run_into(&argv, file, deadline).await,
+                (Some(ssh), None) => ssh.run_read_only(&argv, deadline).await,
+                (None, file) => run_engine(&argv, file.as_ref(), deadline).await,
             }
         });
         ran.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
@@ -108,7 +109,7 @@ impl Engine {
         if let Some(ssh) = &self.ssh {
             return ssh.open_command(&words, deadline);
         }
-        let mut command = trust::async_command(words[0]);
+        let mut command = trust::ChildRole::ContainerEngine.async_command(words[0]);
         command.args(&words[1..]);
         command
     }

@@ -55,7 +55,7 @@ fn listen_and_unshare(kind: &OsStr, address: &OsStr, command: &[OsString]) -> io
     if routes::has_routes() {
         prepare_helper(PROXY)?.stdin(OwnedFd::from(routes::listen_outside()?)).spawn()?;
     }
-    let mut unshare = trust::command("unshare");
+    let mut unshare = trust::ChildRole::SandboxStage.command("unshare");
     unshare.args(sandbox.unshare_options()).arg("--").arg(std::env::current_exe()?).args([MARKER, ENTER]);
     unshare.args(read_namespaces()?).args(unix_sockets::list_sockets()?).arg("--").args(command);
     Err(replace_process(unshare.stdin(OwnedFd::from(listener))))
@@ -84,7 +84,7 @@ fn close_and_start(outer: [&OsString; 2], rest: &[OsString]) -> io::Result<()> {
     }
     os::start_loopback().map_err(|error| explain("start the loopback interface", &error))?;
     prepare_helper(RELAY)?.stderr(Stdio::null()).spawn()?;
-    let mut server = trust::command(program);
+    let mut server = trust::ChildRole::SandboxStage.command(program);
     if routes::has_routes() {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let url = format!("http://{}", listener.local_addr()?);

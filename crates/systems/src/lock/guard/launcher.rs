@@ -16,7 +16,7 @@ pub(super) fn run(arguments: &[OsString]) -> u8 {
     if set.is_err() || parent.as_deref() != guard.to_str() {
         return 126;
     }
-    let error = trust::command(program).args(rest).exec();
+    let error = trust::ChildRole::UsersProgram.command(program).args(rest).exec();
     let name = program.to_string_lossy();
     let _ = writeln!(io::stderr(), "error: cannot run `{}`: {error}", name.escape_debug());
     if error.kind() == io::ErrorKind::NotFound { 127 } else { 126 }

@@ -64,7 +64,8 @@ impl GuardProcess {
             group.to_string(),
             words.len().to_string(),
         ];
-        let child = trust::command("/proc/self/exe")
+        let child = trust::ChildRole::UsersProgram
+            .command("/proc/self/exe")
             .arg0(GUARD)
             .args(numbers)
             .envs(command.variables.iter().map(|(name, value)| (name, value)))

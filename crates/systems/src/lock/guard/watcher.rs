@@ -114,7 +114,7 @@ fn start_in_time(
 }
 
 fn start_launcher(command: &[OsString], stdin: OwnedFd, group: i32) -> io::Result<Pid> {
-    let mut launcher = trust::command("/proc/self/exe");
+    let mut launcher = trust::ChildRole::UsersProgram.command("/proc/self/exe");
     launcher.arg0(LAUNCHER).arg(std::process::id().to_string()).args(command);
     let child = launcher.stdin(stdin).process_group(group).spawn()?;
     // It is waited for with all others.
