@@ -2,12 +2,16 @@
 
 use super::{FileVisitor, ObjectEntry, ObjectList, ObjectWriter, Objects, StoreError, StoreErrorKind};
 use crate::failure::Failure;
-use crate::snapshot::{Placement, TemporaryFile, sync_directory};
+use crate::snapshot::{Owner, Placement, TemporaryFile, sync_directory};
 use crate::{private, trust};
 use std::io::{self, BufWriter, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
-pub(super) struct Directory(pub(super) PathBuf);
+pub(super) struct Directory {
+    pub(super) path: PathBuf,
+    /// Gets the new files, if that is not this user.
+    pub(super) owner: Option<Owner>,
+}
 
 fn explain(verb: &str, path: &Path, error: &io::Error) -> StoreError {
     let kind = match error.kind() {
@@ -21,9 +25,9 @@ fn explain(verb: &str, path: &Path, error: &io::Error) -> StoreError {
 
 impl Objects for Directory {
     fn list(&self, dir: &str) -> Result<ObjectList, StoreError> {
-        let path = self.0.join(dir);
+        let path = self.path.join(dir);
         let entries = match std::fs::read_dir(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound && self.0.is_dir() => {
+            Err(error) if error.kind() == ErrorKind::NotFound && self.path.is_dir() => {
                 return Ok(ObjectList::default());
             }
             entries => entries
@@ -46,10 +50,10 @@ impl Objects for Directory {
 
     /// A directory has no order, so all its names are read first. They share one buffer: a month has 1.3 million.
     fn visit_files(&self, dir: &str, after: &str, visit: FileVisitor<'_>) -> Result<(), StoreError> {
-        let path = self.0.join(dir);
+        let path = self.path.join(dir);
         let unreadable = |error| explain("read", &path, &error);
         let entries = match std::fs::read_dir(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound && self.0.is_dir() => return Ok(()),
+            Err(error) if error.kind() == ErrorKind::NotFound && self.path.is_dir() => return Ok(()),
             entries => entries.map_err(unreadable)?,
         };
         let (mut text, mut names) = (String::new(), Vec::new());
@@ -76,28 +80,35 @@ impl Objects for Directory {
     }
 
     fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError> {
-        let path = self.0.join(name);
+        let path = self.path.join(name);
         let copied = trust::open_regular(&path)
             .and_then(|file| io::copy(&mut file.take(limit.unwrap_or(u64::MAX)), into));
         copied.map(drop).map_err(|error| explain("copy", &path, &error))
     }
 
     fn create(&self, name: &str, write: ObjectWriter<'_>, _: &mut dyn FnMut(&str)) -> Result<(), StoreError> {
-        let path = self.0.join(name);
-        let dir = path.parent().unwrap_or(&self.0);
+        let path = self.path.join(name);
+        let dir = path.parent().unwrap_or(&self.path);
         let mut create = || {
             // The repository itself is never created: its disk may not be mounted.
-            if self.0.is_dir() && !dir.is_dir() {
-                private::create_private_dir(dir)?;
+            if self.path.is_dir() && !dir.is_dir() {
+                match self.owner.zip(Path::new(name).parent()) {
+                    Some((owner, below)) => owner.create_directories(&self.path, below)?,
+                    None => private::create_private_dir(dir)?,
+                }
                 dir.ancestors()
                     .skip(1)
-                    .take_while(|above| above.starts_with(&self.0))
+                    .take_while(|above| above.starts_with(&self.path))
                     .try_for_each(sync_directory)?;
             }
             let file = TemporaryFile::create(dir)?;
             let mut into = BufWriter::new(file.file());
             write(&mut into)?;
-            into.into_inner()?.sync_all()?;
+            let written = into.into_inner()?;
+            if let Some(owner) = self.owner {
+                owner.take_over(written);
+            }
+            written.sync_all()?;
             match file.rename_to(&path)? {
                 Placement::Done => sync_directory(dir),
                 Placement::Occupied => Err(ErrorKind::AlreadyExists.into()),
@@ -111,12 +122,12 @@ impl Objects for Directory {
     }
 
     fn try_write(&self) -> Result<(), StoreError> {
-        TemporaryFile::create(&self.0).map(drop).map_err(|error| explain("write to", &self.0, &error))
+        TemporaryFile::create(&self.path).map(drop).map_err(|error| explain("write to", &self.path, &error))
     }
 
     fn delete(&self, names: &[String]) -> Result<(), StoreError> {
         for name in names {
-            let path = self.0.join(name);
+            let path = self.path.join(name);
             match std::fs::remove_file(&path) {
                 Err(error) if error.kind() != ErrorKind::NotFound => {
                     return Err(explain("delete", &path, &error));

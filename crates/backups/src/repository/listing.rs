@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, MAX_MANIFEST_BYTES, SnapshotManifest};
 use crate::snapshot::backups::{scan_backups, sort_into};
 use crate::snapshot::store::taken_at;
-use crate::snapshot::{CHANGES_DIR, OtherFiles, SnapshotStore, StoredSnapshot, read_store};
+use crate::snapshot::{CHANGES_DIR, OrphanFate, OtherFiles, SnapshotStore, StoredSnapshot, read_store};
 use crate::target::Target;
 use jiff::Timestamp;
 use std::cmp::Reverse;
@@ -211,10 +211,15 @@ impl Repository {
             .try_for_each(|name| self.delete_objects(consent, &[name]))
     }
 
-    pub fn delete_orphan(&self, consent: &Consent, store: &SnapshotStore, name: &str) -> Result<(), Failure> {
+    pub fn delete_orphan(
+        &self,
+        consent: &Consent,
+        store: &SnapshotStore,
+        name: &str,
+    ) -> Result<OrphanFate, Failure> {
         match self.dir {
             Some(_) => Ok(store.delete_orphan(consent, name)?),
-            None => self.delete_objects(consent, &[name.to_owned()]),
+            None => self.delete_objects(consent, &[name.to_owned()]).map(|()| OrphanFate::Deleted),
         }
     }
 }

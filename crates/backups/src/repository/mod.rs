@@ -51,6 +51,8 @@ pub use survey::CoverageReport;
 use crate::consent::Consent;
 use crate::failure::Failure;
 use crate::format::sha256::HashingWriter;
+use crate::snapshot::Owner;
+use crate::target::Target;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -208,6 +210,15 @@ pub fn is_bucket(place: &Path) -> bool {
 impl Repository {
     /// Connects to nothing yet.
     pub fn open(place: &Path, access: &Access) -> Result<Repository, Failure> {
+        Repository::open_as(place, None, access)
+    }
+
+    /// To store backups of `cluster`. What root writes into its `snapshots` goes to the owner of that directory.
+    pub fn open_for_backups(place: &Path, cluster: &Target, access: &Access) -> Result<Repository, Failure> {
+        Repository::open_as(place, Owner::find_for_backups(place, cluster), access)
+    }
+
+    fn open_as(place: &Path, owner: Option<Owner>, access: &Access) -> Result<Repository, Failure> {
         let text = place.display().to_string();
         let name =
             Some(text.trim_end_matches('/')).filter(|name| !name.is_empty()).unwrap_or(&text).to_owned();
@@ -217,7 +228,9 @@ impl Repository {
                 return Err(Failure::usage(format!("{text} is neither a directory nor a bucket"))
                     .hint("a bucket is s3://BUCKET/PREFIX, gs://… or az://…"));
             }
-            false => (Box::new(directory::Directory(place.to_owned())), Some(place.to_owned())),
+            false => {
+                (Box::new(directory::Directory { path: place.to_owned(), owner }), Some(place.to_owned()))
+            }
         };
         let uploads_dir = access.state_dir.as_ref().map(|state| state.join("uploads"));
         Ok(Repository { place: name, dir, objects, uploads_dir })

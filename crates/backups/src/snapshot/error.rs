@@ -76,22 +76,20 @@ impl From<SaveError> for Failure {
     fn from(error: SaveError) -> Self {
         let failure = Failure::failed(error.to_string());
         match error {
-            SaveError::Exists(_) => Failure { kind: FailureKind::Refused, ..failure }
-                .hint("give another name, or pass --rename-existing to keep the old file"),
-            SaveError::NewerManifest(..) => {
+            SaveError::Exists(_) | SaveError::NewerManifest(..) => {
                 Failure { kind: FailureKind::Refused, ..failure }.hint("give another name")
             }
             SaveError::Link(_) => Failure { kind: FailureKind::Refused, ..failure }
                 .hint("give the path that the link points to"),
             SaveError::Strange(_) => Failure { kind: FailureKind::Usage, ..failure },
-            SaveError::NoSpace { .. } => failure.hint("free some space, or give a directory on another disk"),
+            SaveError::NoSpace { .. } => failure.hint("free some space, or save to a directory on another disk"),
             SaveError::Cut { .. }
             | SaveError::Digest(_)
             | SaveError::Incomplete(_)
             | SaveError::TooLong { .. }
             | SaveError::TooSlow { .. } => failure.hint("nothing was saved; try again"),
             SaveError::Damaged(_) => failure
-                .hint("nothing was saved; save from another member with --member, and check this one's disk")
+                .hint("nothing was saved; check the disk of this member, and save from another one: `quorate snapshot save --member MEMBER`")
                 .hint("to keep what it has as evidence, stop it and copy DATA-DIR/member"),
             SaveError::Trouble(_) | SaveError::Host(_) | SaveError::File { .. } => failure,
         }

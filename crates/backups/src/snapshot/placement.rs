@@ -2,6 +2,7 @@
 
 use super::OpenedBackup;
 use super::error::{SaveError, file_error};
+use super::owner::Owner;
 use super::temporary::{Placement, TemporaryFile, TemporaryItem, sync_directory};
 use crate::facts::Landmarks;
 use crate::failure::Failure;
@@ -10,10 +11,13 @@ use crate::offline::{
     read_manifest,
 };
 use crate::profile::SnapshotFormat;
-
+use crate::target::Target;
 use jiff::Timestamp;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+
+/// Snapshots of the same data that can get a name in one second.
+const MAX_NAMES: usize = 1000;
 
 /// A verified snapshot that has no name yet.
 #[derive(Debug)]
@@ -74,11 +78,12 @@ impl SnapshotDestination {
     }
 }
 
-/// Two snapshots of the same data may be taken in the same second.
+/// Two snapshots of the same data may be taken in the same second. A manifest alone takes a name too: its snapshot may be about to arrive.
 fn find_free_name(dir: &Path, begin: &str, ending: &str) -> PathBuf {
-    let numbered = (2..1000).map(|number| format!("{begin}-{number}-{ending}"));
+    let numbered = (2..MAX_NAMES).map(|number| format!("{begin}-{number}-{ending}"));
     let names = std::iter::once(format!("{begin}-{ending}")).chain(numbered);
-    let is_free = |path: &PathBuf| std::fs::symlink_metadata(path).is_err();
+    let is_free =
+        |path: &PathBuf| path.symlink_metadata().is_err() && manifest_path(path).symlink_metadata().is_err();
     names.map(|name| dir.join(name)).find(is_free).unwrap_or_else(|| dir.join(format!("{begin}-{ending}")))
 }
 
@@ -132,26 +137,63 @@ impl UnnamedSnapshot {
         sync_directory(dir).map_err(|error| file_error("sync", dir, error))
     }
 
+    /// If root saves into `snapshots` of the cluster, the snapshot and its manifest go to the owner of that directory.
+    pub(super) fn hand_to_owner(&self, dir: &Path, cluster: &Target) {
+        if let Some(owner) = Owner::find_for_backups(dir, cluster) {
+            owner.take_over(self.temporary.handle());
+        }
+    }
+
     /// The manifest gets its name first, so that a snapshot is never without one. With `force`, an existing snapshot and its
-    /// manifest are renamed.
+    /// manifest are renamed. `describe` is called again if another run has taken the name.
     pub fn save_with_manifest(
         self,
         target: &SnapshotDestination,
         taken_at: Timestamp,
         force: bool,
-        describe: impl FnOnce(SnapshotContent, String) -> SnapshotManifest,
+        mut describe: impl FnMut(SnapshotContent, String) -> SnapshotManifest,
     ) -> Result<SavedFile, SaveError> {
-        let path = target.file_path(taken_at, &self.content);
         let dir = target.directory();
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let beside = write_manifest(dir, &describe(self.content, name))?;
-        let set_aside =
-            if check_occupied(&path, force)? { Some(set_snapshot_aside(&path, taken_at)?) } else { None };
-        place_manifest(beside, &path, taken_at)?;
-        rename_into_place(self.temporary, &path)?;
-        sync_directory(dir).map_err(|error| file_error("sync", dir, error))?;
-        Ok(SavedFile { path, set_aside })
+        let owner = self.temporary.handle().metadata().ok().as_ref().and_then(Owner::from_metadata);
+        for _ in 0..MAX_NAMES {
+            let path = target.file_path(taken_at, &self.content);
+            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let manifest = write_manifest(dir, &describe(self.content.clone(), name))?;
+            if let Some(owner) = owner {
+                owner.take_over(manifest.file());
+            }
+            // While its lock is held, a prune does not take the manifest for that of a snapshot that is gone.
+            let _lock =
+                manifest.file().try_clone().map_err(|error| file_error("lock", manifest.path(), error))?;
+            let set_aside = match target {
+                SnapshotDestination::File(_) => replace_manifest(manifest, &path, taken_at, force)?,
+                // Of several runs, the one whose manifest arrives has the name.
+                SnapshotDestination::Directory { .. } => {
+                    match rename_into_place(manifest.into(), &manifest_path(&path)) {
+                        Err(SaveError::Exists(_)) => continue,
+                        placed => placed.map(|()| None)?,
+                    }
+                }
+            };
+            rename_into_place(self.temporary, &path)?;
+            sync_directory(dir).map_err(|error| file_error("sync", dir, error))?;
+            return Ok(SavedFile { path, set_aside });
+        }
+        Err(SaveError::Exists(target.file_path(taken_at, &self.content)))
     }
+}
+
+/// For a name that the user has chosen. Returns the new name of the snapshot that had it.
+fn replace_manifest(
+    manifest: TemporaryFile,
+    snapshot: &Path,
+    now: Timestamp,
+    force: bool,
+) -> Result<Option<PathBuf>, SaveError> {
+    let set_aside =
+        if check_occupied(snapshot, force)? { Some(set_snapshot_aside(snapshot, now)?) } else { None };
+    place_manifest(manifest, snapshot, now)?;
+    Ok(set_aside)
 }
 
 /// Gives a name to a backup that was fetched into the directory of `path`, and returns its manifest.
@@ -238,6 +280,7 @@ fn rename_without_replacing(from: &Path, to: &Path) -> Result<(), SaveError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::snapshot::store::{read_store, testing::sample_manifest};
 
     #[test]
     fn a_second_snapshot_in_the_same_second_has_a_name_too() {
@@ -246,6 +289,35 @@ mod tests {
             let path = find_free_name(dir.path(), "c-t", "rev5.db");
             assert_eq!(path, dir.path().join(expected));
             std::fs::write(path, b"x").expect("written");
+        }
+    }
+
+    fn write_unnamed(dir: &Path) -> UnnamedSnapshot {
+        let temporary = TemporaryFile::create(dir).expect("made");
+        temporary.file().write_all(&[0; 10]).expect("written");
+        let content = sample_manifest(5, 1).content;
+        UnnamedSnapshot { temporary: temporary.into(), content, landmarks: Landmarks::default() }
+    }
+
+    #[test]
+    fn runs_at_the_same_time_each_get_a_name_and_keep_their_manifest() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let place = SnapshotDestination::Directory { dir: dir.path().to_owned(), stem: "c".into() };
+        let now = Timestamp::UNIX_EPOCH;
+        let describe = |_, file| SnapshotManifest { file, ..sample_manifest(5, 1) };
+        let mut is_first = true;
+        let overtaken = |content, file| {
+            if std::mem::take(&mut is_first) {
+                write_unnamed(dir.path()).save_with_manifest(&place, now, false, describe).expect("saved");
+            }
+            describe(content, file)
+        };
+        write_unnamed(dir.path()).save_with_manifest(&place, now, false, overtaken).expect("saved too");
+        let store = read_store(dir.path(), now).expect("read");
+        assert_eq!(std::fs::read_dir(dir.path()).expect("listed").count(), 4, "{store:?}");
+        assert_eq!(store.kept.len(), 2);
+        for kept in store.kept {
+            assert_eq!(kept.manifest.map(|manifest| manifest.file), Some(kept.file));
         }
     }
 

@@ -19,6 +19,18 @@ pub struct RetentionRule {
     pub periods: [usize; 4],
 }
 
+impl RetentionRule {
+    /// Keeps what either of the two keeps.
+    #[must_use]
+    pub fn or(self, other: RetentionRule) -> RetentionRule {
+        RetentionRule {
+            keep: self.keep.max(other.keep),
+            keep_days: self.keep_days.max(other.keep_days),
+            periods: std::array::from_fn(|at| self.periods[at].max(other.periods[at])),
+        }
+    }
+}
+
 /// Their names, and what tells them apart in UTC.
 const PERIODS: [(&str, &str); 4] =
     [("hour", "%F %H:00"), ("day", "%F"), ("week", "%G-W%V"), ("month", "%Y-%m")];

@@ -264,6 +264,7 @@ impl SaveRun<'_> {
         let received = self.receive(&mut source, place.directory(), &mut update).await;
         self.watcher.show(SaveEvent::Ended);
         let mut received = received.map_err(|error| self.save_failure(choice, error))?;
+        received.hand_to_owner(place.directory(), self.target);
         let landmarks = std::mem::take(&mut received.landmarks);
         let bytes = received.content.size_bytes;
         let mut manifest = None;

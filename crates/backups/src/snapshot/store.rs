@@ -12,7 +12,9 @@ use crate::format::etcd::read_digest;
 use crate::format::signature::Signature;
 use crate::offline::{SnapshotManifest, manifest_path, read_manifest, read_signature};
 use crate::stored::NewerFormat;
+use crate::trust;
 use jiff::Timestamp;
+use rustix::fs::{FlockOperation, flock};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -55,6 +57,14 @@ pub struct OtherFiles {
     pub passed_over: Vec<String>,
 }
 
+/// What became of a manifest that was listed without its snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrphanFate {
+    Deleted,
+    /// A backup was between its two renames, so the manifest stays.
+    InUse,
+}
+
 /// Looks at every file of `dir`, not below. Reads manifests, not the snapshots.
 pub fn read_store(dir: &Path, now: Timestamp) -> io::Result<SnapshotStore> {
     let mut store = SnapshotStore { dir: dir.to_owned(), ..SnapshotStore::default() };
@@ -92,14 +102,12 @@ fn sort_key(kept: &StoredSnapshot) -> Option<(&str, i64)> {
 
 fn read_stored_snapshot(dir: &Path, name: &str, now: Timestamp) -> io::Result<Option<StoredSnapshot>> {
     let path = dir.join(name);
-    let size_bytes = match std::fs::symlink_metadata(&path) {
-        Ok(about) if about.is_dir() => count_bytes(&path)?,
-        Ok(about) => about.len(),
-        // removed since it was listed
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error),
-    };
+    // A prune removes the snapshot before its manifest. In this order, a snapshot that was found had its manifest.
     let manifest = read_manifest(&path);
+    let size_bytes = match measure_snapshot(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        size_bytes => size_bytes?,
+    };
     if matches!(manifest, Ok(None)) && read_signature(&path).is_ok_and(Signature::is_other_product) {
         return Ok(None);
     }
@@ -139,6 +147,20 @@ impl StoredSnapshot {
             trouble,
         })
     }
+}
+
+fn measure_snapshot(path: &Path) -> io::Result<u64> {
+    let about = path.symlink_metadata()?;
+    if about.is_dir() { count_bytes(path) } else { Ok(about.len()) }
+}
+
+fn is_gone(path: &Path) -> bool {
+    path.symlink_metadata().is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+}
+
+/// Another prune may have removed it.
+fn remove_if_present(path: &Path) -> io::Result<()> {
+    std::fs::remove_file(path).or_else(|error| if is_gone(path) { Ok(()) } else { Err(error) })
 }
 
 /// Bytes of all files below a directory.
@@ -214,36 +236,51 @@ impl SnapshotStore {
     }
 
     /// Removes a snapshot and then its manifest: a run that is killed between leaves a manifest, which the next one
-    /// removes.
+    /// removes. A snapshot that another prune has removed is no error.
     pub fn delete_snapshot(&self, _: &Consent, kept: &StoredSnapshot) -> io::Result<()> {
         let path = self.dir.join(&kept.file);
-        let about = std::fs::symlink_metadata(&path)?;
-        let manifest = read_manifest(&path)?;
-        let size = if about.is_dir() { count_bytes(&path)? } else { about.len() };
+        match self.remove_unchanged(kept, &path) {
+            Err(_) if is_gone(&path) => return Ok(()),
+            removed => removed?,
+        }
+        remove_if_present(&manifest_path(&path))?;
+        sync_directory(&self.dir)
+    }
+
+    fn remove_unchanged(&self, kept: &StoredSnapshot, path: &Path) -> io::Result<()> {
+        let about = std::fs::symlink_metadata(path)?;
+        let manifest = read_manifest(path)?;
+        let size = measure_snapshot(path)?;
         let expected = about.is_file() || about.is_dir() && self.is_intact(kept);
         if !expected || size != kept.size_bytes || manifest != kept.manifest || manifest.is_none() {
             return Err(io::Error::other("it changed since it was read"));
         }
-        if about.is_dir() {
-            // One rename takes it away: a run that is killed leaves no half of it under its name.
-            let trash = TemporaryDirectory::create(&self.dir)?;
-            std::fs::rename(&path, trash.path().join("snapshot"))?;
-        } else {
-            std::fs::remove_file(&path)?;
+        if !about.is_dir() {
+            return std::fs::remove_file(path);
         }
-        std::fs::remove_file(manifest_path(&path))?;
-        sync_directory(&self.dir)
+        // One rename takes it away: a run that is killed leaves no half of it under its name.
+        let trash = TemporaryDirectory::create(&self.dir)?;
+        std::fs::rename(path, trash.path().join("snapshot"))
     }
 
     /// Removes a manifest whose snapshot is gone.
-    pub fn delete_orphan(&self, _: &Consent, name: &str) -> io::Result<()> {
+    pub fn delete_orphan(&self, _: &Consent, name: &str) -> io::Result<OrphanFate> {
         let path = self.dir.join(name);
         let snapshot = self.dir.join(name.strip_suffix(".json").unwrap_or(name));
-        let ours = read_manifest(&snapshot)?.is_some();
-        if !ours || std::fs::symlink_metadata(&snapshot).is_ok() {
+        let file = match trust::open_regular(&path) {
+            Err(_) if is_gone(&path) => return Ok(OrphanFate::Deleted),
+            file => file?,
+        };
+        // A backup holds the lock of its manifest until the snapshot has its name.
+        let is_locked =
+            flock(&file, FlockOperation::NonBlockingLockShared) == Err(rustix::io::Errno::WOULDBLOCK);
+        if is_locked || !is_gone(&snapshot) {
+            return Ok(OrphanFate::InUse);
+        }
+        if read_manifest(&snapshot)?.is_none() && !is_gone(&path) {
             return Err(io::Error::other("it changed since it was read"));
         }
-        std::fs::remove_file(path)
+        remove_if_present(&path).map(|()| OrphanFate::Deleted)
     }
 }
 
@@ -277,5 +314,53 @@ pub(crate) mod testing {
             verified: true,
             trouble: None,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::testing::sample_manifest;
+    use super::*;
+    use crate::consent::ConsentRequest;
+
+    fn obtain_consent() -> Consent {
+        Consent::obtain(ConsentRequest { what: "deletes snapshots", word: "", yes: true }, |_| Ok(None))
+            .expect("given")
+    }
+
+    fn write_manifest(dir: &Path, name: &str) -> PathBuf {
+        let path = manifest_path(&dir.join(name));
+        std::fs::write(&path, sample_manifest(5, 1).to_bytes().expect("JSON")).expect("written");
+        path
+    }
+
+    #[test]
+    fn what_another_prune_has_deleted_is_no_error() {
+        let dir = tempfile::tempdir().expect("a directory");
+        std::fs::write(dir.path().join("a.db"), [0; 10]).expect("written");
+        write_manifest(dir.path(), "a.db");
+        write_manifest(dir.path(), "gone.db");
+        let store = read_store(dir.path(), Timestamp::UNIX_EPOCH).expect("read");
+        for _ in 0..2 {
+            store.delete_snapshot(&obtain_consent(), &store.kept[0]).expect("deleted");
+            let fate = store.delete_orphan(&obtain_consent(), &store.orphans[0]).expect("deleted");
+            assert_eq!(fate, OrphanFate::Deleted);
+        }
+        assert_eq!(std::fs::read_dir(dir.path()).expect("listed").count(), 0);
+    }
+
+    #[test]
+    fn the_manifest_of_a_running_backup_stays() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let path = write_manifest(dir.path(), "a.db");
+        let store = read_store(dir.path(), Timestamp::UNIX_EPOCH).expect("read");
+        let delete = || store.delete_orphan(&obtain_consent(), &store.orphans[0]).expect("no error");
+        let held = std::fs::File::open(&path).expect("opened");
+        flock(&held, FlockOperation::LockExclusive).expect("locked");
+        assert_eq!(delete(), OrphanFate::InUse);
+        std::fs::write(dir.path().join("a.db"), [0; 10]).expect("written");
+        drop(held);
+        assert_eq!(delete(), OrphanFate::InUse);
+        assert!(path.exists());
     }
 }

@@ -79,7 +79,7 @@ impl TemporaryFile {
 pub(super) struct TemporaryDirectory {
     dir: TempDir,
     /// Open as long as the directory is under construction, because it has the lock.
-    _lock: File,
+    lock: File,
 }
 
 impl TemporaryDirectory {
@@ -99,7 +99,7 @@ impl TemporaryDirectory {
             };
             flock(&lock, FlockOperation::LockExclusive)?;
             if made.path().exists() {
-                return Ok(TemporaryDirectory { dir: made, _lock: lock });
+                return Ok(TemporaryDirectory { dir: made, lock });
             }
         }
         Err(io::Error::other("directories are removed as fast as they are made"))
@@ -129,6 +129,13 @@ impl From<TemporaryFile> for TemporaryItem {
 }
 
 impl TemporaryItem {
+    pub(super) fn handle(&self) -> &File {
+        match self {
+            TemporaryItem::File(file) => file.file(),
+            TemporaryItem::Directory(made) => &made.lock,
+        }
+    }
+
     /// Renames it to `target` in the same directory. What is there is never replaced, a link never followed.
     pub(super) fn rename_to(self, target: &Path) -> io::Result<Placement> {
         let dir = match self {
