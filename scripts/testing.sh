@@ -24,6 +24,7 @@ clean_up() {
 # They are meant for the user's own clusters, and etcdctl refuses a flag beside its variable.
 unset_client_variables() {
     unset "${!ETCDCTL_@}" "${!CONSUL_@}" "${!VAULT_@}" "${!BAO_@}" QUORATE_CONFIG
+    export QUORATE_SYSTEM_CONFIG=/dev/null
 }
 
 prepare_environment() {

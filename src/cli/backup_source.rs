@@ -1,7 +1,8 @@
 //! How every command reads a backup that the user names: its keys, and the moment of a repository.
 
 use super::Context;
-use super::settings::{find_declared_origin, load_config};
+use super::cluster_or_path::{CLUSTER_PREFIX, Operand, refuse_ambiguous_word};
+use super::settings::{explain_unknown_cluster, find_declared_origin, load_config};
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::repository::{
@@ -146,14 +147,39 @@ pub(super) struct NamedPlace {
 }
 
 impl NamedPlace {
-    /// A file or a directory wins over a cluster of the same name.
+    /// For the first operand of a command that reads a file, a directory or a bucket.
     pub(super) fn find(given: &Path, context: &Context) -> Result<NamedPlace, Failure> {
+        NamedPlace::choose(given, given.exists(), context)
+    }
+
+    /// For a command that takes no single file.
+    pub(super) fn find_directory(given: &Path, context: &Context) -> Result<NamedPlace, Failure> {
+        NamedPlace::choose(given, given.is_dir(), context)
+    }
+
+    fn choose(given: &Path, is_path: bool, context: &Context) -> Result<NamedPlace, Failure> {
         let as_path = NamedPlace { path: given.to_owned(), cluster: None };
-        let is_name = |text: &&str| *text != "-" && !text.contains('/') && !given.exists();
-        let Some(name) = given.to_str().filter(is_name) else { return Ok(as_path) };
-        let Some(cluster) = load_config(context)?.clusters.remove(name) else { return Ok(as_path) };
-        let origin = find_declared_origin(name, &cluster, context);
-        let Some(path) = cluster.snapshots else { return Ok(as_path) };
+        let may_be_cluster =
+            |word: &&str| word.starts_with(CLUSTER_PREFIX) || *word != "-" && !word.contains('/');
+        let Some(word) = given.to_str().filter(may_be_cluster) else { return Ok(as_path) };
+        let config = load_config(context)?;
+        let spelled = word.strip_prefix(CLUSTER_PREFIX);
+        let name = spelled.unwrap_or(word);
+        let may_be_path = is_path && spelled.is_none();
+        let Some(cluster) = config.clusters.get(name) else {
+            return if spelled.is_some() {
+                Err(explain_unknown_cluster(name, &config, context))
+            } else {
+                Ok(as_path)
+            };
+        };
+        let Some(path) = cluster.snapshots.clone() else {
+            return if may_be_path { Ok(as_path) } else { Err(explain_missing_place(name)) };
+        };
+        if may_be_path && !is_same_place(given, &path) {
+            return Err(refuse_ambiguous_word(word, Operand::First, context));
+        }
+        let origin = find_declared_origin(name, cluster, context);
         Ok(NamedPlace { path, cluster: Some(DeclaredCluster::new(origin, context)?) })
     }
 
@@ -163,6 +189,23 @@ impl NamedPlace {
 
     pub(super) fn is_cluster(&self) -> bool {
         self.cluster.is_some()
+    }
+
+    pub(super) fn cluster_name(&self) -> Option<&str> {
+        self.cluster.as_ref().map(|cluster| cluster.origin.name.as_str())
+    }
+}
+
+pub(super) fn explain_missing_place(cluster: &str) -> Failure {
+    Failure::usage(format!("the config file names no place for the backups of {cluster}"))
+        .hint("set `snapshots` of the cluster to a directory or to s3://BUCKET/PREFIX")
+}
+
+/// Whether two spellings name one directory, or one prefix of a bucket.
+pub(super) fn is_same_place(one: &Path, other: &Path) -> bool {
+    match (one.canonicalize(), other.canonicalize()) {
+        (Ok(one), Ok(other)) => one == other,
+        _ => one == other,
     }
 }
 

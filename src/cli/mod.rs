@@ -7,6 +7,7 @@ mod accept;
 mod backup_source;
 mod baseline;
 mod check;
+mod cluster_or_path;
 mod completions;
 mod config;
 mod defrag;
@@ -80,7 +81,7 @@ pub struct App {
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Global options")]
 pub struct GlobalArgs {
-    /// Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]
+    /// Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]
     #[arg(long, global = true, value_name = "PATH", hide_short_help = true)]
     pub config: Option<PathBuf>,
     /// When to use colour

@@ -1,6 +1,7 @@
 //! Chooses targets and their credentials: flag over environment over file over default.
 
 mod ad_hoc;
+mod config_file;
 mod containers;
 mod credentials;
 mod local;
@@ -8,10 +9,13 @@ mod sasl;
 mod tunnels;
 mod vault;
 
+pub(crate) use config_file::load_config;
+pub(super) use config_file::{find_closed_file, find_config_file};
 pub(super) use containers::open_api_server;
 pub(super) use credentials::{read_secret, token_auth};
 
 use super::Context;
+use super::cluster_or_path::CLUSTER_PREFIX;
 use crate::address::redact_credentials;
 use crate::backend::{self, Backend, OpenError};
 use crate::config::{self, ClusterConfig, Config, SaslSettings};
@@ -224,30 +228,6 @@ fn config_location<'c>(config: &'c Config, error: &TlsFileError, target: &Target
     cluster.places.get(key).filter(|_| from_file).map(String::as_str)
 }
 
-/// The config file in force: `--config` or `QUORATE_CONFIG` (must exist), `./quorate.toml`, then the user's.
-pub(crate) fn load_config(context: &Context) -> Result<Config, Failure> {
-    match find_config_file(context) {
-        Some(path) => config::read_config(&path, context.sudo_uid()),
-        None => Ok(Config::default()),
-    }
-}
-
-/// The path of the config file in force. A file that is named need not exist: reading it says so.
-pub(super) fn find_config_file(context: &Context) -> Option<PathBuf> {
-    let from_environment = || context.var("QUORATE_CONFIG").map(PathBuf::from);
-    if let Some(path) = context.options.config.clone().or_else(from_environment) {
-        return Some(crate::input::expand_home(&path));
-    }
-    let home = || context.var("HOME").map(|home| Path::new(home).join(".config"));
-    let user = context
-        .var("XDG_CONFIG_HOME")
-        .map(PathBuf::from)
-        .or_else(home)
-        .map(|dir| dir.join("quorate/config.toml"));
-    let candidates = [Some(PathBuf::from("quorate.toml")), user];
-    candidates.into_iter().flatten().find(|path| path.is_file())
-}
-
 /// Config and targets.
 pub(crate) fn load_settings(args: &TargetArgs, context: &Context) -> Result<Settings, Failure> {
     let config = load_config(context)?;
@@ -372,6 +352,11 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
         .as_deref()
         .and_then(BackendKind::from_name)
         .filter(|backend| vault::is_found_last(*backend));
+    // What a user has exported says more about the cluster that is meant than a file that all users of the machine share.
+    let is_exported = |backend| credentials::find_endpoints(backend, context).is_some();
+    let is_overridden =
+        BackendKind::ALL.into_iter().any(is_exported) && config_file::find_own_file(context).is_none();
+    let config = if is_overridden { &Config::default() } else { config };
     let only = config.clusters.iter().next().filter(|_| config.clusters.len() == 1);
     if let Some(only) = only.filter(|(_, cluster)| asked.is_none_or(|asked| asked == cluster.backend)) {
         return Ok(vec![declared(only)?]);
@@ -418,8 +403,13 @@ fn parse_target(
 ) -> Result<Vec<Target>, Failure> {
     let in_namespace =
         context.kubectl.as_ref().map(|kubectl| &kubectl.namespace).filter(|_| !text.contains(':'));
-    if let Some(cluster) = config.clusters.get(text).filter(|_| in_namespace.is_none()) {
-        return Ok(vec![search.complete_declared(declared_target(text, cluster, args, context)?, cluster)?]);
+    let name = text.strip_prefix(CLUSTER_PREFIX).unwrap_or(text);
+    if let Some(cluster) = config.clusters.get(name).filter(|_| in_namespace.is_none()) {
+        return Ok(vec![search.complete_declared(declared_target(name, cluster, args, context)?, cluster)?]);
+    }
+    // `cluster:2379` is a host with its port.
+    if name != text && !name.starts_with(|first: char| first.is_ascii_digit()) {
+        return Err(explain_unknown_cluster(name, config, context));
     }
     let text =
         &in_namespace.map_or_else(|| Ok(text.to_owned()), |namespace| namespace.name_stateful_set(text))?;
@@ -432,15 +422,27 @@ fn parse_target(
     if text.contains(':') {
         return Ok(vec![ad_hoc::parse_target(text, args, context)?]);
     }
+    Err(explain_unknown_cluster(text, config, context))
+}
+
+pub(super) fn explain_unknown_cluster(text: &str, config: &Config, context: &Context) -> Failure {
+    if let Some(closed) = find_closed_file(context) {
+        let name = redact_credentials(text);
+        return Failure::usage(format!(
+            "cannot look up the cluster `{name}`: this user may not read {}",
+            closed.display()
+        ))
+        .hint("run the command with sudo");
+    }
     let known: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
     let file =
         config.path.as_ref().map_or_else(|| "no config file was found".into(), |p| p.display().to_string());
     let failure = Failure::usage(format!("there is no cluster `{}` ({file})", redact_credentials(text)));
-    Err(match closest_match(text, known.iter().copied()) {
+    match closest_match(text, known.iter().copied()) {
         Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
         None if known.is_empty() => failure.hint(no_target_hint()),
         None => failure.hint(format!("known: {}", known.join(", "))),
-    })
+    }
 }
 
 fn declared_target(

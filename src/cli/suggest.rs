@@ -130,7 +130,7 @@ fn find_command<'a>(words: impl Iterator<Item = &'a str>) -> (&'static Command, 
 }
 
 /// The verbs, and each option with its value, each operand, and all from `--` on. A user comes without a password.
-fn group_arguments(arguments: &[String]) -> (Vec<&str>, Vec<Vec<String>>) {
+pub(super) fn group_arguments(arguments: &[String]) -> (Vec<&str>, Vec<Vec<String>>) {
     let (command, verbs) = find_command(arguments.iter().map(String::as_str));
     let others = arguments.iter().enumerate().filter(|(at, _)| verbs.iter().all(|(verb, _)| verb != at));
     let (mut words, mut groups) = (others.map(|(_, word)| word.clone()), Vec::new());

@@ -1,5 +1,6 @@
 //! The config file: read, checked and explained. Every error names the file, the line, the key, and what to write.
 
+mod backups;
 mod cluster;
 mod containers;
 pub mod endpoints;
@@ -18,9 +19,11 @@ use crate::finding::Waiver;
 use crate::nearest::closest_match;
 use crate::policy::Policy;
 use crate::quote::shell_join;
+use crate::snapshot::RetentionRule;
 use crate::stored::StoredFormat;
 use crate::target::{DeclaredMember, LockScope, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
+pub use backups::{KEEP_EXAMPLE, MAX_KEEP_DAYS};
 pub use containers::ContainerPlace;
 pub use gate::{ClusterGate, parse_bytes};
 use raw::RawConfig;
@@ -89,6 +92,8 @@ pub struct ClusterConfig {
     pub snapshots: Option<PathBuf>,
     /// Public keys of age, or files with some.
     pub encrypt_to: Vec<String>,
+    /// `None` keeps every backup.
+    pub keep: Option<RetentionRule>,
     pub baseline: Option<PathBuf>,
     pub members: BTreeMap<String, DeclaredMember>,
     pub gate: ClusterGate,

@@ -1,5 +1,6 @@
 //! The config file as it is written. Values that are checked later keep their place in the text.
 
+use super::backups::RawKeep;
 use crate::service::ServiceManager;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -64,11 +65,14 @@ pub(super) struct RawCluster {
     /// kube-apiserver's `--etcd-prefix`, where it is not `/registry`
     #[schemars(with = "Option<String>")]
     pub(super) kubernetes_prefix: Option<Spanned<String>>,
-    /// Directory of its snapshots, or `s3://BUCKET/PREFIX`: `check` reports the age of the newest one
+    /// Directory of its snapshots, or `s3://BUCKET/PREFIX`: `backup` saves there, and `check` reports the age of the newest one
     pub(super) snapshots: Option<PathBuf>,
     /// Public keys of age, or files with some, to which its snapshots are encrypted, as with `--encrypt-to`
     #[serde(default)]
     pub(super) encrypt_to: Vec<String>,
+    /// Which backups `snapshot prune` keeps; a backup stays if one rule keeps it. Default: every backup
+    #[schemars(with = "Option<RawKeep>")]
+    pub(super) keep: Option<Spanned<RawKeep>>,
     /// File of `quorate baseline save`: `check` reports members, issuers and security settings that differ from it
     pub(super) baseline: Option<PathBuf>,
     /// `check` runs only these checks, families or groups, as with `--only`

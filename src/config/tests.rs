@@ -77,6 +77,25 @@ fn errors_name_file_line_key_and_cure() {
 }
 
 #[test]
+fn keep_is_a_rule_or_an_error() {
+    let with_keep = |keep: &str| format!("{VALID_CLUSTER}{keep}\n");
+    let read = |keep| parse_text(&with_keep(keep)).expect("good").clusters["prod"].keep;
+    assert_eq!(read(""), None);
+    let rule = RetentionRule { keep: Some(1), keep_days: Some(2), periods: [3, 4, 5, 6] };
+    assert_eq!(
+        read("keep = { last = 1, days = 2, hourly = 3, daily = 4, weekly = 5, monthly = 6 }"),
+        Some(rule)
+    );
+    assert_eq!(read("[clusters.prod.keep]\nlast = 28").and_then(|rule| rule.keep), Some(28));
+    assert!(read(KEEP_EXAMPLE).is_some());
+    assert_refused(&with_keep("keep = {}"), "q.toml:4: clusters.prod.keep has no rule", KEEP_EXAMPLE);
+    assert_refused(&with_keep("keep = 28"), "q.toml:4: keep: invalid type", KEEP_EXAMPLE);
+    assert_refused(&with_keep("keep = { last = 0 }"), "q.toml:4: last: invalid value", "");
+    assert_refused(&with_keep("keep = { montly = 1 }"), "unknown key `montly`", "monthly");
+    assert_refused(&with_keep("keep = { days = 40000 }"), "keep.days is more than", "remove");
+}
+
+#[test]
 fn sizes() {
     assert_eq!(parse_bytes("100MiB"), Some(100 << 20));
     assert_eq!(parse_bytes("1.5 GB"), Some(1_500_000_000));

@@ -93,6 +93,7 @@ impl Home {
             command.env_remove(name);
         }
         command.env("XDG_STATE_HOME", self.path("state")).env("QUORATE_LAB_PORTS", self.ports.range());
+        command.env("QUORATE_SYSTEM_CONFIG", self.path("system.toml"));
         command.current_dir(self.dir.path()).stdin(Stdio::null());
         command
     }

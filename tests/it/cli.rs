@@ -33,7 +33,7 @@ impl Desk {
     fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
         command.current_dir(self.path()).env_clear().env("HOME", self.path()).env("TERM", "xterm");
-        command.args(words);
+        command.env("QUORATE_SYSTEM_CONFIG", "/dev/null").args(words);
         command
     }
 

@@ -177,7 +177,9 @@ fn a_modelled_1_22_is_understood() {
 
 #[test]
 fn the_keyring_is_queried_only_in_a_pool_without_client_agents() {
-    for (members, left, is_queried) in [("1", "0", true), ("2", "1", true), ("2", "0", false), ("", "", false)] {
+    for (members, left, is_queried) in
+        [("1", "0", true), ("2", "1", true), ("2", "0", false), ("", "", false)]
+    {
         let mut answers = modelled();
         let mut agent: Value = serde_json::from_str(&answers["/v1/agent/self"].2).expect("JSON");
         agent["Stats"]["serf_lan"] = json!({ "encrypted": "true", "members": members, "left": left });

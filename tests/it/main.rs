@@ -5,6 +5,7 @@
 #[path = "../common/mod.rs"]
 pub mod common;
 
+mod backup_owner;
 mod catalogue;
 mod cli;
 mod client_certificates;

@@ -41,6 +41,7 @@ fn root() -> &'static Path {
 fn quorate() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
     command.current_dir(root()).env_clear().env("HOME", "/nonexistent").env("TERM", "dumb");
+    command.env("QUORATE_SYSTEM_CONFIG", "/dev/null");
     command
 }
 

@@ -1,7 +1,7 @@
 //! `quorate config show`.
 
 use crate::address::{redact_urls, redact_user};
-use crate::cli::settings::{find_config_file, load_config, load_settings};
+use crate::cli::settings::{find_closed_file, find_config_file, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs};
 use crate::config::values::format_limit;
 use crate::failure::Failure;
@@ -58,6 +58,16 @@ pub(super) fn show_config(args: &ShowArgs, context: &Context) -> Result<u8, Fail
         Some(path) => read_settings(path, context)?,
         None => find_settings(context)?,
     };
+    for (name, cluster) in &config.clusters {
+        if cluster.snapshots.is_some() && cluster.keep.is_none() {
+            let key = format!("clusters.{name}.keep");
+            settings.push(SettingReport {
+                key,
+                value: "every backup".to_owned(),
+                source: "default".to_owned(),
+            });
+        }
+    }
     for threshold in checks::all_thresholds() {
         if config.policy.override_origin(threshold).is_none() {
             let key = format!("policy.{}", threshold.key);
@@ -70,6 +80,8 @@ pub(super) fn show_config(args: &ShowArgs, context: &Context) -> Result<u8, Fail
     context.answer(args.output, &report, |page| {
         match &report.file {
             Some(file) => page.paragraph(&format!("Config file: {}", escape(file))),
+            None if let Some(closed) = find_closed_file(context) => page
+                .paragraph(&escape(&format!("No config file: this user may not read {}.", closed.display()))),
             None => page.paragraph("No config file. `quorate config init` writes one."),
         }
         let row = |setting: &SettingReport| {

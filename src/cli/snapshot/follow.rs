@@ -1,6 +1,8 @@
 //! `quorate snapshot follow`: a service. Of several, the one that is elected in the cluster itself writes.
 
 use super::sealed::{RecipientArgs, warn_about_clear_text};
+use crate::cli::backup_source::is_same_place;
+use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
 use crate::cli::lock::{parse_name, session::make_holder};
 use crate::cli::settings::{hide_argument, load_config, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
@@ -69,7 +71,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         [_] if args.to.is_some() => false,
         [] => false,
         [only] if only.contains("://") => is_bucket(only.as_ref()),
-        [only] => Path::new(only).is_dir() && !load_config(context)?.clusters.contains_key(only),
+        [only] => is_repository(only, context)?,
         [_, _] => true,
         _ => return Err(Failure::usage("too many arguments").hint("give TARGET and then REPOSITORY")),
     };
@@ -88,7 +90,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         log.notify(&format!("{} {}", format_rfc3339(log.now()), crate::render::escape(line)))
     };
     let access = Access { notify: Notify::new(notify.clone()), ..context.repository_access() };
-    let repository = Repository::open(&place, &access)?;
+    let repository = Repository::open_for_backups(&place, target, &access)?;
     if !is_bucket(&place) && !place.is_dir() {
         return Err(
             Failure::usage(format!("there is no directory {}", place.display())).hint("create it first")
@@ -125,6 +127,22 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place[..4])))?;
     let request = LockRequest { name, holder: make_holder()?, ttl: ELECTION_TTL };
     block_on(follower.run(&request))?.map(|()| 0)
+}
+
+/// Whether a single operand is the repository, and not the cluster.
+fn is_repository(word: &str, context: &Context) -> Result<bool, Failure> {
+    if word.starts_with(CLUSTER_PREFIX) || !Path::new(word).is_dir() {
+        return Ok(false);
+    }
+    let config = load_config(context)?;
+    let Some(cluster) = config.clusters.get(word) else { return Ok(true) };
+    // With several clusters, a repository alone would be no whole command.
+    let has_other_place =
+        cluster.snapshots.as_ref().is_some_and(|place| !is_same_place(place, word.as_ref()));
+    if has_other_place && config.clusters.len() == 1 {
+        check_target_or_path(word, &config, context)?;
+    }
+    Ok(false)
 }
 
 fn read_login(args: &TargetArgs, name: &str, context: &Context) -> Result<Option<Auth>, Failure> {

@@ -28,7 +28,7 @@ use std::path::PathBuf;
 pub(in crate::cli) struct ListArgs {
     /// Directory, s3://BUCKET/PREFIX, or a cluster
     ///
-    /// A cluster needs `snapshots` in the config file.
+    /// A cluster needs `snapshots` in the config file. If a directory has its name, write cluster:NAME or ./NAME.
     #[arg(value_name = "DIR", default_value = ".")]
     dir: PathBuf,
     /// Output: table or json
@@ -58,7 +58,7 @@ pub(crate) struct ListReport {
 }
 
 pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
-    let place = NamedPlace::find(&args.dir, context)?;
+    let place = NamedPlace::find_directory(&args.dir, context)?;
     let repository = Repository::open(&place.path, &context.repository_access())?;
     let (store, others) = repository.read_all(context.now())?;
     let others = others?;

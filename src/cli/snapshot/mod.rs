@@ -11,6 +11,7 @@ mod progress;
 mod prune;
 mod rebuild;
 mod restore;
+mod retention;
 mod salvage;
 mod save;
 mod sealed;

@@ -1,14 +1,16 @@
 //! `quorate snapshot prune`: which snapshots and changes may be deleted.
 
+use super::retention::{RuleArgs, choose_rule};
 use crate::cli::backup_source::NamedPlace;
 use crate::cli::{Context, OutputFormat};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
 use crate::render::{Page, escape};
-use crate::repository::{ChangesFate, Repository};
-use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot};
+use crate::repository::{ChangesFate, PrunePlan, Repository};
+use crate::snapshot::{OrphanFate, OtherFiles, Retention, RetentionRule, SnapshotStore, StoredSnapshot};
 use crate::value::{format_count, format_rfc3339};
 use clap::Args;
+use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::path::PathBuf;
@@ -19,6 +21,9 @@ use std::path::PathBuf;
 /// manifests, and never the newest valid one of a cluster. Rules apply to each cluster; a snapshot is kept if one
 /// of the rules keeps it.
 ///
+/// The rules are `keep` of the cluster in the config file, and the options. An option can keep more than `keep`, and never less.
+/// Without any rule, nothing is deleted.
+///
 /// With the name of a cluster, other clusters in the same place are left alone. Clusters are told apart by the ids and addresses
 /// in the manifests. The last snapshot before a loss of data
 /// is kept: the revision went back, or less than half of the keys or bytes are left.
@@ -27,37 +32,20 @@ use std::path::PathBuf;
 /// other rules keep only the last snapshot of each period, in UTC; periods without one do not count. Before anything is deleted,
 /// quorate proves that those moments can still be rebuilt, and the changes that `snapshot follow` goes on shipping.
 #[derive(Debug, Args)]
-#[command(override_usage = "quorate snapshot prune [OPTIONS] --keep… <DIR>")]
-#[command(group(clap::ArgGroup::new("rule").required(true).multiple(true)))]
 #[command(after_long_help = "Examples:\n  \
+    quorate snapshot prune prod-etcd --yes\n  \
     quorate snapshot prune /var/backups/etcd --keep-last 7\n  \
     quorate snapshot prune /var/backups/etcd --keep-last 3 --keep-days 14 --yes\n  \
     quorate snapshot prune s3://backups/prod --keep-days 2 --keep-daily 14 --yes\n\n\
-    Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 4 refused: a moment that is to be kept would be lost · 64 usage")]
+    Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 4 refused: a moment that is to be kept would be lost, or the word names a cluster and a directory · 64 usage, or no rule")]
 pub(in crate::cli) struct PruneArgs {
     /// Directory, s3://BUCKET/PREFIX, or a cluster
     ///
-    /// A cluster needs `snapshots` in the config file.
+    /// A cluster needs `snapshots` in the config file. If a directory has its name, write cluster:NAME or ./NAME.
     #[arg(value_name = "DIR")]
     dir: PathBuf,
-    /// Keep the newest N of each cluster
-    #[arg(long = "keep-last", alias = "keep", value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
-    keep: Option<u32>,
-    /// Keep those younger than D days
-    #[arg(long, value_name = "D", group = "rule", value_parser = clap::value_parser!(u32).range(1..=36500))]
-    keep_days: Option<u32>,
-    /// Keep the last one of each of N hours
-    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
-    keep_hourly: Option<u32>,
-    /// Keep the last one of each of N days
-    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
-    keep_daily: Option<u32>,
-    /// Keep the last one of each of N weeks
-    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
-    keep_weekly: Option<u32>,
-    /// Keep the last one of each of N months
-    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
-    keep_monthly: Option<u32>,
+    #[command(flatten)]
+    rules: RuleArgs,
     /// Delete them; without it, only list them
     #[arg(long)]
     yes: bool,
@@ -107,16 +95,10 @@ pub(crate) struct PrunedFile {
 }
 
 pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failure> {
-    let (place, now) = (NamedPlace::find(&args.dir, context)?, context.now());
+    let place = NamedPlace::find_directory(&args.dir, context)?;
+    let rule = choose_rule(&args.rules, &place, context)?;
     let repository = &Repository::open(&place.path, &context.repository_access())?;
-    let (store, others) = repository.read_all(now)?;
-    // They are only named: an error there must not stop the pruning.
-    let others = others.unwrap_or_default();
-    let periods = [args.keep_hourly, args.keep_daily, args.keep_weekly, args.keep_monthly]
-        .map(|count| count.unwrap_or_default() as usize);
-    let rule =
-        RetentionRule { keep: args.keep.map(|keep| keep as usize), keep_days: args.keep_days, periods };
-    let plan = repository.plan_prune(&store, place.to_filter(), rule, now)?;
+    let PlannedPrune { store, others, plan } = plan_prune(repository, &place, rule, context.now())?;
     let dry_run = args.dry_run || !args.yes;
     let consent = if !dry_run {
         let question = ConsentRequest { what: "deletes snapshots", word: "", yes: true };
@@ -137,7 +119,7 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
         fate: "keep",
         why: "not a file that quorate saved in this directory".to_owned(),
     }));
-    snapshots.extend(plan.orphans.iter().map(|name| prune_orphan(repository, &store, name, consent)));
+    snapshots.extend(plan.orphans.iter().filter_map(|name| prune_orphan(repository, &store, name, consent)));
     snapshots.extend(plan.changes.iter().flat_map(|fate| prune_changes(repository, fate, consent)));
     let report = PruneReport {
         schema: "quorate.snapshot-prune/v1",
@@ -151,6 +133,32 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
     context.answer(args.output, &report, |page| write_prune_report(&report, page))?;
     let failed = report.snapshots.iter().any(|pruned| pruned.fate == "failed");
     Ok(if failed { FailureKind::Failed.exit_code() } else { 0 })
+}
+
+/// A repository as it was read, and what is to become of it.
+struct PlannedPrune {
+    store: SnapshotStore,
+    others: OtherFiles,
+    plan: PrunePlan,
+}
+
+/// The proof of a plan can fail while another prune deletes what this one has listed. The repository is then read again.
+fn plan_prune(
+    repository: &Repository,
+    place: &NamedPlace,
+    rule: RetentionRule,
+    now: Timestamp,
+) -> Result<PlannedPrune, Failure> {
+    const MAX_ATTEMPTS: usize = 3;
+    let mut attempt = 1;
+    loop {
+        let (store, others) = repository.read_all(now)?;
+        match repository.plan_prune(&store, place.to_filter(), rule, now) {
+            Err(failure) if failure.kind == FailureKind::Refused && attempt < MAX_ATTEMPTS => attempt += 1,
+            // The other files are only named: an error there must not stop the pruning.
+            plan => return Ok(PlannedPrune { plan: plan?, store, others: others.unwrap_or_default() }),
+        }
+    }
 }
 
 fn prune_snapshot(
@@ -201,14 +209,15 @@ fn prune_orphan(
     store: &SnapshotStore,
     name: &str,
     consent: Option<&Consent>,
-) -> PrunedFile {
+) -> Option<PrunedFile> {
     let why = "a manifest whose snapshot is gone".to_owned();
     let (fate, why) = match consent.map(|consent| repository.delete_orphan(consent, store, name)) {
         None => ("delete", why),
-        Some(Ok(())) => ("deleted", why),
+        Some(Ok(OrphanFate::Deleted)) => ("deleted", why),
+        Some(Ok(OrphanFate::InUse)) => return None,
         Some(Err(error)) => ("failed", error.to_string()),
     };
-    PrunedFile { file: name.to_owned(), size_bytes: 0, fate, why }
+    Some(PrunedFile { file: name.to_owned(), size_bytes: 0, fate, why })
 }
 
 fn write_prune_report(report: &PruneReport, page: &mut Page) {

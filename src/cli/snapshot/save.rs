@@ -4,15 +4,20 @@ use super::progress::SaveDisplay;
 use super::sealed::{RecipientArgs, SealedOutput};
 use super::split::check_one_cluster;
 use crate::backend::{self, ObserveOptions};
+use crate::cli::backup_source::explain_missing_place;
+use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
 use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
+use crate::config::Config;
 use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::render::{self, Page};
 use crate::repository::is_bucket;
 use crate::snapshot::save::{SaveOptions, SaveRun, SavedSnapshot};
-use crate::snapshot::{SnapshotDestination, is_snapshot_directory, read_store, remove_abandoned_files};
+use crate::snapshot::{
+    SaveError, SnapshotDestination, is_snapshot_directory, read_store, remove_abandoned_files,
+};
 use crate::target::Target;
 use crate::value::format_bytes;
 use crate::{interrupt, quorum};
@@ -89,7 +94,7 @@ pub(in crate::cli) struct SaveArgs {
 /// Save a snapshot to the place in the config file
 ///
 /// The same as `quorate snapshot save`, into `snapshots` of the cluster: a directory or a bucket. It is encrypted if the cluster
-/// has `encrypt_to`.
+/// has `encrypt_to`. It deletes nothing: `quorate snapshot prune` applies `keep` of the cluster.
 #[derive(Debug, Args)]
 #[command(mut_arg("force", hide_argument), mut_arg("to", |option| option.hide(true)))]
 #[command(
@@ -117,7 +122,15 @@ pub(crate) struct SaveReport {
 }
 
 pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure> {
-    let (target, place) = parse_target_and_output(args, context)?;
+    let config = load_config(context)?;
+    // With several clusters, a directory alone would be no whole command.
+    if let ([only], None, 1) = (args.target.targets.as_slice(), &args.to, config.clusters.len())
+        && only.contains('.')
+        && Path::new(only).is_dir()
+    {
+        check_target_or_path(only, &config, context)?;
+    }
+    let (target, place) = parse_target_and_output(args, &config)?;
     save_cluster(&load_one_target(&target, context)?, place, args, context)
 }
 
@@ -126,19 +139,14 @@ pub(in crate::cli) fn run_backup(
     context: &Context,
 ) -> Result<u8, Failure> {
     const ELSEWHERE: &str = "`quorate snapshot save` takes any directory or bucket";
-    let (target, given) = parse_target_and_output(args, context)?;
+    let (target, given) = parse_target_and_output(args, &load_config(context)?)?;
     if given.is_some() {
         return Err(Failure::usage("backup takes its place from the config file").hint(ELSEWHERE));
     }
     let target = load_one_target(&target, context)
         .map_err(|failure| failure.hint("backup saves to `snapshots` of a cluster in the config file"))?;
     let Some(place) = &target.snapshots else {
-        return Err(Failure::usage(format!(
-            "the config file names no place for the backups of {}",
-            target.name
-        ))
-        .hint("set `snapshots` of the cluster to a directory or to s3://BUCKET/PREFIX")
-        .hint(ELSEWHERE));
+        return Err(explain_missing_place(&target.name).hint(ELSEWHERE));
     };
     // With its last slash, a directory that is missing is not taken for a file.
     let place = if is_bucket(place) { place.clone() } else { place.join("") };
@@ -170,7 +178,7 @@ fn save_cluster(
         context.notify(&render::escape(&line));
     }
     let place = place.unwrap_or_else(|| PathBuf::from("."));
-    let output = choose_output(&place, &target.name, args, context)?;
+    let output = choose_output(&place, target, args, context)?;
     let (place, swept, earlier) = match &output {
         Output::Plain(place) => {
             let swept = remove_abandoned_files(place.directory());
@@ -242,7 +250,7 @@ fn save_cluster(
 /// target: it contains a slash or a dot and is not a cluster in the config file.
 fn parse_target_and_output(
     args: &SaveArgs,
-    context: &Context,
+    config: &Config,
 ) -> Result<(TargetArgs, Option<PathBuf>), Failure> {
     let mut target = args.target.clone();
 
@@ -256,8 +264,8 @@ fn parse_target_and_output(
     let is_place = match target.targets.as_slice() {
         [] => return Ok((target, None)),
         [only] if only == "-" || is_bucket(only.as_ref()) => true,
-        [only] if only.contains("://") => false,
-        [only] => only.contains(['/', '.']) && !load_config(context)?.clusters.contains_key(only),
+        [only] if only.contains("://") || only.starts_with(CLUSTER_PREFIX) => false,
+        [only] => only.contains(['/', '.']) && !config.clusters.contains_key(only),
         [_, _] => true,
         _ => return Err(Failure::usage("too many arguments").hint("give TARGET and then FILE or DIR")),
     };
@@ -270,7 +278,13 @@ enum Output {
     Sealed(Box<SealedOutput>),
 }
 
-fn choose_output(place: &Path, cluster: &str, args: &SaveArgs, context: &Context) -> Result<Output, Failure> {
+fn choose_output(
+    place: &Path,
+    target: &Target,
+    args: &SaveArgs,
+    context: &Context,
+) -> Result<Output, Failure> {
+    let cluster = &target.name;
     let recipients = args.recipients.read(cluster, context)?;
     let sealed = if place == Path::new("-") {
         if args.all_members || args.output == OutputFormat::Json {
@@ -279,7 +293,7 @@ fn choose_output(place: &Path, cluster: &str, args: &SaveArgs, context: &Context
         }
         SealedOutput::to_stdout(recipients, context)?
     } else if place.to_string_lossy().contains("://") && !place.exists() {
-        SealedOutput::to_repository(place, None, recipients, context)?
+        SealedOutput::to_repository(place, None, target, recipients, context)?
     } else {
         crate::cli::files::check_destination(place, context)?;
         let local = resolve_destination(place, cluster, args)?;
@@ -293,10 +307,10 @@ fn choose_output(place: &Path, cluster: &str, args: &SaveArgs, context: &Context
                 .hint("give another name, or a directory"));
             }
             SnapshotDestination::File(path) => {
-                SealedOutput::to_repository(local.directory(), path.file_name(), recipients, context)?
+                SealedOutput::to_repository(local.directory(), path.file_name(), target, recipients, context)?
             }
             SnapshotDestination::Directory { dir, .. } => {
-                SealedOutput::to_repository(dir, None, recipients, context)?
+                SealedOutput::to_repository(dir, None, target, recipients, context)?
             }
         }
     };
@@ -309,19 +323,25 @@ fn resolve_destination(place: &Path, cluster: &str, args: &SaveArgs) -> Result<S
     } else {
         SnapshotDestination::File(place.to_owned())
     };
-    if args.all_members && matches!(target, SnapshotDestination::File(_)) {
+    let ends_as_directory = place.as_os_str().as_encoded_bytes().ends_with(b"/");
+    if args.all_members && !ends_as_directory && matches!(target, SnapshotDestination::File(_)) {
         return Err(Failure::usage(format!("{} is not a directory", place.display()))
             .hint("--all-members saves several files: give a directory that exists"));
     }
-    let ends_as_directory = place.as_os_str().as_encoded_bytes().ends_with(b"/");
     if !target.directory().is_dir() || (ends_as_directory && matches!(target, SnapshotDestination::File(_))) {
         let dir = if ends_as_directory { place } else { target.directory() };
         return Err(
             Failure::usage(format!("there is no directory {}", dir.display())).hint("create it first")
         );
     }
-    target.check_writable(args.force)?;
-    Ok(target)
+    match target.check_writable(args.force) {
+        Ok(()) => Ok(target),
+        Err(error @ SaveError::Exists(_)) => {
+            Err(Failure::from(error)
+                .hint("or pass --rename-existing to keep the old file under another name"))
+        }
+        Err(error) => Err(error.into()),
+    }
 }
 
 fn write_report(report: &SaveReport, page: &mut Page) {

@@ -8,6 +8,7 @@ use crate::interrupt;
 use crate::repository::{Recipients, Repository, StoreOptions, create_scratch_dir, is_bucket, write_sealed};
 use crate::snapshot::save::SavedSnapshot;
 use crate::snapshot::{ClearTextDir, SnapshotDestination, StoredSnapshot};
+use crate::target::Target;
 use clap::Args;
 use std::ffi::OsStr;
 use std::io::{self, BufWriter, Write};
@@ -62,6 +63,7 @@ impl SealedOutput {
     pub(super) fn to_repository(
         place: &Path,
         name: Option<&OsStr>,
+        cluster: &Target,
         recipients: Recipients,
         context: &Context,
     ) -> Result<SealedOutput, Failure> {
@@ -70,7 +72,10 @@ impl SealedOutput {
                 .map(str::to_owned)
                 .ok_or_else(|| Failure::usage("the name of the file is not UTF-8"))
         });
-        let repository = Some((Repository::open(place, &context.repository_access())?, name.transpose()?));
+        let repository = Some((
+            Repository::open_for_backups(place, cluster, &context.repository_access())?,
+            name.transpose()?,
+        ));
         warn_about_clear_text(place, &recipients, context);
         Ok(SealedOutput { repository, recipients, scratch: create_scratch_dir()? })
     }

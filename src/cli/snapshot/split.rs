@@ -37,6 +37,6 @@ pub(super) fn check_one_cluster(run: &SaveRun<'_>, context: &Context) -> Result<
         return Ok(());
     }
     Err(Failure::refused(what)
-            .hint("nothing was saved; save each side to a file of its own, with only one of its endpoints as TARGET")
+            .hint("nothing was saved; save each side to a file of its own, with only one of its endpoints: `quorate snapshot save --endpoints URL --to FILE`")
             .hint(check_hint(run.target)))
 }

@@ -9,6 +9,7 @@ mod gone_back;
 mod holes;
 mod lives;
 mod other_moments;
+mod owners;
 mod real_stores;
 mod saved;
 mod shippers;
