@@ -14,3 +14,9 @@ fi
 [ -e /var/lib/quorate ] || install -d -m 755 -o quorate -g quorate /var/lib/quorate
 
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
+
+for timer in /etc/systemd/system/timers.target.wants/quorate-backup@*.timer; do
+    prune=quorate-prune@${timer##*@}
+    [ ! -L "$timer" ] || [ -L "${timer%/*}/$prune" ] ||
+        echo "quorate: ${timer##*/} deletes no backup. Set \`keep\` of the cluster in /etc/quorate/config.toml, and enable $prune."
+done

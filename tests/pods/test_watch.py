@@ -64,14 +64,14 @@ class Watch(Pods):
         self.apply_etcd_with_tls()
         variables = " ".join(f"--from-literal={name}={value}" for name, value in self.start_store().items())
         values = {
-            "config": self.write_config(["a"], 'snapshots = "s3://backups/a"'),
+            "config": self.write_config(["a"], 'snapshots = "s3://backups/a"\naccept = ["plain-secrets"]'),
             "exporter": {"tokenSecretName": "token"},
             # As OpenShift assigns them: a user without a name, in the group 0.
             "assignedUser": True,
             "podSecurityContext": {"runAsUser": 1000680000, "fsGroup": 1000680000},
             "podLabels": {"azure.workload.identity/use": True},
             "envFrom": [{"secretRef": {"name": "store", "optional": True}}],
-            "backups": [{"cluster": "a", "repository": "s3://backups/a", "schedule": "0 0 1 1 *", "prune": ["--keep-daily=2"]}],
+            "backups": [{"cluster": "a", "schedule": "0 0 1 1 *"}],
         }
         self.install_chart(values)
         [pod] = json.loads(self.kubectl(f"-n {self.own} get pods -l azure.workload.identity/use=true -o json"))["items"]
@@ -86,7 +86,7 @@ class Watch(Pods):
         self.assertIn("quorate_backup_timestamp_seconds{", self.fetch("/probe?target=a"))
 
         names = [f"c{at}" for at in range(6)]
-        self.upgrade_chart(values | {"config": self.write_config(names, 'only = ["quorum-lost"]')})
+        self.upgrade_chart(values | {"backups": [], "config": self.write_config(names, 'only = ["quorum-lost"]')})
         job = (ROOT / "packaging/kubernetes/check-job.yaml").read_text().replace("localhost/quorate:0.4.0", f"{IMAGE}:local")
         self.kubectl(f"-n {self.own} apply -f -", stdin=job.replace("      restartPolicy:", "      serviceAccountName: quorate\n      restartPolicy:"))
         self.kubectl(f"-n {self.own} wait --for=condition=complete --timeout=180s job/quorate-check")

@@ -21,8 +21,11 @@ rbac:
   nodes: true
 
 exporter:
-  # An existing Secret with the key `token`. Without it, every pod can read the findings.
+  # An existing Secret with the key `token`, which clients must send. Without it, the chart makes the Secret NAME-token. Set it if you
+  # apply the output of `helm template`, as Argo CD does: each run would make another token.
   tokenSecretName: ""
+  # true makes no token. Every pod can then read the addresses of the members, and which clusters ask for no login.
+  allowAnonymous: false
   # An existing Secret with tls.crt and tls.key.
   tlsSecretName: ""
   extraArgs: []
@@ -30,11 +33,9 @@ exporter:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
 
-# A CronJob for each entry. `repository` is also `snapshots` of that cluster in the config file, beside `encrypt_to`.
+# A CronJob for each entry, which runs `quorate backup`. The config file has the bucket as `snapshots` of the cluster, and `encrypt_to`.
 # - cluster: prod-etcd
-#   repository: s3://BUCKET/prod-etcd
 #   schedule: "17 * * * *"
-#   prune: [--keep-hourly=24, --keep-daily=14]
 backups: []
 backup:
   # A snapshot is verified on this volume before it is uploaded.
@@ -45,10 +46,8 @@ backup:
   # A backup of ZooKeeper in pods copies its files, and needs pods/exec in rbac.namespaces.
   allowExec: false
 
-# A CronJob for each entry that only prunes: for a repository of `snapshot follow`, or where only another key may delete.
-# `cluster` prunes its backups in its `snapshots`. `repository: s3://BUCKET/PREFIX` instead prunes every cluster there.
+# A CronJob for each entry, which deletes the backups that `keep` of the cluster in the config file does not keep.
 # - cluster: prod-etcd
-#   rules: [--keep-days=7, --keep-daily=30]
 #   schedule: "47 3 * * *"
 #   envFrom: [{secretRef: {name: bucket-delete}}]     # default: `envFrom` above
 prunes: []

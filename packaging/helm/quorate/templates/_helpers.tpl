@@ -61,3 +61,33 @@ labels: {{- include "quorate.labels" . | nindent 2 }}
   {{ quote $key }}: {{ quote $value }}
   {{- end }}
 {{- end }}
+
+{{/* The Secret with the token of the exporter; empty if it asks for none. */}}
+{{- define "quorate.tokenSecret" -}}
+{{- if .Values.exporter.tokenSecretName }}
+{{- .Values.exporter.tokenSecretName }}
+{{- else if not .Values.exporter.allowAnonymous }}
+{{- include "quorate.name" . }}-token
+{{- end }}
+{{- end }}
+
+{{/* The table of a cluster in the config file, as JSON. It takes `entry` of backups or prunes, and `config`. */}}
+{{- define "quorate.backedUpCluster" -}}
+{{- $name := required "each entry of backups and prunes needs `cluster`: a name in the config file" .entry.cluster }}
+{{- $config := fromToml .config }}
+{{- with $config.Error }}
+{{- fail (printf "the config file cannot be read: %s" .) }}
+{{- end }}
+{{- $cluster := get ($config.clusters | default dict) $name | default dict }}
+{{- $place := $cluster.snapshots | default "" }}
+{{- if not (contains "://" $place) }}
+{{- fail (printf "set `snapshots` of the cluster %s in the config file to a bucket, such as s3://BUCKET/PREFIX: a directory would be lost with its pod" $name) }}
+{{- end }}
+{{- if ne (.entry.repository | default $place | trimSuffix "/") (trimSuffix "/" $place) }}
+{{- fail (printf "the backups of %s go to its `snapshots` in the config file: set that, and remove `repository`" $name) }}
+{{- end }}
+{{- if or .entry.prune .entry.rules }}
+{{- fail (printf "the rules for the backups of %s are its `keep` in the config file, such as keep = { days = 7, daily = 30 }: set that, remove `prune` and `rules`, and list the cluster in `prunes`" $name) }}
+{{- end }}
+{{- toJson $cluster }}
+{{- end }}

@@ -1,4 +1,5 @@
 {{- $exporter := .Values.exporter }}
+{{- $tokenSecret := include "quorate.tokenSecret" . }}
 {{- $scheme := empty $exporter.tlsSecretName | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: Deployment
@@ -23,7 +24,7 @@ spec:
         command: [quorate, serve]
         args:
         - --listen=:9479
-        {{- if $exporter.tokenSecretName }}
+        {{- if $tokenSecret }}
         - --require-token-file=/etc/quorate/token/token
         {{- end }}
         {{- if $exporter.tlsSecretName }}
@@ -38,14 +39,14 @@ spec:
         livenessProbe: {httpGet: {path: /healthz, port: web, scheme: {{ $scheme }}}, periodSeconds: 20, timeoutSeconds: 10}
         resources: {{ toJson $exporter.resources }}
         {{- include "quorate.container" . | nindent 8 }}
-        {{- if $exporter.tokenSecretName }}
+        {{- if $tokenSecret }}
         - {name: token, mountPath: /etc/quorate/token}
         {{- end }}
         {{- if $exporter.tlsSecretName }}
         - {name: tls, mountPath: /etc/quorate/tls}
         {{- end }}
       volumes: {{- include "quorate.volumes" . | nindent 6 }}
-      {{- with $exporter.tokenSecretName }}
+      {{- with $tokenSecret }}
       - {name: token, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
       {{- end }}
       {{- with $exporter.tlsSecretName }}

@@ -5,7 +5,7 @@
 {{- $scheme := empty .Values.exporter.tlsSecretName | ternary "http" "https" }}
 {{- $metadata := dict "name" $name "labels" (merge (include "quorate.labels" . | fromYaml) $operator.labels) }}
 {{- $access := dict }}
-{{- with .Values.exporter.tokenSecretName }}
+{{- with include "quorate.tokenSecret" . }}
 {{- $_ := set $access "authorization" (dict "credentials" (dict "name" . "key" "token")) }}
 {{- end }}
 {{- with $operator.tlsConfig }}

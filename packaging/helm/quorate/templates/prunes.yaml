@@ -12,22 +12,15 @@ metadata:
 automountServiceAccountToken: false
 {{- end }}
 {{- range $prune := .Values.prunes }}
-{{- if eq (empty $prune.cluster) (empty $prune.repository) }}
-{{- fail "each entry of prunes needs either `cluster` or `repository`" }}
-{{- end }}
-{{- $place := $prune.cluster | default $prune.repository }}
-{{- if and $prune.repository (not (contains "://" $place)) }}
-{{- fail "each entry of prunes needs a repository such as s3://BUCKET/PREFIX" }}
-{{- end }}
-{{- if empty $prune.rules }}
-{{- fail "each entry of prunes needs `rules`, such as [--keep-days=7]" }}
+{{- if not (include "quorate.backedUpCluster" (dict "entry" $prune "config" $.Values.config) | fromJson).keep }}
+{{- fail (printf "set `keep` of the cluster %s in the config file, such as keep = { days = 7, daily = 30 }" $prune.cluster) }}
 {{- end }}
 {{- $values := set (deepCopy $.Values) "envFrom" (hasKey $prune "envFrom" | ternary $prune.envFrom $.Values.envFrom) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ include "quorate.name" $ | trunc 39 | trimSuffix "-" }}-prune-{{ sha256sum $place | trunc 6 }}
+  name: {{ include "quorate.name" $ | trunc 39 | trimSuffix "-" }}-prune-{{ sha256sum $prune.cluster | trunc 6 }}
   labels: {{- include "quorate.labels" $ | nindent 4 }}
 spec:
   schedule: {{ $prune.schedule | default "47 3 * * *" | quote }}
@@ -46,9 +39,7 @@ spec:
           {{- include "quorate.pod" $ | nindent 10 }}
           containers:
           - name: prune
-            command: {{ concat (list "quorate" "snapshot" "prune" "--yes") $prune.rules (list "--" $place) | toJson }}
-            # It is empty: a directory with the name of the cluster would be pruned instead of its repository.
-            workingDir: /tmp
+            command: {{ list "quorate" "snapshot" "prune" "--yes" (printf "cluster:%s" $prune.cluster) | toJson }}
             resources: {{ toJson $.Values.backup.resources }}
             {{- include "quorate.container" (dict "Chart" $.Chart "Values" $values) | nindent 12 }}
             - {name: scratch, mountPath: /tmp}
