@@ -1,7 +1,8 @@
-//! The keys of a cluster that say which of its backups are kept.
+//! The keys of a cluster that say which of its backups are kept, and which hazard they accept.
 
 use super::ConfigSource;
 use crate::failure::Failure;
+use crate::hazard::HazardName;
 use crate::snapshot::RetentionRule;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -31,6 +32,21 @@ pub(super) struct RawKeep {
 }
 
 impl ConfigSource<'_> {
+    /// The other hazards are those of one run, which a standing statement would accept unseen.
+    pub(super) fn parse_accepted(
+        &self,
+        cluster: &str,
+        names: &[Spanned<String>],
+    ) -> Result<Vec<HazardName>, Failure> {
+        let parse = |name: &Spanned<String>| {
+            HazardName::from_name(name.get_ref()).filter(|known| *known == HazardName::PlainSecrets).ok_or_else(|| {
+                self.failure_at(name.span(), format!("clusters.{cluster}.accept: the config file cannot accept `{}`", name.get_ref()))
+                    .hint("write accept = [\"plain-secrets\"]; accept any other hazard for one command, with --accept")
+            })
+        };
+        names.iter().map(parse).collect()
+    }
+
     pub(super) fn parse_keep(&self, cluster: &str, raw: &Spanned<RawKeep>) -> Result<RetentionRule, Failure> {
         let keep = raw.get_ref();
         let to_count = |count: NonZeroU32| count.get() as usize;

@@ -135,6 +135,7 @@ impl ConfigSource<'_> {
                 .map(|place| if is_bucket(&place) { place } else { self.resolve_path(&place) }),
             encrypt_to: raw.encrypt_to.into_iter().map(|text| self.resolve_recipient(text)).collect(),
             keep: raw.keep.map(|keep| self.parse_keep(name, &keep)).transpose()?,
+            accept: self.parse_accepted(name, &raw.accept)?,
             baseline: raw.baseline.map(|path| self.resolve_path(&path)),
             members,
             gate,

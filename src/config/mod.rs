@@ -16,6 +16,7 @@ use crate::checks;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::finding::Waiver;
+use crate::hazard::HazardName;
 use crate::nearest::closest_match;
 use crate::policy::Policy;
 use crate::quote::shell_join;
@@ -94,6 +95,8 @@ pub struct ClusterConfig {
     pub encrypt_to: Vec<String>,
     /// `None` keeps every backup.
     pub keep: Option<RetentionRule>,
+    /// Hazards that are accepted for every backup.
+    pub accept: Vec<HazardName>,
     pub baseline: Option<PathBuf>,
     pub members: BTreeMap<String, DeclaredMember>,
     pub gate: ClusterGate,

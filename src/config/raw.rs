@@ -73,6 +73,10 @@ pub(super) struct RawCluster {
     /// Which backups `snapshot prune` keeps; a backup stays if one rule keeps it. Default: every backup
     #[schemars(with = "Option<RawKeep>")]
     pub(super) keep: Option<Spanned<RawKeep>>,
+    /// `["plain-secrets"]` lets a bucket get its backups without `encrypt_to`, as with `--accept`. No other name is allowed
+    #[serde(default)]
+    #[schemars(with = "Vec<String>")]
+    pub(super) accept: Vec<Spanned<String>>,
     /// File of `quorate baseline save`: `check` reports members, issuers and security settings that differ from it
     pub(super) baseline: Option<PathBuf>,
     /// `check` runs only these checks, families or groups, as with `--only`

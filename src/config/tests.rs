@@ -96,6 +96,16 @@ fn keep_is_a_rule_or_an_error() {
 }
 
 #[test]
+fn only_plain_secrets_can_be_accepted() {
+    let with_accept = |value: &str| format!("{VALID_CLUSTER}accept = {value}\n");
+    let config = parse_text(&with_accept("['plain-secrets']")).expect("good");
+    assert_eq!(config.clusters["prod"].accept, [HazardName::PlainSecrets]);
+    assert_refused(&with_accept("['open-access']"), "q.toml:4: clusters.prod.accept", "plain-secrets");
+    assert_refused(&with_accept("['plain']"), "q.toml:4: clusters.prod.accept", "plain-secrets");
+    assert_refused(&with_accept("'plain-secrets'"), "q.toml:4: accept: invalid type", "[\"plain-secrets\"]");
+}
+
+#[test]
 fn sizes() {
     assert_eq!(parse_bytes("100MiB"), Some(100 << 20));
     assert_eq!(parse_bytes("1.5 GB"), Some(1_500_000_000));

@@ -43,6 +43,7 @@ pub(super) fn expected_shape(message: &str) -> Option<&'static str> {
         "host" => Some("host = { local = true } for this machine, or host = { ssh = \"root@10.0.0.1\" }"),
         "service" => Some(SERVICE_SHAPES),
         "keep" => Some(super::KEEP_EXAMPLE),
+        "accept" => Some("accept = [\"plain-secrets\"]"),
         "tls" => Some("tls = { ca = \"ca.crt\", cert = \"client.crt\", key = \"client.key\" }"),
         "auth" => Some("auth = { user = \"root\", password_file = \"etcd.password\" }"),
         _ => None,

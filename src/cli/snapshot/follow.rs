@@ -1,6 +1,6 @@
 //! `quorate snapshot follow`: a service. Of several, the one that is elected in the cluster itself writes.
 
-use super::sealed::{RecipientArgs, warn_about_clear_text};
+use super::encryption::EncryptionArgs;
 use crate::cli::backup_source::is_same_place;
 use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
 use crate::cli::lock::{parse_name, session::make_holder};
@@ -14,6 +14,7 @@ use crate::interrupt;
 use crate::lock::LockRequest;
 use crate::repository::follow::Follower;
 use crate::repository::{Access, Notify, Repository, is_bucket};
+use crate::snapshot::PlainSecrets;
 use crate::target::Auth;
 use crate::value::{format_hex, format_rfc3339};
 use clap::Args;
@@ -42,7 +43,8 @@ const ELECTION_TTL: Duration = Duration::from_secs(15);
     quorate snapshot follow prod-zk /var/backups/zookeeper --every 6h\n\n\
     REPOSITORY is a directory, s3://BUCKET/PREFIX, gs://… or az://…. Default: `snapshots` of the cluster in the config file.\n\n\
     ZooKeeper: the changes are read from the transaction log of a member whose `host` and `data_dir` are known.\n\n\
-    Exit codes: 0 stopped by a signal, with all changes shipped · 2 failed · 64 usage or configuration"
+    Exit codes: 0 stopped by a signal, with all changes shipped · 2 failed · 4 refused: a bucket would get readable secrets · \
+    64 usage or configuration"
 )]
 pub(in crate::cli) struct FollowArgs {
     #[command(flatten)]
@@ -51,7 +53,7 @@ pub(in crate::cli) struct FollowArgs {
     #[arg(long, value_name = "REPOSITORY", hide_short_help = true)]
     to: Option<PathBuf>,
     #[command(flatten)]
-    recipients: RecipientArgs,
+    encryption: EncryptionArgs,
     /// Time between full snapshots
     ///
     /// Default: 1h; for Consul and Vault, 5m.
@@ -97,20 +99,22 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         );
     }
     crate::cli::files::check_destination(&place, context)?;
-    let recipients = args.recipients.read(&target.name, context)?;
-    warn_about_clear_text(&place, &recipients, context);
+    let recipients = args.encryption.read_recipients(&target.name, context)?;
+    if let Some(guard) = args.encryption.guard_bucket(&place, &recipients, &target.name, context)? {
+        guard.admit(PlainSecrets::find_in_changes(target.backend), context)?;
+    }
     // A standby learns of a wrong bucket now, and not on the day that it is needed.
     repository.check_access()?;
     let usual = Duration::from_secs(target.backend.profile().backups.interval_s);
     let clock = context.clone();
-    let (keys, name, own) = (args.recipients.clone(), target.name.clone(), context.clone());
+    let (keys, name, own) = (args.encryption.clone(), target.name.clone(), context.clone());
     let files = Mutex::new(WatchedFiles::new(target.list_credential_files()));
     let login = (target_args, target.name.clone(), context.clone());
     let follower = Follower {
         target: target.clone(),
         repository: Arc::new(repository),
         recipients: Arc::new(recipients),
-        read_recipients: Arc::new(move || keys.read(&name, &own)),
+        read_recipients: Arc::new(move || keys.read_recipients(&name, &own)),
         take_changed_credentials: Arc::new(move || files.lock().is_ok_and(|mut files| files.take_change())),
         read_login: Arc::new(move || read_login(&login.0, &login.1, &login.2)),
         every: args.every.unwrap_or(usual),

@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod choice_tests;
 mod diff;
+mod encryption;
 mod follow;
 mod get;
 mod key_args;

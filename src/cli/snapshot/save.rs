@@ -1,7 +1,8 @@
 //! `quorate snapshot save`: a member's state into a file that is proven before it has its name.
 
+use super::encryption::EncryptionArgs;
 use super::progress::SaveDisplay;
-use super::sealed::{RecipientArgs, SealedOutput};
+use super::sealed::SealedOutput;
 use super::split::check_one_cluster;
 use crate::backend::{self, ObserveOptions};
 use crate::cli::backup_source::explain_missing_place;
@@ -57,7 +58,7 @@ use std::time::Duration;
     machine of the member, if it is this one or if the config file declares its `host` and `data_dir`; else the \
     AdminServer of 3.9.4 or later sends them.\n\n\
     Exit codes: 0 saved and verified · 2 failed or interrupted; no file was created · 4 refused: the file \
-    exists or is a symbolic link, or the cluster has a split brain · 64 usage or configuration"
+    exists or is a symbolic link, the cluster has a split brain, or a bucket would get readable secrets · 64 usage or configuration"
 )]
 pub(in crate::cli) struct SaveArgs {
     #[command(flatten)]
@@ -74,7 +75,7 @@ pub(in crate::cli) struct SaveArgs {
     #[arg(long, conflicts_with = "from")]
     all_members: bool,
     #[command(flatten)]
-    recipients: RecipientArgs,
+    encryption: EncryptionArgs,
     /// Rename an existing FILE, then save
     ///
     /// Its manifest is renamed too. Nothing is deleted.
@@ -102,8 +103,8 @@ pub(in crate::cli) struct SaveArgs {
     after_long_help = "Examples:\n  \
     quorate backup prod-etcd\n  \
     quorate backup prod-etcd --member n2\n\n\
-    Exit codes: 0 saved and verified · 2 failed or interrupted; no file was created · 4 refused: the cluster has a split brain · \
-    64 usage, or the config file names no place"
+    Exit codes: 0 saved and verified · 2 failed or interrupted; no file was created · 4 refused: the cluster has a split brain, \
+    or a bucket would get readable secrets · 64 usage, or the config file names no place"
 )]
 pub(in crate::cli) struct BackupArgs {
     #[command(flatten)]
@@ -235,7 +236,7 @@ fn save_cluster(
     })?;
     let saved = match &output {
         Output::Plain(_) => saved,
-        Output::Sealed(sealed) => saved.and(sealed.deliver(&mut report.snapshots, context)),
+        Output::Sealed(sealed) => saved.and(sealed.deliver(&mut report.snapshots, target, context)),
     };
     if matches!(&output, Output::Sealed(sealed) if sealed.is_stdout()) {
         return saved.map(|()| 0);
@@ -285,7 +286,7 @@ fn choose_output(
     context: &Context,
 ) -> Result<Output, Failure> {
     let cluster = &target.name;
-    let recipients = args.recipients.read(cluster, context)?;
+    let recipients = args.encryption.read_recipients(cluster, context)?;
     let sealed = if place == Path::new("-") {
         if args.all_members || args.output == OutputFormat::Json {
             return Err(Failure::usage("standard output takes one snapshot, and nothing else")
@@ -293,7 +294,8 @@ fn choose_output(
         }
         SealedOutput::to_stdout(recipients, context)?
     } else if place.to_string_lossy().contains("://") && !place.exists() {
-        SealedOutput::to_repository(place, None, target, recipients, context)?
+        let guard = args.encryption.guard_bucket(place, &recipients, cluster, context)?;
+        SealedOutput::to_repository(place, None, target, recipients, context)?.with_guard(guard)
     } else {
         crate::cli::files::check_destination(place, context)?;
         let local = resolve_destination(place, cluster, args)?;

@@ -1,54 +1,24 @@
 //! A snapshot for a bucket, for standard output or for recipients. It is saved and verified in `$TMPDIR` first, so a slow receiver never
 //! holds the stream of a server open.
 
+use super::encryption::OpenBucket;
 use crate::cli::Context;
-use crate::cli::settings::load_config;
 use crate::failure::Failure;
 use crate::interrupt;
-use crate::repository::{Recipients, Repository, StoreOptions, create_scratch_dir, is_bucket, write_sealed};
+use crate::repository::{Recipients, Repository, StoreOptions, create_scratch_dir, write_sealed};
 use crate::snapshot::save::SavedSnapshot;
-use crate::snapshot::{ClearTextDir, SnapshotDestination, StoredSnapshot};
+use crate::snapshot::{ClearTextDir, PlainSecrets, SnapshotDestination, StoredSnapshot};
 use crate::target::Target;
-use clap::Args;
 use std::ffi::OsStr;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
-
-#[derive(Debug, Clone, Args)]
-pub(super) struct RecipientArgs {
-    /// Public key of age, or a file with some
-    ///
-    /// The backup is encrypted to it. Can be repeated. Default: `encrypt_to` of the cluster in the config file.
-    #[arg(long, value_name = "RECIPIENT")]
-    encrypt_to: Vec<String>,
-}
-
-impl RecipientArgs {
-    pub(super) fn read(&self, cluster: &str, context: &Context) -> Result<Recipients, Failure> {
-        if !self.encrypt_to.is_empty() {
-            return Recipients::parse(&self.encrypt_to);
-        }
-        Recipients::parse(
-            &load_config(context)?
-                .clusters
-                .remove(cluster)
-                .map(|declared| declared.encrypt_to)
-                .unwrap_or_default(),
-        )
-    }
-}
-
-pub(super) fn warn_about_clear_text(place: &Path, recipients: &Recipients, context: &Context) {
-    if is_bucket(place) && recipients.is_empty() {
-        context.notify("warning: anyone who can read the bucket can read every secret of the cluster\nhint: add --encrypt-to RECIPIENT");
-    }
-}
 
 pub(super) struct SealedOutput {
     /// With the name of the file, if the user chose it. `None` is standard output.
     repository: Option<(Repository, Option<String>)>,
     recipients: Recipients,
     scratch: ClearTextDir,
+    guard: Option<OpenBucket>,
 }
 
 impl SealedOutput {
@@ -57,7 +27,7 @@ impl SealedOutput {
             return Err(Failure::usage("standard output is a terminal")
                 .hint("pipe it into a program, or give a file"));
         }
-        Ok(SealedOutput { repository: None, recipients, scratch: create_scratch_dir()? })
+        Ok(SealedOutput { repository: None, recipients, scratch: create_scratch_dir()?, guard: None })
     }
 
     pub(super) fn to_repository(
@@ -76,8 +46,11 @@ impl SealedOutput {
             Repository::open_for_backups(place, cluster, &context.repository_access())?,
             name.transpose()?,
         ));
-        warn_about_clear_text(place, &recipients, context);
-        Ok(SealedOutput { repository, recipients, scratch: create_scratch_dir()? })
+        Ok(SealedOutput { repository, recipients, scratch: create_scratch_dir()?, guard: None })
+    }
+
+    pub(super) fn with_guard(self, guard: Option<OpenBucket>) -> SealedOutput {
+        SealedOutput { guard, ..self }
     }
 
     pub(super) fn is_stdout(&self) -> bool {
@@ -88,7 +61,10 @@ impl SealedOutput {
     /// is loaded.
     pub(super) fn prepare(&self, context: &Context) -> Result<(Vec<String>, Vec<StoredSnapshot>), Failure> {
         let Some((repository, _)) = &self.repository else { return Ok(Default::default()) };
-        repository.check_writable()?;
+        // Not even the trial is written to a bucket that may be refused.
+        if self.guard.is_none() {
+            repository.check_writable()?;
+        }
         let earlier = repository.read_recent(context.now())?;
         Ok((repository.remove_abandoned_uploads(), earlier))
     }
@@ -98,9 +74,20 @@ impl SealedOutput {
     }
 
     /// Afterwards `saved` has those that have arrived, under their new names.
-    pub(super) fn deliver(&self, saved: &mut Vec<SavedSnapshot>, context: &Context) -> Result<(), Failure> {
+    pub(super) fn deliver(
+        &self,
+        saved: &mut Vec<SavedSnapshot>,
+        cluster: &Target,
+        context: &Context,
+    ) -> Result<(), Failure> {
         interrupt::stop_catching();
-        for plain in std::mem::take(saved) {
+        let unsent = std::mem::take(saved);
+        if let Some(guard) = &self.guard {
+            let found =
+                unsent.iter().find_map(|plain| PlainSecrets::find_in_snapshot(plain.path.as_ref(), cluster));
+            guard.admit(found, context)?;
+        }
+        for plain in unsent {
             if interrupt::is_requested() {
                 return Err(Failure::failed("interrupted: the snapshot was not stored"));
             }

@@ -155,7 +155,7 @@ fn the_trial_write_finds_out_how_a_store_is_written_to() {
     vault.allow_anonymous(&WRITER_RIGHTS[..2]);
     cluster.lab("kill", &["n1"]);
     save().exits(2).says(&["may not write"]);
-    let mut shipper = vault.on(&cluster, &["snapshot", "follow", REPOSITORY]);
+    let mut shipper = vault.on(&cluster, &["snapshot", "follow", REPOSITORY, "--accept=plain-secrets"]);
     finish(shipper.env("AWS_SKIP_SIGNATURE", "true")).exits(2).says(&["may not write"]);
 }
 

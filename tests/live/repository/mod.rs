@@ -10,6 +10,7 @@ mod holes;
 mod lives;
 mod other_moments;
 mod owners;
+mod plain_secrets;
 mod real_stores;
 mod saved;
 mod shippers;

@@ -80,9 +80,13 @@ fn a_repository_lives_in(store: &str) {
     }
     // The locked versions are still there.
     assert!(vault.request("", "-locked?versions=").contains("<DeleteMarker>"));
-    finish(vault.on(&cluster, &["snapshot", "save", REPOSITORY]).env("AWS_SECRET_ACCESS_KEY", "wrong"))
-        .exits(2)
-        .says(&["does not accept the access key"]);
+    finish(
+        vault
+            .on(&cluster, &["snapshot", "save", REPOSITORY, "--accept=plain-secrets"])
+            .env("AWS_SECRET_ACCESS_KEY", "wrong"),
+    )
+    .exits(2)
+    .says(&["does not accept the access key"]);
 }
 
 cases!(a_repository_lives_in {

@@ -174,9 +174,7 @@ fn the_config_file_names_bucket_and_recipient_and_checks_read_them() {
     let run = |args: &[&str]| finish(vault.on(&cluster, args).env("QUORATE_CONFIG", &config));
     let check = |slug| run(&["check", "--timeout=20s", "--fail-on=warning", "--only", slug]);
     check("snapshot-age").exits(2);
-    finish(&mut vault.on(&cluster, &["snapshot", "save", REPOSITORY]))
-        .exits(0)
-        .says(&["can read every secret"]);
+    finish(&mut vault.on(&cluster, &["snapshot", "save", REPOSITORY, "--accept=plain-secrets"])).exits(0);
     check("snapshot-age").exits(0);
     check("snapshot-encryption").exits(1).prints(&["in clear text"]);
     super::mark_time();

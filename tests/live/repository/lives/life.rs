@@ -144,7 +144,8 @@ impl Life {
 
     /// All clusters have the same repository.
     pub(super) fn write_config(&self, others: &[&Cluster]) {
-        let recipients = if self.is_encrypted { "encrypt_to = ['recipient']\n" } else { "" };
+        let recipients =
+            if self.is_encrypted { "encrypt_to = ['recipient']\n" } else { "accept = ['plain-secrets']\n" };
         let keys =
             format!("\nsnapshots = {:?}\n{recipients}timeout = '20s'\nendpoints =", self.store.place());
         let declare = |cluster: &&Cluster| {
