@@ -21,9 +21,11 @@ from recording import (
     interface,
     keys,
     labs,
+    lost_hosts,
     machines,
     repositories,
     runs,
+    salvage,
     vault,
 )
 from recording.site import SERVERS, RecordingError
@@ -41,6 +43,9 @@ def list_recorders() -> dict[str, Callable[[Path, Path], None]]:
         "lab.tar.gz": labs.record_lab,
         "recovery-restart.tar.gz": runs.record_restart,
         "recovery-packed.tar.gz": runs.record_packed_recovery,
+        "recovery-keys-counter.tar.gz": keys.record_counter_restore,
+        "recovery-lost-member.tar.gz": lost_hosts.record_lost_member,
+        "salvage.tar.gz": salvage.record_salvage,
         "containers.tar.gz": containers.record_container_runs,
         "sudo.tar.gz": machines.record_sudo_run,
         "pods.tar.gz": machines.record_pod_run,
@@ -57,6 +62,9 @@ def list_recorders() -> dict[str, Callable[[Path, Path], None]]:
             ("repository", repositories.record_repositories),
         ]:
             recorders[f"{name}-{backend}.tar.gz"] = partial(record, backend=backend)
+    for backend in lost_hosts.REBUILD_VERSIONS:
+        rebuild = partial(lost_hosts.record_rebuild, backend=backend)
+        recorders[f"recovery-rebuilt-{backend}.tar.gz"] = rebuild
     return recorders
 
 

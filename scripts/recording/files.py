@@ -97,7 +97,7 @@ reason = "CHG-2"
 
 # The keys that later versions have added. It is only shown, too.
 LATER_CONFIG = """\
-format = 9
+format = 11
 
 [clusters.prod-etcd]
 backend = "etcd"
@@ -114,6 +114,7 @@ baseline = "baseline.toml"
 [clusters.prod-etcd.members.n1]
 endpoint = "https://n1.invalid:2379"
 log = "/var/log/etcd.log"
+peer_url = "https://n1.invalid:2380"
 host = { ssh = "ops@n1.invalid", tunnel = true, sudo = true }
 
 [clusters.prod-zk]
@@ -126,6 +127,16 @@ ca = "truststore.jks"
 cert = "keystore.p12"
 keystore_password_file = "keystore-password"
 truststore_password_file = "truststore-password"
+
+[clusters.zk-with-keytab]
+backend = "zookeeper"
+endpoints = ["n1.invalid:2181"]
+auth = { user = "ops@EXAMPLE.INVALID", keytab = "ops.keytab", server_principal = "zookeeper/n1.invalid" }
+
+[clusters.zk-with-ticket]
+backend = "zookeeper"
+endpoints = ["n1.invalid:2181"]
+auth = { kerberos = true }
 
 [clusters.prod-consul]
 backend = "consul"

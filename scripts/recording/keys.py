@@ -1,4 +1,4 @@
-"""Key restores (plan version 10) that were killed after their first writes."""
+"""Key restores (plan versions 10 and 14) that were killed after their first writes."""
 
 import json
 import shutil
@@ -13,6 +13,8 @@ from .writers import WRITERS, EtcdWriter, Writer, ZookeeperWriter, encode, frame
 
 # After the backup, a client gives this key another value, and deletes the others.
 CHANGED_KEY, CHANGED_VALUE = KEYS[0], "changed"
+# The counter of sequential children of `/w` in the backup.
+CHILDREN_MADE = 40
 
 
 def damage_keys(writer: Writer) -> None:
@@ -33,9 +35,10 @@ def damage_keys(writer: Writer) -> None:
             writer.ask_http("DELETE", f"/v1/kv/{key}", b"")
 
 
-def kill_restore(site: Site, backend: str) -> None:
+def kill_restore(site: Site, backend: str, options: str = "") -> None:
     root = "/" if backend == "zookeeper" else ""
     line = f"snapshot restore backup {backend} {CONFIG} --overwrite --rate 2 --yes"
+    line += f" {options}"
     command = [str(site.program), *line.split(), *(f"--key={root}{k}" for k in KEYS)]
     with subprocess.Popen(
         command,
@@ -79,18 +82,42 @@ def record_key_restore(program: Path, directory: Path, backend: str) -> None:
         kill_restore(site, backend)
         if isinstance(writer, EtcdWriter):
             save_mark(site, writer)
-        site.run("lab kill n1 --signal TERM")
-        require_plan_version(site.dir / "state", 10)
-        site.record("recover status -o json", None, prints=["unfinished"])
-        expected = {"version": SERVERS[backend], "keys": KEYS, "running": ["n1"]}
-        replaced = {CHANGED_KEY: CHANGED_VALUE}
-        site.write_json("expected.json", {**expected, "replaced": replaced})
         archive = directory / f"recovery-keys-{backend}.tar.gz"
-        site.pack(archive)
-        # The tests expect only what the release itself can do with these files.
-        for verb in ["resume", "rollback"]:
-            site.run("lab down --all")
-            shutil.rmtree(site.dir / "state")
-            subprocess.run(["tar", "-xzf", archive], cwd=site.dir, check=True)
-            site.run("lab start n1 --wait")
-            site.run(f"recover {verb} --yes {CONFIG}")
+        pack_killed_restore(site, archive, 10, backend)
+
+
+def record_counter_restore(program: Path, directory: Path) -> None:
+    """Also of a znode whose children were all deleted before the backup."""
+    with open_site(program, "keys-counter", ["zookeeper"]) as site:
+        options = f"--nodes 1 {LAB_OPTIONS['zookeeper']}"
+        [address] = start_lab(site, "zookeeper", options)
+        wait_for_quorum(site, "healthy")
+        for key in KEYS:
+            put_key("zookeeper", address, key)
+        writer = ZookeeperWriter(address)
+        for number in range(CHILDREN_MADE):
+            writer.put(f"child{number}", "")
+            writer.delete(f"child{number}")
+        site.run(f"snapshot save {CONFIG} --to backup --timeout 30s")
+        writer.change(writer.DELETE, "/w", writer.ANY_VERSION)
+        damage_keys(writer)
+        kill_restore(site, "zookeeper", "--key=/w")
+        archive = directory / "recovery-keys-counter.tar.gz"
+        pack_killed_restore(site, archive, 14, "zookeeper")
+
+
+def pack_killed_restore(site: Site, archive: Path, version: int, backend: str) -> None:
+    site.run("lab kill n1 --signal TERM")
+    require_plan_version(site.dir / "state", version)
+    site.record("recover status -o json", None, prints=["unfinished"])
+    expected = {"version": SERVERS[backend], "keys": KEYS, "running": ["n1"]}
+    replaced = {CHANGED_KEY: CHANGED_VALUE}
+    site.write_json("expected.json", {**expected, "replaced": replaced})
+    site.pack(archive)
+    # The tests expect only what the release itself can do with these files.
+    for verb in ["resume", "rollback"]:
+        site.run("lab down --all")
+        shutil.rmtree(site.dir / "state")
+        subprocess.run(["tar", "-xzf", archive], cwd=site.dir, check=True)
+        site.run("lab start n1 --wait")
+        site.run(f"recover {verb} --yes {CONFIG}")

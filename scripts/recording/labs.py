@@ -34,7 +34,7 @@ LAB_OPTIONS = {
 # the place of the program that the service commands of a lab call.
 KILLING_PROGRAM = """#!/bin/sh
 case "$*" in
-"lab start "*" n2") kill -KILL "$(cat bin/pid)"; exit 1 ;;
+"lab start "*" {member}") kill -KILL "$(cat bin/pid)"; exit 1 ;;
 esac
 exec {program} "$@"
 """
@@ -188,18 +188,20 @@ def is_first_member_reachable(site: Site) -> bool:
     return any(member["name"] == "n1" and member["reachable"] for member in members)
 
 
-def kill_recovery(site: Site, planning: str) -> None:
+def kill_recovery(
+    site: Site, planning: str, verb: str = "run", member: str = "n2"
+) -> None:
     released = site.program.with_name("released")
     site.program.rename(released)
-    site.program.write_text(KILLING_PROGRAM.format(program=released))
+    site.program.write_text(KILLING_PROGRAM.format(program=released, member=member))
     site.program.chmod(0o755)
-    line = f"echo $$ > bin/pid && exec {released} recover run --yes {planning}"
+    line = f"echo $$ > bin/pid && exec {released} recover {verb} --yes {planning}"
     ended = subprocess.run(
         ["sh", "-c", line], cwd=site.dir, env=site.env, capture_output=True, check=False
     )
     released.replace(site.program)
     if ended.returncode != -9:
-        raise RecordingError(f"no kill at the start of n2: {ended.stderr.decode()}")
+        raise RecordingError(f"no kill at the start of {member}: {ended.stderr.decode()}")
 
 
 def refuse_steps_with_owner(site: Site) -> None:

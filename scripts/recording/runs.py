@@ -35,7 +35,9 @@ def require_plan_version(state: Path, version: int) -> None:
         raise RecordingError(f"{plan} has the schema {schema}, not version {version}")
 
 
-def pack_killed_run(site: Site, archive: Path, version: int) -> None:
+def pack_killed_run(
+    site: Site, archive: Path, version: int, backend: str = "etcd"
+) -> None:
     """Also shows that the release itself can resume the run from the archive."""
     members = site.read_json("lab status")["labs"][0]["members"]
     running = [member["name"] for member in members if member["state"] == "running"]
@@ -43,7 +45,7 @@ def pack_killed_run(site: Site, archive: Path, version: int) -> None:
     require_plan_version(site.dir / "state", version)
     refuse_steps_with_owner(site)
     site.record("recover status -o json", None)
-    expected = {"version": SERVERS["etcd"], "keys": KEYS, "running": running}
+    expected = {"version": SERVERS[backend], "keys": KEYS, "running": running}
     site.write_json("expected.json", expected)
     site.pack(archive)
     site.run("lab down --all")

@@ -39,6 +39,11 @@ PORTS = {
     "sudo": 18440,
     "pods": 18460,
     "lab-vault": 18480,
+    "rebuilt-consul": 18500,
+    "rebuilt-zookeeper": 18520,
+    "keys-counter": 18540,
+    "lost-member": 18560,
+    "salvage": 18580,
 }
 
 CHECKOUT = Path(__file__).resolve().parents[2]
