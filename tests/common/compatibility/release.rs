@@ -44,6 +44,10 @@ impl Release {
         text.lines().map(str::to_owned).collect()
     }
 
+    pub fn has_archive(&self, name: &str) -> bool {
+        self.dir.join(format!("{name}.tar.gz")).exists()
+    }
+
     pub fn unpack(&self, name: &str, to: &Path) {
         let mut tar = Command::new("tar");
         tar.args(["--no-same-owner", "--no-same-permissions", "-xzf"]);

@@ -6,5 +6,6 @@ mod diagnoses;
 mod outputs;
 mod repositories;
 mod runs;
+mod salvage;
 mod stored_files;
 mod vault;

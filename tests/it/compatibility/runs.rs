@@ -3,13 +3,13 @@
 use crate::common::compatibility::names::{assert_nothing_lost, find_changed_values, items, text};
 use crate::common::compatibility::release::{Release, list_releases_since};
 use quorate::backend::upkeep_mark::UpkeepMark;
-use quorate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
+use quorate::plan::journal::{JOURNAL_FILE, list_lost_members, read_journal, recorded_plan};
 use quorate::plan::shared::{Entry, StoredRun};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// The first release that has the archive, its name, and the versions of its plans.
-const ARCHIVES: [(&str, &str, &[u32]); 10] = [
+const ARCHIVES: [(&str, &str, &[u32]); 14] = [
     ("0.2.0", "recovery-etcd", &[2]),
     ("0.2.0", "recovery-restart", &[3]),
     ("0.2.0", "recovery-packed", &[4]),
@@ -20,7 +20,14 @@ const ARCHIVES: [(&str, &str, &[u32]); 10] = [
     ("0.3.0", "recovery-keys-zookeeper", &[10]),
     ("0.3.0", "recovery-keys-consul", &[10]),
     ("0.3.0", "recovery-vault", &[11]),
+    ("0.4.0", "recovery-rebuilt-consul", &[12]),
+    ("0.4.0", "recovery-rebuilt-zookeeper", &[13]),
+    ("0.4.0", "recovery-keys-counter", &[14]),
+    ("0.4.0", "recovery-lost-member", &[2]),
 ];
+
+/// A release, and an archive that was not recorded for it. These need hosts of their own.
+const NOT_RECORDED: [(&str, &str); 3] = [("0.4.0", "containers"), ("0.4.0", "sudo"), ("0.4.0", "pods")];
 
 /// Returns the schema of each run. A journal opens only if its plan has its hash.
 fn open_runs(release: &Release, archive: &str) -> Vec<String> {
@@ -47,7 +54,11 @@ fn each_version_opens_has_its_hash_and_shows_its_steps() {
         let schemas: Vec<String> =
             versions.iter().map(|version| format!("quorate.plan/v{version}")).collect();
         for release in list_releases_since(first) {
-            assert_eq!(open_runs(&release, archive), schemas, "{archive} of {}", release.version);
+            let is_recorded = !NOT_RECORDED.contains(&(release.version.as_str(), archive));
+            assert_eq!(release.has_archive(archive), is_recorded, "{archive} of {}", release.version);
+            if is_recorded {
+                assert_eq!(open_runs(&release, archive), schemas, "{archive} of {}", release.version);
+            }
         }
     }
 }
@@ -65,8 +76,10 @@ fn find_journal_copies(dir: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn copies_of_journals_open_with_every_value() {
-    for release in list_releases_since("0.3.0") {
-        for name in ["etcd", "zookeeper", "consul", "vault", "restart", "packed"] {
+    let first = ["etcd", "zookeeper", "consul", "vault", "restart", "packed"].map(|name| ("0.3.0", name));
+    let later = ["rebuilt-consul", "rebuilt-zookeeper", "lost-member"].map(|name| ("0.4.0", name));
+    for (since, name) in first.into_iter().chain(later) {
+        for release in list_releases_since(since) {
             let files = release.open_archive(&format!("recovery-{name}"));
             let copies = find_journal_copies(&files.dir.join("lab"));
             assert!(!copies.is_empty(), "recovery-{name} has no copy of its journal");
@@ -88,6 +101,17 @@ fn copies_of_journals_open_with_every_value() {
                 );
             }
         }
+    }
+}
+
+#[test]
+fn a_member_that_was_assumed_dead_is_read_from_the_journal() {
+    for release in list_releases_since("0.4.0") {
+        let files = release.open_archive("recovery-lost-member");
+        let run = list_paths(&files.dir.join("state/quorate/recover"));
+        let journal = run.iter().map(|dir| dir.join(JOURNAL_FILE)).find(|path| path.exists());
+        let lines = read_journal(&journal.expect("a journal")).expect("the journal opens");
+        assert_eq!(list_lost_members(&lines), ["n2"]);
     }
 }
 

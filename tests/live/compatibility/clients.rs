@@ -91,6 +91,16 @@ async fn use_zookeeper(address: &str) -> Option<BTreeMap<String, String>> {
     Some(found)
 }
 
+/// Returns its number.
+pub(super) fn create_sequential_child(endpoint: &str, parent: &str) -> i64 {
+    let create = async {
+        let client = zookeeper_client::Client::connect(endpoint.strip_prefix("zk://")?).await.ok()?;
+        let options = CreateMode::PersistentSequential.with_acls(Acls::anyone_all());
+        Some(client.create(&format!("{parent}/next"), b"", &options).await.ok()?.1.into_i64())
+    };
+    attempt(create).expect("ZooKeeper takes a write")
+}
+
 fn use_consul(site: &Site, endpoint: &str) -> Option<BTreeMap<String, String>> {
     let run = |args: &[&str]| {
         let mut consul = Command::new(site.server_dir().join("consul"));

@@ -1,6 +1,6 @@
 //! A release was killed in a key restore, after it had replaced one key and created some of the others.
 
-use super::clients::{assert_serves, put_etcd_key, read_keys};
+use super::clients::{assert_serves, create_sequential_child, put_etcd_key, read_keys};
 use super::journals::{assert_finished, forget_runs, open_killed_run, read_run, recover};
 use super::site::Site;
 use crate::common::compatibility::names::text;
@@ -48,6 +48,19 @@ fn is_rolled_back(backend: &str) {
 }
 
 cases!(is_rolled_back { etcd("etcd") } matrix { zookeeper("zookeeper"), consul("consul") });
+
+/// Plan version 14. In the backup, `/w` has had 40 children, and has none.
+#[test]
+fn a_resumed_restore_raises_the_counter_of_a_znode() {
+    for release in list_releases_since("0.4.0") {
+        let site = open_killed_restore(&release, "counter");
+        recover(&site, "resume").exits(0);
+        assert_finished(&site);
+        assert_serves(&site, &site.expected.keys, &[]);
+        let number = create_sequential_child(site.endpoints()[0], "/w");
+        assert!(number >= 40, "{number} is given out again");
+    }
+}
 
 /// The lock has version 2. It is renewed as its holder would do.
 #[test]
