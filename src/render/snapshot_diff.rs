@@ -29,12 +29,11 @@ pub fn write_snapshot_diff(report: &DiffReport, page: &mut Page) {
         },
     };
     let verdict = match report.since.as_ref().and_then(summarize_changes) {
-        Some(since) if report.members.is_empty() => format!("{verdict}: {since}"),
-        Some(since) => format!("{verdict} at revision {}; {since}", report.a.position),
+        Some(since) => format!("{verdict}: {since}"),
         None => verdict,
     };
     page.field("result", &verdict);
-    if report.since.is_some() && report.members.is_empty() {
+    if report.since.is_some() {
         page.field("", "Keys that are only in the cluster are not compared.");
     }
     if !report.besides.is_empty() {

@@ -71,6 +71,17 @@ pub enum DiffVerdict {
     Incomparable,
 }
 
+impl DiffVerdict {
+    /// The verdict of two comparisons together: one difference is enough, and equality needs both.
+    fn and(self, other: DiffVerdict) -> DiffVerdict {
+        match (self, other) {
+            (DiffVerdict::Different, _) | (_, DiffVerdict::Different) => DiffVerdict::Different,
+            (DiffVerdict::Incomparable, _) | (_, DiffVerdict::Incomparable) => DiffVerdict::Incomparable,
+            (DiffVerdict::Equal, DiffVerdict::Equal) => DiffVerdict::Equal,
+        }
+    }
+}
+
 /// One side.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ComparedData {
@@ -186,7 +197,7 @@ pub fn compare_with_cluster(
     let (facts, there) = observe()?;
     let compare = |member| block_on(compare_member(api, member, database, options.timeout))?;
     let members: Vec<MemberDiff> = there.iter().map(compare).collect::<Result<_, _>>()?;
-    let verdict = if members.iter().any(|member| member.equal == Some(false)) {
+    let at_revision = if members.iter().any(|member| member.equal == Some(false)) {
         DiffVerdict::Different
     } else if members.iter().any(|member| member.equal == Some(true)) {
         DiffVerdict::Equal
@@ -195,8 +206,9 @@ pub fn compare_with_cluster(
     };
     let cluster = LiveCluster { backend: backend.as_ref(), facts: &facts };
     let since =
-        SinceReport::compare(&file.backup, (file.keys, verdict == DiffVerdict::Equal), &cluster, options)
+        SinceReport::compare(&file.backup, (file.keys, at_revision == DiffVerdict::Equal), &cluster, options)
             .unwrap_or_else(SinceReport::from_failure);
+    let verdict = at_revision.and(since.judge());
     Ok(DiffReport { members, ..describe_cluster(verdict, file.describe(), &cluster, since) })
 }
 
@@ -216,12 +228,7 @@ fn compare_keys_with_cluster(
         keys: Some(keys),
         rebuilt: fetched.rebuilt,
     };
-    let verdict = match (since.has_changes(), &since.unknown) {
-        (true, _) => DiffVerdict::Different,
-        (false, Some(_)) => DiffVerdict::Incomparable,
-        (false, None) => DiffVerdict::Equal,
-    };
-    Ok(describe_cluster(verdict, a, cluster, since))
+    Ok(describe_cluster(since.judge(), a, cluster, since))
 }
 
 fn describe_cluster(
@@ -301,5 +308,23 @@ fn explain_missing_hash(trouble: &Trouble, file: &ComparedDatabase, member: &Sna
         format!("a learner serves no hash ({trouble})")
     } else {
         format!("it gave no hash: {trouble}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::DiffVerdict::{Different, Equal, Incomparable};
+    use super::SinceReport;
+
+    #[test]
+    fn the_same_past_does_not_make_up_for_later_changes() {
+        let deleted = SinceReport { deleted: 40, ..SinceReport::default() };
+        let unread = SinceReport { unknown: Some("no permission".into()), ..SinceReport::default() };
+        let unchanged = SinceReport::default();
+        let judge =
+            |past: super::DiffVerdict| [&deleted, &unread, &unchanged].map(|since| past.and(since.judge()));
+        assert_eq!(judge(Equal), [Different, Incomparable, Equal]);
+        assert_eq!(judge(Incomparable), [Different, Incomparable, Incomparable]);
+        assert_eq!(judge(Different), [Different; 3]);
     }
 }

@@ -1,6 +1,6 @@
 //! The part of `snapshot diff` that says what a cluster has deleted and changed since a backup.
 
-use super::DiffOptions;
+use super::{DiffOptions, DiffVerdict};
 use crate::failure::Failure;
 use crate::format::keys::{KeyQuery, Selector};
 use crate::maintain::keys::{ChangesSince, LiveCluster, compare_backup};
@@ -81,6 +81,14 @@ impl SinceReport {
 
     pub(super) fn from_failure(failure: Failure) -> SinceReport {
         SinceReport { unknown: Some(failure.message), ..SinceReport::default() }
+    }
+
+    pub(super) fn judge(&self) -> DiffVerdict {
+        match (self.has_changes(), &self.unknown) {
+            (true, _) => DiffVerdict::Different,
+            (false, Some(_)) => DiffVerdict::Incomparable,
+            (false, None) => DiffVerdict::Equal,
+        }
     }
 
     pub fn has_changes(&self) -> bool {

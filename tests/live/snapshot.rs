@@ -124,7 +124,7 @@ fn saved_verified_and_compared(version: &str) {
         let all = DeleteOptions::new().with_prefix();
         client.delete("/registry/pods/ns2/", Some(all)).await.expect("deletes");
     });
-    compare(&path).exits(0);
+    assert_eq!(compare(&path).exits(1).json()["members"][0]["equal"], true, "{version}");
     let later = cluster.home.path("later.db");
     save(&cluster, &later, &["--from", "n1"]).exits(0);
     let diff =
@@ -134,13 +134,13 @@ fn saved_verified_and_compared(version: &str) {
     assert_eq!(gone, diff["keys"]["only_in_a"].as_u64(), "{version}");
     cluster.home.run(&["snapshot", "diff", text(&later), text(&later)]).exits(0);
 
-    // once the cluster has compacted that revision, it cannot tell any more
+    // once the cluster has compacted that revision, only the deleted keys show
     block_on(async {
         let mut client = client(&cluster).await;
         let now = client.put("later", "y", None).await.expect("puts").header().expect("a header").revision();
         client.compact(now, None).await.expect("compacts");
     });
-    let told = compare(&path).exits(3);
+    let told = compare(&path).exits(1);
     assert!(told.json()["members"][0]["detail"].as_str().expect("words").contains("compacted"), "{version}");
 }
 

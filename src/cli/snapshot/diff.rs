@@ -22,9 +22,9 @@ use std::time::Duration;
 /// Two snapshots: compares keys, values, leases and history; shows the number of differences by prefix and some keys,
 /// never values. Of Consul, the key-value store is compared; of ZooKeeper, all nodes that are not ephemeral.
 ///
-/// A cluster: shows which keys of the snapshot have been deleted or changed since. For ZooKeeper and Consul, that is the result. For
-/// etcd, the result and the exit code say whether each member had the same data at the revision of the snapshot. The member must not
-/// have compacted that revision.
+/// A cluster: shows which keys of the snapshot have been deleted or changed since. Any such key is a difference, and a new key is
+/// not. For etcd, it also compares the data that each member had at the revision of the snapshot, unless the member has compacted
+/// that revision.
 ///
 /// With --from-time or --from-revision, it compares two moments of one repository; the second is that of
 /// --to-time or --to-revision, or the newest.

@@ -106,7 +106,7 @@ fn a_deleted_prefix_comes_back(system: &str, version: &str) {
     client.delete("apple");
     client.put("app/b", "default");
     client.put("app/new", "5");
-    let diff = scene.run("snapshot diff backup").exits(i32::from(system != "etcd"));
+    let diff = scene.run("snapshot diff backup").exits(1);
     assert!(!diff.prints(&["deleted, 1 changed", "app/deep/c"]).stdout.contains("owned"));
     scene.run("snapshot restore backup --yes").exits(64).says(&["recover run --snapshot backup"]);
     scene.run("snapshot restore backup --prefix= --yes").exits(64).says(&["--all-keys"]);
