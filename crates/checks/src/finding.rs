@@ -234,11 +234,13 @@ pub struct Gap {
     pub at_worst: Severity,
     /// Whether the datum decides if its member comes back from a restart.
     pub decides_restart: bool,
+    /// Whether a healthy cluster never shows the datum to this machine.
+    pub is_out_of_sight: bool,
 }
 
 impl Gap {
     pub fn new(member: Option<String>, missing: impl Into<String>, at_worst: Severity) -> Gap {
-        Gap { member, missing: missing.into(), at_worst, decides_restart: false }
+        Gap { member, missing: missing.into(), at_worst, decides_restart: false, is_out_of_sight: false }
     }
 }
 

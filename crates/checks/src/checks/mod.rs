@@ -156,6 +156,9 @@ pub fn evaluate_checks(
     let mut outcomes: Vec<_> = selected.map(|check| (check, judge(check, facts))).collect();
     longer_windows::judge_longer_windows(&mut outcomes, facts, judge);
     let mut findings = collect_findings(outcomes, facts, waivers, selection);
+    if selection.is_gate_on_data() {
+        backup::snapshot_age::require_known_backup(&mut findings, &facts.common);
+    }
     quorum::start_failure::mark_consequences(&mut findings, &facts.common);
     way_out::fit_remedies(&mut findings, facts);
     second_cluster::fit_remedies(&mut findings, facts);
@@ -340,7 +343,7 @@ fn finding_from_gap(check: &'static Check, gap: Gap) -> Finding {
         evidence: Vec::new(),
         remedy: None,
         waiver: None,
-        is_out_of_sight: false,
+        is_out_of_sight: gap.is_out_of_sight,
     }
 }
 
@@ -374,6 +377,16 @@ impl ClusterVerdict {
             ClusterVerdict::Warning => "warning",
             ClusterVerdict::Unknown => "unknown",
             ClusterVerdict::Critical => "critical",
+        }
+    }
+
+    /// The number of monitoring plugins, which is also the exit code and the value of a metric.
+    pub fn code(self) -> u8 {
+        match self {
+            ClusterVerdict::Ok => 0,
+            ClusterVerdict::Warning => 1,
+            ClusterVerdict::Critical => 2,
+            ClusterVerdict::Unknown => 3,
         }
     }
 }

@@ -37,14 +37,13 @@ pub(super) fn mark_findings(
     quorum: &Quorum,
     selection: &Selection,
 ) {
-    if !quorum.state.is_serving() || quorum.failures_until_stuck.is_none() {
-        return;
-    }
+    let is_margin_known = quorum.state.is_serving() && quorum.failures_until_stuck.is_some();
     let is_relayed = is_relayed(facts)
         || findings.iter().any(|finding| Reason::CredentialsWithheld.is_in(finding.summary.as_str()));
     for finding in findings.iter_mut().filter(|finding| finding.status == Status::Unknown) {
-        finding.is_out_of_sight =
-            !selection.names(finding.check) && is_out_of_sight(finding, facts, is_relayed);
+        finding.is_out_of_sight = is_margin_known
+            && !selection.names(finding.check)
+            && (finding.is_out_of_sight || is_out_of_sight(finding, facts, is_relayed));
     }
 }
 

@@ -1,5 +1,6 @@
 //! Which checks to run: by name, by family, by verdict, or by group.
 
+use super::backup::snapshot_age;
 use super::{Concern, catalogue, find_concern};
 use crate::finding::{Check, Family};
 
@@ -28,6 +29,15 @@ impl Selection {
             self.only.is_empty() || names(&self.only) || groups.iter().any(|group| has(&self.only, group));
         // `--skip security` must not hide the certificate that stops the cluster next week.
         is_wanted && !names(&self.skip) && !groups.iter().all(|group| has(&self.skip, group))
+    }
+
+    /// Whether it asks if the data is safe: it names that verdict, or has no other checks. Then it needs a backup, unless it
+    /// leaves out the check for one.
+    pub(super) fn is_gate_on_data(&self) -> bool {
+        let mut selected = catalogue().filter(|check| self.includes(check));
+        self.includes(&snapshot_age::CHECK)
+            && (self.only.iter().any(|word| word == Concern::Data.name())
+                || selected.all(|check| find_concern(check) == Concern::Data))
     }
 
     /// Whether the user asks for this very check, and not only for its family or group.
@@ -60,10 +70,23 @@ pub fn list_selectors() -> impl Iterator<Item = &'static str> {
 mod tests {
     use super::*;
 
-    fn select(only: &str, skip: &str) -> Vec<&'static str> {
+    fn parse(only: &str, skip: &str) -> Selection {
         let split = |words: &str| words.split_whitespace().map(str::to_owned).collect();
-        let selection = Selection { only: split(only), skip: split(skip) };
+        Selection { only: split(only), skip: split(skip) }
+    }
+
+    fn select(only: &str, skip: &str) -> Vec<&'static str> {
+        let selection = parse(only, skip);
         catalogue().filter(|check| selection.includes(check)).map(|check| check.slug).collect()
+    }
+
+    #[test]
+    fn only_a_gate_on_data_needs_a_backup() {
+        let is_gate = |only, skip| parse(only, skip).is_gate_on_data();
+        assert!(is_gate("data-safety", "") && is_gate("serving data-safety", "versions"));
+        assert!(is_gate("", "serving hardening") && is_gate("backup", ""));
+        assert!(!is_gate("", "") && !is_gate("availability", "") && !is_gate("unsafe-flags", ""));
+        assert!(!is_gate("data-safety", "snapshot-age"));
     }
 
     #[test]

@@ -105,6 +105,11 @@ impl Tally {
         self.gaps.push(Gap::new(self.member.clone(), missing, at_worst));
     }
 
+    /// Records what a healthy cluster never shows to this machine.
+    pub fn add_gap_out_of_sight(&mut self, missing: impl Into<String>, at_worst: Severity) {
+        self.gaps.push(Gap { is_out_of_sight: true, ..Gap::new(self.member.clone(), missing, at_worst) });
+    }
+
     /// Records what could not be read from this member.
     pub fn add_gap_on(&mut self, member: impl Into<String>, missing: impl Into<String>, at_worst: Severity) {
         self.gaps.push(Gap::new(Some(member.into()), missing, at_worst));

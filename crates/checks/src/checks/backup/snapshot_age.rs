@@ -1,5 +1,6 @@
+use crate::checks::finding_without_judgement;
 use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Observed};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -21,10 +22,13 @@ const REMEDY: &str = "Take a snapshot now and verify it, then find out why the b
 const SAVE_ANOTHER: &str =
     "Save a new one now: `quorate backup`. Then check the disk and the job that wrote this one.";
 
+const NAME_BACKUPS: &str = "Set `snapshots` of the cluster in the config file to the directory or bucket of its backups. \
+                            If there is no backup yet, save one: `quorate backup`.";
+
 const COMPARE: &str =
     "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
 
-pub(super) const CHECK: Check = Check {
+pub(in crate::checks) const CHECK: Check = Check {
     slug: "snapshot-age",
     family: Family::Backup,
     question: "Is there a recent snapshot?",
@@ -46,6 +50,17 @@ pub(super) const CHECK: Check = Check {
 };
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
+
+/// Without `snapshots` in the config file, the check does not apply, and a gate on data safety would pass without any backup.
+pub(in crate::checks) fn require_known_backup(findings: &mut Vec<Finding>, facts: &CommonFacts) {
+    if facts.backups.is_none() {
+        findings.retain(|finding| finding.check.slug != CHECK.slug);
+        let unknown = finding_without_judgement(&CHECK, "no backup is known");
+        // This check is the first of the last family.
+        let place = findings.iter().position(|finding| finding.check.family == Family::Backup);
+        findings.insert(place.unwrap_or(findings.len()), Finding { remedy: Some(NAME_BACKUPS), ..unknown });
+    }
+}
 
 /// An old file is a warning at most, because there may be newer ones elsewhere. Raft's own snapshots are not
 /// backups.

@@ -24,7 +24,7 @@ pub(super) const CHECKS: &[&Check] = &[
 /// The settings that a member was started with, as far as they are known: a flag that is set is a fact, one that is not
 /// set is one only if [`EtcdVars::unread_settings`] says nothing. Records a gap for what is not known: of severity
 /// `unread` if the arguments could not be read, of severity `elsewhere` if they show that the settings are in a file or in
-/// the environment.
+/// the environment, which etcd never publishes.
 fn need_settings<'a>(
     member: &'a EtcdMember,
     elsewhere: Severity,
@@ -36,7 +36,7 @@ fn need_settings<'a>(
         // The packages of Debian and Red Hat start it without arguments: all settings are in an EnvironmentFile. Beside
         // ordinary arguments, variables are rare.
         let all = vars.config_file().is_some() || vars.cmdline.len() <= 1;
-        tally.add_gap(missing, if all { elsewhere } else { Severity::Info });
+        tally.add_gap_out_of_sight(missing, if all { elsewhere } else { Severity::Info });
     }
     Some(vars)
 }
