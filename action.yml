@@ -1,7 +1,7 @@
 name: quorate check
 description: >-
   Fail the job if an etcd, ZooKeeper, Consul or Vault cluster has a problem.
-  To gate a deploy, give `only: serving` and `fail-on: warning`.
+  By default it is the gate `serving`, which a warning such as a dead member fails.
 
 inputs:
   target:
@@ -11,9 +11,13 @@ inputs:
   config:
     description: Path of the config file
   fail-on:
-    description: "Severity that fails the job: warning, critical or never. Default: critical. A gate needs warning."
+    description: "Severity that fails the job: warning, critical or never. If empty: that of the config file, or critical."
+    default: warning
   only:
-    description: Run only these checks or verdicts, separated by commas. A gate needs serving.
+    description: >-
+      Run only these checks or verdicts, separated by commas, such as serving,data-safety.
+      If empty: the selection of the config file, or all checks.
+    default: serving
   skip:
     description: Do not run these checks, separated by commas
   timeout:

@@ -1,6 +1,7 @@
 //! The document every renderer reads. Its structs are the JSON contract (`quorate.check/v1`): changing a key here is
 //! changing the contract; internal types may change freely.
 
+mod conclusion;
 mod diagnosis;
 mod findings;
 pub mod fsync_history;
@@ -25,6 +26,7 @@ use crate::facts::{Facts, Member, Observed, TroubleKind};
 use crate::finding::{Basis, Finding, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
+pub use conclusion::{Caller, Conclusion};
 pub use diagnosis::DiagnosisReport;
 use findings::{finding_report, serialize_evidence};
 use jiff::Timestamp;
@@ -102,7 +104,7 @@ pub struct ClusterReport {
     pub backend: Word,
     /// Hex cluster id; `null` if no member reported it.
     pub cluster_id: Option<String>,
-    /// `ok`, `warning`, `unknown`, `critical`.
+    /// `ok`, `warning`, `unknown`, `critical`. With `fail_on`, it gives the exit code.
     #[serde(deserialize_with = "words::read_word")]
     pub verdict: Word,
     /// The same for each concern.
@@ -111,6 +113,13 @@ pub struct ClusterReport {
     /// Severity that makes the exit code non-zero: `warning`, `critical`, `never`.
     #[serde(default = "default_fail_on", deserialize_with = "words::read_word")]
     pub fail_on: Word,
+    /// `fail_on` of the config file, which `quorate merge` applies after a check with `--fail-on never`. Absent if it is not set.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "words::read_optional_word"
+    )]
+    pub configured_fail_on: Option<Word>,
     /// When its newest snapshot was taken, RFC 3339 UTC; `null` if none is known.
     pub last_backup_at: Option<String>,
     /// What a loss of all members would cost; absent unless quorate has saved a snapshot of it.
@@ -131,12 +140,11 @@ pub struct ClusterReport {
     /// Only from `diagnose`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Box<DiagnosisReport>>,
-    /// The verdict as a value; not part of the document.
+    /// The verdict with `fail_on = warning`, for metrics and status pages, which have no exit code. Not part of the document.
     #[serde(skip)]
     #[schemars(skip)]
     pub worst: ClusterVerdict,
-    /// What gives the exit code: only the selected checks, and only those unknown ones that could reach `fail_on`. Not part of the
-    /// document.
+    /// `verdict` as a value; not part of the document.
     #[serde(skip)]
     #[schemars(skip)]
     pub outcome: ClusterVerdict,
@@ -345,7 +353,7 @@ pub struct JudgedCluster {
 impl CheckReport {
     /// The document of a check of running clusters. A replay sets `replayed`.
     pub fn new(taken_at: Timestamp, duration_ms: u64, clusters: Vec<ClusterReport>) -> Self {
-        let worst = clusters.iter().map(|cluster| cluster.worst).max().unwrap_or(ClusterVerdict::Unknown);
+        let worst = clusters.iter().map(|cluster| cluster.outcome).max().unwrap_or(ClusterVerdict::Unknown);
         CheckReport {
             schema: CHECK_SCHEMA,
             taken_at: format_rfc3339(taken_at),
@@ -392,6 +400,7 @@ impl ClusterReport {
             cluster_id: common.cluster_ids.first().cloned(),
             verdict: "",
             fail_on: fail_on.name(),
+            configured_fail_on: None,
             last_backup_at: backup.map(|backup| format_rfc3339(backup.taken_at)),
             recovery_point: point.map(|point| RecoveryPointReport {
                 time: format_rfc3339(point.time),

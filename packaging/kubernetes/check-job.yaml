@@ -1,7 +1,7 @@
 # Checks a fleet in four parts. It needs the ConfigMap `quorate` with the key config.toml, and the Secret `quorate` if that file names
 # files below /etc/quorate/secrets. For k8s:// clusters, set serviceAccountName to an account with the role quorate-read.
 #   kubectl apply -f check-job.yaml && kubectl wait --for=condition=complete --timeout=10m job/quorate-check
-#   kubectl logs -l job-name=quorate-check --tail=-1 | quorate merge - --fail-on critical
+#   kubectl logs -l job-name=quorate-check --tail=-1 | quorate merge -
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -5,7 +5,6 @@ mod facts_file;
 mod gate;
 mod outputs;
 
-pub(super) use gate::find_exit_code;
 pub(super) use outputs::{OutputArgs, Outputs, is_plugin_run};
 
 use super::backup_source::{BackupReader, IdentityArgs};
@@ -16,7 +15,7 @@ use super::{Context, TargetArgs};
 use crate::activity::{ActivityOptions, SavedLog};
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
-use crate::config::values::{DEFAULT_TIMEOUT, duration};
+use crate::config::values::{DEFAULT_TIMEOUT, FailOn, duration};
 use crate::config::{Config, Shard};
 use crate::facts::{BackendKind, Facts, FileFacts, FilesVerdict, Member};
 use crate::failure::{Failure, FailureKind};
@@ -27,7 +26,8 @@ use crate::nearest::closest_match;
 use crate::quote;
 use crate::report::waivers::note_expired_waivers;
 use crate::report::{
-    CheckReport, ClusterReport, ConfigLocation, DiagnosisReport, JudgedCluster, RestartAnswer, ShardReport,
+    Caller, CheckReport, ClusterReport, ConfigLocation, DiagnosisReport, JudgedCluster, RestartAnswer,
+    ShardReport,
 };
 use crate::snapshot::OpenedBackup;
 use crate::survey::{self, Survey};
@@ -200,8 +200,10 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
             }
             // Only with --all, which has the order of the file.
             (Err(failure), Some((name, _))) => {
-                let fail_on = Gate::new(args, &config, Some(name))?.fail_on;
-                run.reports.insert(place, ClusterReport::from_failure(name, &config, fail_on, &failure));
+                let gate = Gate::new(args, &config, Some(name))?;
+                let mut report = ClusterReport::from_failure(name, &config, gate.fail_on, &failure);
+                report.configured_fail_on = gate.configured_fail_on.map(FailOn::name);
+                run.reports.insert(place, report);
             }
             (Err(failure), None) => return Err(failure),
         }
@@ -389,6 +391,7 @@ impl<'a> CheckRun<'a> {
         let declared_at = ConfigLocation::find(config, &facts.cluster);
         let judged = JudgedCluster { facts, findings, declared_at };
         let mut report = ClusterReport::new(&judged, gate.fail_on);
+        report.configured_fail_on = gate.configured_fail_on.map(FailOn::name);
         match target {
             Some(target) => complete_remedies(&mut report, &judged.facts, target, self.context),
             None => list_next_steps(&mut report, None, self.context),
@@ -400,8 +403,7 @@ impl<'a> CheckRun<'a> {
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,
-            is_safe: (report.outcome != ClusterVerdict::Unknown)
-                .then(|| !gate.fail_on.is_reached_by(report.outcome)),
+            is_safe: (report.outcome != ClusterVerdict::Unknown).then(|| !report.fails_gate()),
         });
         self.reports.insert(index, report);
         if self.keeps_facts {
@@ -423,9 +425,10 @@ impl<'a> CheckRun<'a> {
             report.verdict = ClusterVerdict::Ok.name();
         }
         outputs.write(&report, saved, context)?;
-        Ok(match find_exit_code(&report, outputs.is_plugin()) {
-            code if outputs.is_plugin() => code,
-            2 if args.before_restart.is_some() => FailureKind::Refused.exit_code(),
+        Ok(match report.conclude(outputs.find_caller()).exit_code() {
+            2 if args.before_restart.is_some() && outputs.find_caller() == Caller::Gate => {
+                FailureKind::Refused.exit_code()
+            }
             code => code,
         })
     }

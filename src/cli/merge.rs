@@ -1,7 +1,7 @@
 //! `quorate merge`: the JSON reports of the parts of a fleet as one.
 
 use super::Context;
-use super::check::{OutputArgs, Outputs, find_exit_code};
+use super::check::{OutputArgs, Outputs};
 use crate::config::values::FailOn;
 use crate::failure::{Failure, FailureKind};
 use crate::report::merge::{merge_reports, parse_reports};
@@ -30,6 +30,8 @@ pub(super) struct MergeArgs {
     #[command(flatten)]
     outputs: OutputArgs,
     /// Severity that fails [default: that of each check]
+    ///
+    /// `--fail-on never` of a check is not taken over: `fail_on` of the config file applies then, or critical.
     #[arg(long, value_enum, value_name = "SEVERITY", hide_possible_values = true)]
     fail_on: Option<FailOn>,
 }
@@ -52,7 +54,7 @@ pub(super) fn run(args: &MergeArgs, context: &Context) -> Result<u8, Failure> {
         FailureKind::Failed => Failure { kind: FailureKind::Undecided, ..failure },
         _ => failure,
     })?;
-    Ok(find_exit_code(&report, outputs.is_plugin()))
+    Ok(report.conclude(outputs.find_caller()).exit_code())
 }
 
 fn read_text(path: &Path) -> io::Result<String> {

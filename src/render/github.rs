@@ -2,7 +2,7 @@
 //! so text from a server can never start a command.
 //! <https://docs.github.com/actions/reference/workflows-and-actions/workflow-commands>
 
-use super::layout::describe_quorum;
+use super::layout::{describe_quorum, name_quorum};
 use super::text::escape;
 use super::{Page, count_findings};
 use crate::finding::{Severity, Status};
@@ -41,8 +41,10 @@ fn write_annotation(cluster: &ClusterReport, finding: &FindingReport, page: &mut
 fn write_overview(cluster: &ClusterReport, page: &mut Page) {
     let quorum = &cluster.quorum;
     let why = escape(&describe_quorum(quorum));
-    let message = format!("quorum {}: {why} ({})", quorum.state.name(), count_findings(&cluster.findings));
-    write_command("notice", cluster, cluster.verdict, &message, page);
+    let message = format!("{}: {why} ({})", name_quorum(cluster), count_findings(&cluster.findings));
+    // A gate that fails needs an error, also if no finding is the reason.
+    let command = if cluster.fails_gate() && cluster.is_decided_by_quorum() { "error" } else { "notice" };
+    write_command(command, cluster, cluster.verdict, &message, page);
 }
 
 fn write_command(command: &str, cluster: &ClusterReport, title: &str, message: &str, page: &mut Page) {

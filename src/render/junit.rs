@@ -1,9 +1,10 @@
 //! For CI: a suite per cluster, a case per check and member. Wrong is a failure, waived is skipped. Unknown is an error
 //! if the gate fails, and else skipped.
 
+use super::last_line::describe_deciding_quorum;
 use super::text::escape;
 use super::{Case, Page, group_cases};
-use crate::checks::Concern;
+use crate::checks::{ClusterVerdict, Concern};
 use crate::finding::{Severity, Status};
 use crate::report::Standing;
 use crate::report::{CheckReport, ClusterReport, FindingReport};
@@ -28,7 +29,21 @@ fn test_suite(cluster: &ClusterReport, taken_at: &str) -> TestSuite {
         suite.add_property((concern.name(), cluster.verdicts.get_name(concern)));
     }
     suite.add_test_cases(group_cases(&cluster.findings).iter().map(|case| self::test_case(case, cluster)));
+    suite.add_test_cases(describe_deciding_quorum(cluster).map(|reason| quorum_case(&reason, cluster)));
     suite
+}
+
+/// For a quorum that counts although no finding reports it.
+fn quorum_case(reason: &str, cluster: &ClusterReport) -> TestCase {
+    let mut status = match (cluster.outcome, cluster.fails_gate()) {
+        (ClusterVerdict::Unknown, true) => TestCaseStatus::non_success(NonSuccessKind::Error),
+        (ClusterVerdict::Unknown, false) => TestCaseStatus::skipped(),
+        _ => TestCaseStatus::non_success(NonSuccessKind::Failure),
+    };
+    status.set_type(cluster.verdict).set_message(format!("{reason}: {}", escape(&cluster.quorum.why)));
+    let mut case = TestCase::new("quorum", status);
+    case.set_classname(escape(&cluster.name));
+    case
 }
 
 fn test_case(case: &Case<'_>, cluster: &ClusterReport) -> TestCase {

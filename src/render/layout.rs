@@ -5,7 +5,7 @@ use super::{Page, Style};
 use crate::checks::ClusterVerdict;
 use crate::facts::Role;
 use crate::quorum::QuorumState;
-use crate::report::{MemberReport, QuorumReport, UnreachableReport};
+use crate::report::{ClusterReport, MemberReport, QuorumReport, UnreachableReport};
 use anstyle::{AnsiColor, Style as Paint};
 
 /// Two lines: the cluster and the state of its quorum.
@@ -32,6 +32,11 @@ pub(super) fn describe_quorum(quorum: &QuorumReport) -> String {
         Some(more) => format!("{}; failures tolerated: {more}", quorum.why),
         None => quorum.why.clone(),
     }
+}
+
+/// `quorum healthy`; a file has no quorum.
+pub(super) fn name_quorum(cluster: &ClusterReport) -> String {
+    if cluster.is_of_file() { "file".to_owned() } else { format!("quorum {}", cluster.quorum.state.name()) }
 }
 
 /// A member's name as the tables show it: else its id, else its address.

@@ -26,7 +26,11 @@ fn write_headline(cluster: &ClusterReport, report: &CheckReport, page: &mut Page
         .map_or_else(String::new, |id| format!(" cluster {}", escape_markdown(id)));
     writeln!(page, "## {}: {}\n", escape_markdown(&cluster.name), cluster.verdict);
     let why = escape_markdown(&describe_quorum(&cluster.quorum));
-    writeln!(page, "**Quorum {}**: {why}\n", cluster.quorum.state.name());
+    if cluster.is_of_file() {
+        writeln!(page, "**File**: {why}\n");
+    } else {
+        writeln!(page, "**Quorum {}**: {why}\n", cluster.quorum.state.name());
+    }
     let alone =
         if cluster.fails_by_hardening_alone() { format!(": {HARDENING_ALONE}") } else { String::new() };
     writeln!(page, "**{}**{alone}\n", cluster.describe_verdicts());

@@ -17,6 +17,7 @@ pub mod drill;
 pub mod keys;
 pub mod lab;
 mod latency;
+mod last_line;
 mod layout;
 mod log_history;
 mod markdown;

@@ -1,12 +1,12 @@
 //! For Nagios, Icinga and everything that runs their plugins: one status line, then performance data after a bar.
 //! <https://www.monitoring-plugins.org/doc/guidelines.html>
 
-use super::layout::describe_quorum;
+use super::layout::{describe_quorum, name_quorum};
 use super::text::escape;
 use super::{Page, count_findings, finding_state};
 use crate::finding::Status;
 use crate::quorum::QuorumState;
-use crate::report::{CheckReport, ClusterReport, FindingReport, Standing};
+use crate::report::{Caller, CheckReport, ClusterReport, FindingReport, Standing};
 
 /// How many findings of a cluster are named in the line: monitors cut long ones.
 const MAX_NAMED_FINDINGS: usize = 4;
@@ -14,12 +14,7 @@ const MAX_NAMED_FINDINGS: usize = 4;
 pub(super) fn write_nagios(report: &CheckReport, page: &mut Page) {
     let clusters: Vec<String> = report.clusters.iter().map(describe_cluster).collect();
     // A monitor expects the word of the exit code.
-    let status = report
-        .clusters
-        .iter()
-        .map(|cluster| cluster.outcome)
-        .max()
-        .map_or(report.verdict, |worst| worst.name());
+    let status = report.conclude(Caller::Monitor).signalled_verdict().name();
     write!(page, "QUORATE {} - {}", status.to_uppercase(), clusters.join("; "));
     write!(page, " |");
     for cluster in &report.clusters {
@@ -29,7 +24,7 @@ pub(super) fn write_nagios(report: &CheckReport, page: &mut Page) {
 }
 
 fn describe_cluster(cluster: &ClusterReport) -> String {
-    let state = cluster.quorum.state.name();
+    let state = name_quorum(cluster);
     let is_wrong = |finding: &&FindingReport| Standing::from_finding(finding) <= Standing::Unknown;
     let wrong: Vec<String> = cluster.sort_findings().into_iter().filter(is_wrong).map(name_finding).collect();
     let named = match wrong.len() {
@@ -38,11 +33,7 @@ fn describe_cluster(cluster: &ClusterReport) -> String {
         n => format!(": {} and {} more", wrong[..MAX_NAMED_FINDINGS].join(", "), n - MAX_NAMED_FINDINGS),
     };
     let why = escape_text(&describe_quorum(&cluster.quorum));
-    format!(
-        "{} quorum {state}, {why} [{}]{named}",
-        escape_text(&cluster.name),
-        count_findings(&cluster.findings)
-    )
+    format!("{} {state}, {why} [{}]{named}", escape_text(&cluster.name), count_findings(&cluster.findings))
 }
 
 /// A check that was not evaluated says why: the line is all that a monitor shows.

@@ -3,7 +3,7 @@
 
 use super::text::escape;
 use super::{Page, group_cases};
-use crate::checks::{ClusterVerdict, Concern};
+use crate::checks::Concern;
 use crate::finding::{Severity, Status};
 use crate::quorum::QuorumState;
 use crate::report::{CheckReport, ClusterReport, FindingReport, MemberReport};
@@ -40,13 +40,13 @@ fn write_clusters(clusters: &[ClusterReport], page: &mut Page) {
     let each = |value: fn(&ClusterReport) -> Option<f64>| -> Samples {
         clusters.iter().filter_map(|c| Some((sample_labels(c, &[]), value(c)?))).collect()
     };
-    let verdicts = each(|cluster| Some(to_number(cluster.worst)));
+    let verdicts = each(|cluster| Some(f64::from(cluster.worst.code())));
     write_gauge("quorate_cluster_status", "Verdict: 0 ok, 1 warning, 2 critical, 3 unknown.", verdicts, page);
     let by_concern = clusters.iter().flat_map(|cluster| {
         let sample = move |concern: Concern| {
             Some((
                 sample_labels(cluster, &[("concern", concern.name())]),
-                to_number(cluster.verdicts.get(concern)?),
+                f64::from(cluster.verdicts.get(concern)?.code()),
             ))
         };
         Concern::ALL.into_iter().filter_map(sample)
@@ -88,15 +88,6 @@ fn write_clusters(clusters: &[ClusterReport], page: &mut Page) {
         upkeep.collect(),
         page,
     );
-}
-
-fn to_number(verdict: ClusterVerdict) -> f64 {
-    match verdict {
-        ClusterVerdict::Ok => 0.0,
-        ClusterVerdict::Warning => 1.0,
-        ClusterVerdict::Critical => 2.0,
-        ClusterVerdict::Unknown => 3.0,
-    }
 }
 
 fn parse_seconds(time: &str) -> Option<f64> {
@@ -156,7 +147,7 @@ fn write_quorum(clusters: &[ClusterReport], page: &mut Page) {
         QuorumState::Unknown,
     ];
     let mut states = Samples::new();
-    for cluster in clusters {
+    for cluster in clusters.iter().filter(|cluster| !cluster.is_of_file()) {
         for state in STATES {
             let is = f64::from(u8::from(cluster.quorum.state == state));
             states.insert(sample_labels(cluster, &[("state", state.name())]), is);

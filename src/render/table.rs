@@ -5,12 +5,13 @@ mod draw;
 mod entries;
 mod unknowns;
 
-use super::layout::{choose_color, member_label, write_headline, write_unreachable};
+use super::last_line::{write_last_line, write_verdicts};
+use super::layout::{member_label, write_headline, write_unreachable};
 use super::text::escape;
 use super::{HARDENING_ALONE, Page, Style};
 use crate::checks::{ClusterVerdict, Concern};
 use crate::finding::format_millis;
-use crate::report::{CheckReport, ClusterReport, LatencyReport, MemberReport, Standing};
+use crate::report::{Caller, CheckReport, ClusterReport, LatencyReport, MemberReport, Standing};
 use crate::value::format_count;
 use anstyle::AnsiColor;
 use entries::{Detail, Entry};
@@ -52,17 +53,18 @@ pub(super) fn write_table(report: &CheckReport, page: &mut Page) {
         lines.iter().for_each(|line| writeln!(page, "{line}"));
     }
     if report.clusters.len() > 1 {
-        write_total(&report.clusters, page);
+        write_total(report, page);
     }
 }
 
 /// The last line would otherwise be that of whichever cluster comes last.
-fn write_total(clusters: &[ClusterReport], page: &mut Page) {
+fn write_total(report: &CheckReport, page: &mut Page) {
+    let clusters = &report.clusters;
     let mut sorted: Vec<&ClusterReport> = clusters.iter().collect();
-    sorted.sort_by_key(|cluster| std::cmp::Reverse(cluster.worst));
-    let groups = sorted.chunk_by(|one, other| one.worst == other.worst).map(|group| {
-        let count = format!("{} {}", group.len(), group[0].worst.name());
-        if group[0].worst == ClusterVerdict::Ok {
+    sorted.sort_by_key(|cluster| std::cmp::Reverse(cluster.outcome));
+    let groups = sorted.chunk_by(|one, other| one.outcome == other.outcome).map(|group| {
+        let count = format!("{} {}", group.len(), group[0].outcome.name());
+        if group[0].outcome == ClusterVerdict::Ok {
             return count;
         }
         let names: Vec<String> =
@@ -70,11 +72,12 @@ fn write_total(clusters: &[ClusterReport], page: &mut Page) {
         format!("{count} ({}{})", names.join(", "), if group.len() > NAMED_CLUSTERS { ", …" } else { "" })
     });
     writeln!(page);
-    page.paragraph(&format!("{} clusters: {}", clusters.len(), groups.collect::<Vec<_>>().join(", ")));
     let mut failing = clusters.iter().filter(|cluster| cluster.fails_gate()).peekable();
     if failing.peek().is_some() && failing.all(ClusterReport::fails_by_hardening_alone) {
         page.paragraph(HARDENING_ALONE);
     }
+    let text = format!("{} clusters: {}", clusters.len(), groups.collect::<Vec<_>>().join(", "));
+    write_last_line(report.conclude(Caller::Gate), &text, page);
 }
 
 /// On [`SCREEN`]: all rows, and those with text.
@@ -116,7 +119,12 @@ fn write_head(report: &CheckReport, cluster: &ClusterReport, page: &mut Page) {
     } else {
         format!("{} ms", report.duration_ms)
     };
-    write_headline(&cluster.name, &format!("{}{id}  {when}", cluster.backend), &cluster.quorum, page);
+    let about = format!("{}{id}  {when}", cluster.backend);
+    if cluster.is_of_file() {
+        page.paragraph(&format!("{}  {about}", escape(&cluster.name)));
+        return page.hanging("FILE", AnsiColor::Blue, &escape(&cluster.quorum.why));
+    }
+    write_headline(&cluster.name, &about, &cluster.quorum, page);
     write_members(cluster, page);
     let mut unreachable = cluster.unreachable.clone();
     if !page.style.verbose && unknowns::lacks_token(cluster) {
@@ -246,13 +254,8 @@ fn write_summary(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page
     if !page.style.verbose {
         text.push_str(" (-v shows all)");
     }
-    let unselected = cluster.judge_unselected_quorum();
-    let worst = cluster.worst.max(unselected);
     if cluster.fails_by_hardening_alone() {
         HARDENING_ALONE.clone_into(&mut text);
-    } else if unselected > cluster.outcome {
-        text = format!("quorum {}, but its checks were not selected; {text}", cluster.quorum.state.name());
     }
-    page.paragraph(&cluster.describe_verdicts());
-    page.hanging(&worst.name().to_uppercase(), choose_color(worst), &text);
+    write_verdicts(cluster, &text, page);
 }

@@ -34,6 +34,17 @@ impl ClusterReport {
     pub fn find_fail_on(&self) -> FailOn {
         FailOn::from_str(self.fail_on, false).unwrap_or(FailOn::Critical)
     }
+
+    /// `--fail-on never` lets a shard end well, so that its report gets here. It does not switch off the gate of the whole fleet.
+    fn find_fail_on_for_merge(&self) -> FailOn {
+        match self.find_fail_on() {
+            FailOn::Never => {
+                let configured = self.configured_fail_on.and_then(|word| FailOn::from_str(word, false).ok());
+                configured.unwrap_or(FailOn::Critical)
+            }
+            fail_on => fail_on,
+        }
+    }
 }
 
 /// One report that was read.
@@ -130,7 +141,7 @@ pub fn merge_reports(
 }
 
 fn judge_again(mut cluster: ClusterReport, fail_on: Option<FailOn>) -> ClusterReport {
-    let fail_on = fail_on.unwrap_or(cluster.find_fail_on());
+    let fail_on = fail_on.unwrap_or(cluster.find_fail_on_for_merge());
     // Reports of 0.2.0 have no concerns.
     for finding in cluster.findings.iter_mut().filter(|finding| finding.concern.is_empty()) {
         finding.concern = find_check(finding.check).map_or(Concern::Availability, find_concern).name();

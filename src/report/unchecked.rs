@@ -44,6 +44,7 @@ impl ClusterReport {
             verdict: ClusterVerdict::Unknown.name(),
             verdicts: Verdicts::unknown(),
             fail_on: fail_on.name(),
+            configured_fail_on: None,
             last_backup_at: None,
             recovery_point: None,
             last_drill: None,

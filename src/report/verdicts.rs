@@ -56,51 +56,58 @@ impl Verdicts {
     }
 }
 
+/// The status and the severity of a finding.
+type FindingResult = (Status, Option<Severity>);
+
 /// `None` if no finding is counted.
-fn list_results(
-    findings: &[FindingReport],
-    counts: impl Fn(Concern) -> bool,
-) -> Option<Vec<(Status, Option<Severity>)>> {
+fn list_results(findings: &[FindingReport], counts: impl Fn(Concern) -> bool) -> Option<Vec<FindingResult>> {
     let mut counted = findings.iter().filter(|finding| counts(finding.find_concern())).peekable();
     counted.peek()?;
     let deciding = counted.filter(|finding| !finding.out_of_sight);
     Some(deciding.map(|finding| (finding.status, finding.severity)).collect())
 }
 
+/// `Unknown` always fails a gate. So missing data that can hide only a warning is a warning itself, unless warnings fail.
+fn judge_results(results: &[FindingResult], fail_on: FailOn) -> ClusterVerdict {
+    match combine_results(results, fail_on.severity()) {
+        ClusterVerdict::Ok => combine_results(results, Severity::Warning).min(ClusterVerdict::Warning),
+        verdict => verdict,
+    }
+}
+
 impl ClusterReport {
-    /// Sets the verdicts, whose words do not depend on `fail_on`, and the outcome of the gate.
+    /// Sets the three verdicts, whose words do not depend on `fail_on`, and the verdict of the whole cluster.
     pub(super) fn judge(self, fail_on: FailOn) -> ClusterReport {
-        let verdicts = Verdicts::from_fn(|concern| {
-            let results = list_results(&self.findings, |own| own == concern)?;
-            Some(match (concern, combine_results(&results, Severity::Warning)) {
-                (Concern::Availability, _) => self.judge_with_quorum(results),
-                (Concern::Data, ClusterVerdict::Ok) if self.find_missing_evidence().is_some() => {
-                    ClusterVerdict::Unknown
-                }
-                (_, found) => found,
-            })
-        });
-        let results = list_results(&self.findings, |_| true).unwrap_or_default();
-        let outcome = combine_results(&results, fail_on.severity());
-        let worst = match verdicts.get(Concern::Availability) {
-            Some(_) => self.judge_with_quorum(results),
-            None => combine_results(&results, Severity::Warning),
-        };
-        ClusterReport { verdicts, worst, outcome, verdict: worst.name(), fail_on: fail_on.name(), ..self }
+        let verdicts = Verdicts::from_fn(|concern| self.judge_concern(concern));
+        let worst = self.judge_all(FailOn::Warning);
+        let outcome = self.judge_all(fail_on);
+        ClusterReport { verdicts, worst, outcome, verdict: outcome.name(), fail_on: fail_on.name(), ..self }
     }
 
-    /// As if the checks of the quorum had run too.
-    fn judge_with_quorum(&self, mut results: Vec<(Status, Option<Severity>)>) -> ClusterVerdict {
-        results.extend(match self.judge_unselected_quorum() {
-            ClusterVerdict::Ok => None,
-            ClusterVerdict::Warning => Some((Status::Fail, Some(Severity::Warning))),
-            ClusterVerdict::Critical => Some((Status::Fail, Some(Severity::Critical))),
-            ClusterVerdict::Unknown => Some((Status::Unknown, Some(Severity::Critical))),
-        });
-        combine_results(&results, Severity::Warning)
+    /// All selected verdicts as one.
+    fn judge_all(&self, fail_on: FailOn) -> ClusterVerdict {
+        let mut results = list_results(&self.findings, |_| true).unwrap_or_default();
+        let of_findings = judge_results(&results, fail_on);
+        results.extend(self.find_quorum_result());
+        // The quorum is no evidence for checks that are all unknown.
+        of_findings.max(judge_results(&results, fail_on))
     }
 
-    fn is_of_file(&self) -> bool {
+    fn judge_concern(&self, concern: Concern) -> Option<ClusterVerdict> {
+        let mut results = list_results(&self.findings, |own| own == concern)?;
+        results.extend(self.find_quorum_result().filter(|_| concern == Concern::Availability));
+        match (concern, combine_results(&results, Severity::Warning)) {
+            // A file can show a problem for serving, but not that its cluster serves.
+            (Concern::Availability, ClusterVerdict::Ok) if self.is_of_file() => None,
+            (Concern::Data, ClusterVerdict::Ok) if self.find_missing_evidence().is_some() => {
+                Some(ClusterVerdict::Unknown)
+            }
+            (_, verdict) => Some(verdict),
+        }
+    }
+
+    /// Whether `check --snapshot` has made it, so that there is no quorum to report.
+    pub fn is_of_file(&self) -> bool {
         self.quorum.why == NO_CLUSTER_REASON
     }
 
@@ -108,17 +115,33 @@ impl ClusterReport {
         self.findings.iter().any(|finding| finding.check == check)
     }
 
-    /// What the checks of the quorum would have found, if `--only` or `--skip` has left them out.
-    pub fn judge_unselected_quorum(&self) -> ClusterVerdict {
-        let (check, verdict) = match self.quorum.state {
-            _ if self.is_of_file() || self.has_run("before-restart") => return ClusterVerdict::Ok,
-            QuorumState::Healthy => return ClusterVerdict::Ok,
-            QuorumState::Lost => ("quorum-lost", ClusterVerdict::Critical),
-            QuorumState::Unknown => ("quorum-lost", ClusterVerdict::Unknown),
-            _ if self.quorum.failures_until_stuck.is_none() => ("quorum-margin", ClusterVerdict::Unknown),
-            QuorumState::Degraded | QuorumState::AtRisk => ("quorum-margin", ClusterVerdict::Warning),
-        };
-        if self.has_run(check) { ClusterVerdict::Ok } else { verdict }
+    /// What the quorum adds to the findings. Its loss counts for every selection, and no waiver covers it. Its margin counts as
+    /// soon as any check of serving has run.
+    fn find_quorum_result(&self) -> Option<FindingResult> {
+        // A restart can be the very cure for a lost quorum.
+        if self.is_of_file() || self.has_run("before-restart") {
+            return None;
+        }
+        let lacks_margin = !self.has_run("quorum-margin")
+            && self.findings.iter().any(|finding| finding.find_concern() == Concern::Availability);
+        match self.quorum.state {
+            QuorumState::Healthy => None,
+            QuorumState::Lost => Some((Status::Fail, Some(Severity::Critical))),
+            QuorumState::Unknown => {
+                (!self.has_run("quorum-lost")).then_some((Status::Unknown, Some(Severity::Critical)))
+            }
+            QuorumState::Degraded | QuorumState::AtRisk => {
+                let is_known = self.quorum.failures_until_stuck.is_some();
+                let status = if is_known { Status::Fail } else { Status::Unknown };
+                lacks_margin.then_some((status, Some(Severity::Warning)))
+            }
+        }
+    }
+
+    /// Whether the quorum makes the verdict worse than the findings alone do.
+    pub fn is_decided_by_quorum(&self) -> bool {
+        let results = list_results(&self.findings, |_| true).unwrap_or_default();
+        self.outcome > judge_results(&results, self.find_fail_on())
     }
 
     /// Why data safety is not ok although no check has failed.
@@ -146,15 +169,11 @@ impl ClusterReport {
         Concern::ALL.map(describe).join(", ")
     }
 
-    pub fn fails_gate(&self) -> bool {
-        self.find_fail_on().is_reached_by(self.outcome)
-    }
-
     /// Whether serving is ok, and the same run would pass with `--only availability`.
     pub fn fails_by_hardening_alone(&self) -> bool {
         let fail_on = self.find_fail_on();
         let rest = list_results(&self.findings, |concern| concern != Concern::Hardening)
-            .map(|results| combine_results(&results, fail_on.severity()));
+            .map(|results| judge_results(&results, fail_on));
         self.fails_gate()
             && rest.is_some_and(|rest| !fail_on.is_reached_by(rest))
             && self.verdicts.get(Concern::Availability).is_none_or(|serving| serving == ClusterVerdict::Ok)

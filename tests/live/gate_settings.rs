@@ -74,7 +74,7 @@ fn a_missing_file_of_one_cluster_does_not_stop_the_others() {
     );
     let text = check(&["--all"]).exits(3).stdout;
     assert!(text.contains("clusters.a.auth.password_file: cannot read"), "{text}");
-    assert_eq!(text.lines().last(), Some("2 clusters: 1 unknown (a), 1 ok"));
+    assert_eq!(text.lines().last(), Some("UNKNOWN  2 clusters: 1 unknown (a), 1 ok"));
     check(&["a"]).exits(64);
     check(&["--all", "--token-file=gone"]).exits(64);
 }

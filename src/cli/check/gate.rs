@@ -1,9 +1,8 @@
-//! Which checks run on a cluster, and what makes the exit code: an option wins over the config file.
+//! Which checks run on a cluster, and which severity fails: an option wins over the config file.
 
 use super::{CheckArgs, Config, Failure};
-use crate::checks::{ClusterVerdict, Selection};
+use crate::checks::Selection;
 use crate::config::values::{FailOn, check_selection, check_selector, duration};
-use crate::report::CheckReport;
 use clap::Args;
 use std::time::Duration;
 
@@ -18,7 +17,7 @@ pub(in crate::cli) struct GateArgs {
     /// Run only these checks or families
     ///
     /// Also the verdicts serving, data-safety and hardening, and the groups availability and security. `quorate explain --list` shows all. Neither `only` nor `skip` of the config file
-    /// applies then.
+    /// applies then. A lost quorum fails every selection, and data-safety needs a known backup.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     only: Vec<String>,
     /// Do not run these checks or families
@@ -40,6 +39,8 @@ pub(in crate::cli) struct GateArgs {
 pub(super) struct Gate {
     pub(super) selection: Selection,
     pub(super) fail_on: FailOn,
+    /// `fail_on` of the config file, also if an option overrides it.
+    pub(super) configured_fail_on: Option<FailOn>,
     /// `None` for the default.
     pub(super) timeout: Option<Duration>,
 }
@@ -56,13 +57,14 @@ impl Gate {
                 check_selection(&selection, "--skip")?;
             }
         }
-        let fail_on = match args.gate.fail_on.or(declared.and_then(|gate| gate.fail_on)) {
+        let configured_fail_on = declared.and_then(|gate| gate.fail_on);
+        let fail_on = match args.gate.fail_on.or(configured_fail_on) {
             // Commands after `&&` rely on this answer: a guard that says no, or does not know, is never silenced.
             Some(FailOn::Never) if args.before_restart.is_some() => FailOn::Critical,
             fail_on => fail_on.unwrap_or(FailOn::Critical),
         };
         let timeout = args.gate.timeout.or(declared.and_then(|gate| gate.timeout));
-        Ok(Gate { selection, fail_on, timeout })
+        Ok(Gate { selection, fail_on, configured_fail_on, timeout })
     }
 }
 
@@ -70,18 +72,4 @@ pub(super) fn check_options(args: &CheckArgs) -> Result<(), Failure> {
     args.gate.only.iter().try_for_each(|word| check_selector(word, "--only"))?;
     args.gate.skip.iter().try_for_each(|word| check_selector(word, "--skip"))?;
     check_selection(&Selection { only: args.gate.only.clone(), skip: args.gate.skip.clone() }, "--skip")
-}
-
-/// Of the worst cluster that fails by its own setting. Monitors know four codes; a warning is always 1 to them.
-pub(in crate::cli) fn find_exit_code(report: &CheckReport, is_plugin: bool) -> u8 {
-    let failing = report.clusters.iter().filter(|cluster| match cluster.find_fail_on() {
-        fail_on if is_plugin => fail_on != FailOn::Never,
-        fail_on => fail_on.is_reached_by(cluster.outcome),
-    });
-    match failing.map(|cluster| cluster.outcome).max() {
-        None | Some(ClusterVerdict::Ok) => 0,
-        Some(ClusterVerdict::Warning) => 1,
-        Some(ClusterVerdict::Critical) => 2,
-        Some(ClusterVerdict::Unknown) => 3,
-    }
 }

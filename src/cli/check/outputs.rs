@@ -3,7 +3,7 @@
 use super::{Context, Failure};
 use crate::cli::files::{replace_file, write_failure};
 use crate::render::{self, Page, Style};
-use crate::report::CheckReport;
+use crate::report::{Caller, CheckReport};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use std::ffi::OsString;
@@ -76,8 +76,8 @@ impl Outputs {
         Ok(Outputs { stdout: format(&args.output)?, reports })
     }
 
-    pub(in crate::cli) fn is_plugin(&self) -> bool {
-        self.stdout.name == NAGIOS
+    pub(in crate::cli) fn find_caller(&self) -> Caller {
+        if self.stdout.name == NAGIOS { Caller::Monitor } else { Caller::Gate }
     }
 
     pub(super) fn show_only_findings(&self) -> bool {
@@ -94,7 +94,7 @@ impl Outputs {
         let written =
             saved.and_then(|()| self.reports.iter().try_for_each(|file| file.write(report, context)));
         // A monitor reads one line: either the result or the reason why there is none. Others get both.
-        if written.is_ok() || !self.is_plugin() {
+        if written.is_ok() || self.find_caller() == Caller::Gate {
             print_report(self.stdout, report, context)?;
         }
         written

@@ -4,6 +4,7 @@ pub(super) mod answer;
 pub(super) mod overview;
 pub(super) mod tables;
 
+use super::last_line::write_verdicts;
 use super::layout::{write_headline, write_unreachable};
 use super::text::{escape, shorten};
 use super::{Page, Style, log_history, table};
@@ -248,10 +249,5 @@ fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, detail:
     if detail > Detail::Least {
         writeln!(page);
     }
-    page.paragraph(&cluster.describe_verdicts());
-    page.hanging(
-        &cluster.verdict.to_uppercase(),
-        super::layout::choose_color(cluster.worst),
-        &parts.join("; "),
-    );
+    write_verdicts(cluster, &parts.join("; "), page);
 }

@@ -22,7 +22,7 @@ pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, num
     html! {
         section id={ "cluster-" (number) } data-words=(list_words(page, cluster)) .old[page.is_old(cluster)] {
             @let state = page.find_quorum_state(cluster).name();
-            h2 { (escape(&report.name)) " " span class={ "badge " (state) } { "quorum " (state) } }
+            h2 { (escape(&report.name)) @if !report.is_of_file() { " " span class={ "badge " (state) } { "quorum " (state) } } }
             p.soft {
                 (report.backend)
                 @if let Some(id) = &report.cluster_id { " · cluster " (escape(id)) }
