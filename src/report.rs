@@ -462,4 +462,6 @@ fn unreachable_reports(facts: &Facts) -> Vec<UnreachableReport> {
 }
 
 #[cfg(test)]
+pub(crate) mod conclusion_tests;
+#[cfg(test)]
 mod tests;

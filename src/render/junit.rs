@@ -62,6 +62,10 @@ fn test_case(case: &Case<'_>, cluster: &ClusterReport) -> TestCase {
 
 fn test_status(case: &Case<'_>, cluster: &ClusterReport) -> TestCaseStatus {
     let Some(worst) = case.worst_finding() else { return TestCaseStatus::success() };
+    // A gate also fails if nothing at all is in sight.
+    let is_out_of_sight =
+        case.findings.iter().all(|finding| finding.status != Status::Unknown || finding.out_of_sight)
+            && cluster.findings.iter().any(|finding| !finding.out_of_sight);
     match (worst.status, worst.severity) {
         (Status::Pass, _) | (Status::Fail, None | Some(Severity::Info)) => TestCaseStatus::success(),
         (Status::Fail, Some(severity)) => {
@@ -70,7 +74,7 @@ fn test_status(case: &Case<'_>, cluster: &ClusterReport) -> TestCaseStatus {
             status.set_description(describe_case(case, worst));
             status
         }
-        (Status::Unknown, _) if worst.out_of_sight || !cluster.fails_gate() => {
+        (Status::Unknown, _) if !cluster.fails_gate() || is_out_of_sight => {
             let mut status = TestCaseStatus::skipped();
             status.set_type("unknown").set_message(escape(&worst.summary));
             status

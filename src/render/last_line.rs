@@ -6,7 +6,7 @@ use crate::quorum::QuorumState;
 use crate::report::{Caller, ClusterReport, Conclusion};
 
 pub(super) fn write_last_line(conclusion: Conclusion, text: &str, page: &mut Page) {
-    let Conclusion { verdict, .. } = conclusion;
+    let verdict = conclusion.verdict;
     let silenced = conclusion.is_silenced().then_some("passes by `--fail-on never`");
     page.hanging(&verdict.name().to_uppercase(), choose_color(verdict), &join_clauses(silenced, text));
 }
@@ -33,5 +33,55 @@ fn join_clauses(first: Option<&str>, rest: &str) -> String {
         Some(first) if rest.is_empty() => first.to_owned(),
         Some(first) => format!("{first}; {rest}"),
         None => rest.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::render::{Page, Style, find_format};
+    use crate::report::conclusion_tests::any_report;
+    use crate::report::{Caller, CheckReport};
+    use proptest::prelude::*;
+
+    fn draw(report: &CheckReport, format: &str) -> String {
+        let format = find_format(format).expect("a format");
+        let style = Style { color: false, width: None, verbose: false };
+        String::from_utf8(Page::draw(style, |page| (format.write)(report, page)).expect("drawn"))
+            .expect("UTF-8")
+    }
+
+    proptest! {
+        #[test]
+        fn the_last_line_and_the_exit_code_agree(report in any_report()) {
+            let table = draw(&report, "table");
+            let line = table.lines().last().expect("a line");
+            let is_strict = report.clusters.iter().any(|one| one.fail_on == "warning" && one.verdict == "warning");
+            let (word, text) = line.split_once("  ").expect("a word");
+            prop_assert!(["OK", "WARNING", "CRITICAL", "UNKNOWN"].contains(&word), "{}", line);
+            let expected = match (word, text) {
+                (_, text) if text.starts_with("passes by `--fail-on never`") => 0,
+                ("OK", _) => 0,
+                ("WARNING", _) => u8::from(is_strict),
+                ("CRITICAL", _) => 2,
+                _ => 3,
+            };
+            prop_assert_eq!(report.conclude(Caller::Gate).exit_code(), expected, "{}", table);
+        }
+
+        #[test]
+        fn a_monitor_reads_the_word_of_its_exit_code(report in any_report()) {
+            let code = report.conclude(Caller::Monitor).exit_code();
+            let start = format!("QUORATE {} ", ["OK", "WARNING", "CRITICAL", "UNKNOWN"][usize::from(code)]);
+            prop_assert!(draw(&report, "nagios").starts_with(&start));
+        }
+
+        #[test]
+        fn junit_shows_why_a_gate_fails(report in any_report()) {
+            let junit = draw(&report, "junit");
+            match report.conclude(Caller::Gate).fails {
+                true => prop_assert!(junit.contains("<failure") || junit.contains("<error"), "{}", junit),
+                false => prop_assert!(!junit.contains("<error"), "{}", junit),
+            }
+        }
     }
 }

@@ -1,10 +1,12 @@
 //! The gate of the manual on the recordings of `tests/gate/run.py`: real clusters, seen from a runner that has only the client port.
 
 use crate::common::{CommandResult, Home};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::path::Path;
 
 const GATE: [&str; 4] = ["--only", "serving", "--fail-on", "warning"];
+/// The recorded servers get known bugs as they age.
+const DATA_GATE: [&str; 6] = ["--only", "data-safety", "--skip", "versions", "--fail-on", "warning"];
 
 /// The facts of a shape, by state.
 fn read_recording(shape: &str) -> Map<String, Value> {
@@ -27,6 +29,15 @@ fn run_check(facts: &Value, options: &[&str]) -> CommandResult {
 fn check(facts: &Value, options: &[&str]) -> (i32, Value) {
     let run = run_check(facts, &[&["-o", "json"], options].concat());
     (run.code, run.json()["clusters"][0].take())
+}
+
+/// The same facts with a backup of that moment.
+fn add_backup(facts: &Value) -> Value {
+    let mut facts = facts.clone();
+    let newest = json!({ "file": "a", "taken_at": facts[0]["taken_at"], "bytes": 1, "bytes_before": null });
+    facts[0]["common"]["backups"] =
+        json!({ "known": { "dir": "backups", "snapshots": 1, "newest": newest, "broken": [] } });
+    facts
 }
 
 fn passes_only_when_healthy(system: &str) {
@@ -54,6 +65,12 @@ fn passes_only_when_healthy(system: &str) {
             };
             assert!(expected.contains(&code), "{shape}, {state}: exit code {code}\n{report:#}");
             assert_eq!(report["verdicts"]["serving"] == "ok", state == "healthy", "{shape}, {state}");
+            let (code, report) = check(&add_backup(&facts), &DATA_GATE);
+            match state.as_str() {
+                "healthy" => assert_eq!(code, 0, "{shape}: data-safety\n{report:#}"),
+                "lost-quorum" => assert!(code >= 2, "{shape}: data-safety\n{report:#}"),
+                _ => {}
+            }
         }
     }
 }
@@ -98,10 +115,41 @@ fn no_option_makes_a_verdict_better() {
 }
 
 #[test]
-fn without_a_backup_data_safety_is_unknown_and_the_gate_passes() {
-    let (code, report) =
-        check(&read_recording("etcd-tls")["healthy"], &["--only", "data-safety", "--skip", "versions"]);
+fn without_a_backup_only_the_gate_on_data_fails() {
+    let facts = &read_recording("etcd-tls")["healthy"];
+    run_check(facts, &DATA_GATE).exits(3).prints(&["no backup is known", "`snapshots`", "quorate backup"]);
+    let (code, report) = check(facts, &["--only", "availability", "--skip", "versions"]);
     assert_eq!((code, &report["verdicts"]["data_safety"]), (0, &"unknown".into()), "{report:#}");
+}
+
+#[test]
+fn settings_in_variables_do_not_fail_the_gate_of_a_runner() {
+    let mut facts = add_backup(&read_recording("etcd-tls")["healthy"]);
+    let members = facts[0]["native"]["etcd"]["members"].as_array_mut().expect("members");
+    members.iter_mut().for_each(|member| member["vars"]["known"]["cmdline"] = json!(["/usr/bin/etcd"]));
+    run_check(&facts, &DATA_GATE).exits(0).prints(&["environment variables"]);
+    run_check(&facts, &["--only", "data-safety,unsafe-flags", "--skip", "versions", "--fail-on", "warning"])
+        .exits(3);
+}
+
+#[test]
+fn the_action_is_the_gate_of_the_manual() {
+    let action: Value = serde_saphyr::from_str(include_str!("../../action.yml")).expect("YAML");
+    assert_eq!(
+        [&action["inputs"]["only"]["default"], &action["inputs"]["fail-on"]["default"]],
+        [GATE[1], GATE[3]]
+    );
+}
+
+#[test]
+fn merge_does_not_inherit_never() {
+    let facts = &read_recording("etcd-tls")["lost-quorum"];
+    let home = Home::new();
+    home.file("part", &run_check(facts, &["-o", "json", "--fail-on", "never"]).exits(0).stdout);
+    home.run(&["merge", "part"]).exits(2);
+    home.run(&["merge", "part", "--fail-on", "never"])
+        .exits(0)
+        .prints(&["CRITICAL  passes by `--fail-on never`"]);
 }
 
 #[test]
@@ -115,7 +163,7 @@ fn a_gate_that_passes_has_no_red_annotation() {
 #[test]
 fn a_warning_does_not_hide_a_lost_quorum_that_was_not_selected() {
     let facts = &read_recording("etcd-tls")["lost-quorum"];
-    let table = run_check(facts, &["--only", "version-known-bug"]).stdout;
+    let table = run_check(facts, &["--only", "version-known-bug"]).exits(2).stdout;
     assert!(table.contains("\nwarning   version-known-bug"), "{table}");
-    assert!(table.contains("\nCRITICAL  quorum lost, but its checks were not selected"), "{table}");
+    assert!(table.contains("\nCRITICAL  quorum lost, which fails every gate"), "{table}");
 }
