@@ -136,6 +136,22 @@ impl Connection {
         self.addresses.iter().map(|address| (address.clone(), EndpointOrigin::Given)).collect()
     }
 
+    /// A certificate need not name an address that only quorate has thought of, such as that of a server behind a load balancer.
+    /// Call it for an address that no server advertises to clients.
+    pub(crate) fn excuse_guessed_address(&self, address: &Address, trouble: Trouble) -> Trouble {
+        let mut declared = self.target.members.values().filter_map(|member| member.endpoint.as_deref());
+        let is_named = self.addresses.contains(address)
+            || declared.any(|url| Address::parse(url, address.tls, address.port).as_ref() == Ok(address));
+        if trouble.kind != TroubleKind::CertificateName || is_named {
+            return trouble;
+        }
+        let detail = format!(
+            "this address is a guess, and {}; --server-name gives the name to verify",
+            trouble.detail
+        );
+        Trouble::new(TroubleKind::AddressUnknown, detail)
+    }
+
     /// Addresses to try when no endpoint answers: those in the config file, of the last run, and on this machine.
     pub(crate) fn fallback_addresses(
         &self,

@@ -53,6 +53,7 @@ pub(super) async fn query_status(
         Ok(answer) => answer,
         Err(trouble) => {
             let trouble = consul.connection.refine_trouble(trouble, &address, CONSUL, deadline).await;
+            let trouble = consul.connection.excuse_guessed_address(&address, trouble);
             return MemberStatus::failed(address, origin, ms, trouble);
         }
     };

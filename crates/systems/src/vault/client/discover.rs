@@ -30,6 +30,7 @@ pub(super) async fn observe_cluster(vault: &Vault, options: &ObserveOptions) -> 
     let mut answers = query_servers(vault, last.as_ref(), options, deadline).await;
     answers.sort_by_key(|answer| vault.connection.address_order(&answer.address));
     find_peers_files(vault, &mut answers);
+    excuse_guessed_addresses(vault, &mut answers);
     for Answer { address, server, .. } in &mut answers {
         server.iter_mut().for_each(|server| server.tls_name = vault.find_tls_name(address));
     }
@@ -38,6 +39,20 @@ pub(super) async fn observe_cluster(vault: &Vault, options: &ObserveOptions) -> 
 
     stalls::mark_stalled(vault, &mut answers).await;
     merge::merge_facts(vault, options, (&answers, &ports), membership, last, deadline.elapsed_ms())
+}
+
+/// Clients are redirected to an `api_addr`, so a certificate must name that.
+fn excuse_guessed_addresses(vault: &Vault, answers: &mut [Answer]) {
+    let views = answers.iter().filter_map(|answer| answer.details.cluster.as_ref());
+    let leaders = answers.iter().filter_map(|answer| answer.server.as_ref().ok()?.leader.as_ref());
+    let urls =
+        views.flat_map(|view| view.api_addresses.values()).chain(leaders.map(|leader| &leader.api_address));
+    let advertised: Vec<Address> = urls.filter_map(|url| parse_api_address(url)).collect();
+    for answer in answers.iter_mut().filter(|answer| !advertised.contains(&answer.address)) {
+        if let Err(trouble) = &mut answer.server {
+            *trouble = vault.connection.excuse_guessed_address(&answer.address, trouble.clone());
+        }
+    }
 }
 
 async fn query_servers(
