@@ -2,6 +2,7 @@
 //! meanwhile, and the log must not be older than the database that it is compared with.
 
 mod completeness;
+mod current_secrets;
 mod database;
 mod discrepancies;
 mod entry;

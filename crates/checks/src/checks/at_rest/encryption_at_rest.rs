@@ -81,12 +81,23 @@ fn judge(etcd: &EtcdFacts, _: &CommonFacts, policy: &Policy) -> Outcome {
             return Outcome::unknown(missing, plaintext_severity(u64::MAX, policy));
         }
     };
-    judge_store(store, policy)
+    judge_store(store, |_| Revisions::Current, policy).into_outcome()
 }
 
 const REMOVE_OLD_REVISIONS: &str = "The file contains old revisions too, also of objects that were rewritten or deleted \
                              later. Rewrite the objects that are still stored this way, compact, defragment, then \
                              save a new snapshot. Protect or delete the old file: its content does not change";
+
+const COMPACT: &str = "Compact and defragment the cluster, then save a new snapshot. Protect or delete the old file: its \
+                       content does not change";
+
+/// The values of a resource that were counted.
+#[derive(Clone, Copy)]
+enum Revisions {
+    Current,
+    /// An old one does not show that an object is still to be rewritten.
+    All,
+}
 
 /// A file contains all revisions since the last compaction, not only the current ones.
 fn judge_file(database: &EtcdDatabase, _: &EtcdFiles, policy: &Policy) -> Outcome {
@@ -99,7 +110,23 @@ fn judge_file(database: &EtcdDatabase, _: &EtcdFiles, policy: &Policy) -> Outcom
         };
         return Outcome::NothingToCheck(why.into());
     }
-    let mut outcome = judge_store(&database.kubernetes_store(), policy);
+    let mut store = database.kubernetes_store();
+    let current = database.current_secrets.as_ref();
+    let mut old = 0;
+    if let Some((secrets, current)) = store.resources.get_mut(SECRETS).zip(current) {
+        old = std::mem::replace(secrets, current.clone()).plaintext;
+    }
+    let counted = |resource: &str| {
+        if resource == SECRETS && current.is_some() { Revisions::Current } else { Revisions::All }
+    };
+    let mut tally = judge_store(&store, counted, policy);
+    if old > 0 && current.is_some_and(|current| current.plaintext == 0) {
+        let message =
+            "no current secret is stored in plaintext, but old revisions in the file are: {plaintext}";
+        let problem = Problem::new(plaintext_severity(old, policy), message).with_value("plaintext", old);
+        tally.add_problem(problem.with_remedy(COMPACT));
+    }
+    let mut outcome = tally.into_outcome();
     if let Outcome::Judged { problems, .. } = &mut outcome {
         for problem in problems {
             if problem.remedy.is_none() || problem.remedy == Some(REWRITE_OBJECTS) {
@@ -110,10 +137,10 @@ fn judge_file(database: &EtcdDatabase, _: &EtcdFiles, policy: &Policy) -> Outcom
     outcome
 }
 
-fn judge_store(store: &KubernetesStore, policy: &Policy) -> Outcome {
+fn judge_store(store: &KubernetesStore, counted: impl Fn(&str) -> Revisions, policy: &Policy) -> Tally {
     let mut tally = Tally::new();
     for (name, storage) in &store.resources {
-        check_resource(name, storage, policy, &mut tally);
+        check_resource(name, storage, counted(name), policy, &mut tally);
     }
     check_providers(store, &mut tally);
     report_unchecked_data(store, policy, &mut tally);
@@ -122,7 +149,7 @@ fn judge_store(store: &KubernetesStore, policy: &Policy) -> Outcome {
         tally.add_evidence("looked_at", secrets.looked_at);
         tally.add_evidence("keys", count_by_key(secrets));
     }
-    tally.into_outcome()
+    tally
 }
 
 /// The severity of this number of plaintext secrets.
@@ -131,7 +158,13 @@ fn plaintext_severity(count: u64, policy: &Policy) -> Severity {
     if critical > 0.0 && count as f64 >= critical { Severity::Critical } else { Severity::Warning }
 }
 
-fn check_resource(name: &str, storage: &ResourceStorage, policy: &Policy, tally: &mut Tally) {
+fn check_resource(
+    name: &str,
+    storage: &ResourceStorage,
+    revisions: Revisions,
+    policy: &Policy,
+    tally: &mut Tally,
+) {
     let encrypted: u64 = storage.encrypted.values().sum();
     let problem = |severity, message| {
         Problem::new(severity, message)
@@ -145,16 +178,28 @@ fn check_resource(name: &str, storage: &ResourceStorage, policy: &Policy, tally:
     let severity =
         if name == SECRETS { plaintext_severity(storage.plaintext, policy) } else { Severity::Warning };
     if storage.plaintext > 0 && encrypted > 0 {
-        let message = "{resource}: {plaintext} stored in plaintext and {encrypted} encrypted ({looked_at} of {total} \
-                    checked): the objects were not all rewritten after a change of the EncryptionConfiguration";
+        let message = match revisions {
+            Revisions::Current => {
+                "{resource}: {plaintext} stored in plaintext and {encrypted} encrypted ({looked_at} of {total} checked): \
+                 the objects were not all rewritten after a change of the EncryptionConfiguration"
+            }
+            Revisions::All => {
+                "{resource}: {plaintext} stored in plaintext and {encrypted} encrypted, including old revisions"
+            }
+        };
         tally.add_problem(problem(severity, message).with_remedy(REWRITE_OBJECTS));
     } else if storage.plaintext > 0 && name == SECRETS {
         let message = "secrets stored in plaintext: {plaintext} ({looked_at} of {total} checked)";
         tally.add_problem(problem(severity, message));
     }
     if storage.encrypted.len() > 1 {
-        let message = "{resource}: encrypted with more than one key, so a key rotation is not finished: {keys} \
-                    ({looked_at} of {total} checked)";
+        let message = match revisions {
+            Revisions::Current => {
+                "{resource}: encrypted with more than one key, so a key rotation is not finished: {keys} ({looked_at} of \
+                 {total} checked)"
+            }
+            Revisions::All => "{resource}: encrypted with more than one key, including old revisions: {keys}",
+        };
         tally.add_problem(problem(Severity::Warning, message).with_remedy(REWRITE_OBJECTS));
     }
 }
@@ -247,6 +292,27 @@ mod tests {
             encrypted.iter().map(|(key, n)| ((*key).to_owned(), *n)).collect();
         let total = plaintext + encrypted.values().sum::<u64>();
         ResourceStorage { total, looked_at: total, plaintext, encrypted, unrecognised: 0 }
+    }
+
+    #[test]
+    fn an_old_revision_in_a_file_is_not_a_secret_to_rewrite() {
+        let judge = |all, current| {
+            let kubernetes = [(SECRETS.to_owned(), all)].into();
+            let database =
+                EtcdDatabase { kubernetes, current_secrets: Some(current), ..EtcdDatabase::default() };
+            match judge_file(&database, &EtcdFiles::default(), &Policy::default()) {
+                Outcome::Judged { problems, .. } => problems.iter().map(Problem::sentence).collect(),
+                _ => Vec::new(),
+            }
+        };
+        let (old_key, key) = (("secretbox:v1:k1", 3), ("secretbox:v1:k2", 3));
+        assert_eq!(
+            judge(resource_storage(1, &[key]), resource_storage(0, &[key])),
+            ["no current secret is stored in plaintext, but old revisions in the file are: 1"]
+        );
+        assert!(judge(resource_storage(0, &[old_key, key]), resource_storage(0, &[key])).is_empty());
+        let unfinished = judge(resource_storage(5, &[key]), resource_storage(2, &[key]));
+        assert!(unfinished[0].starts_with("secrets: 2 stored in plaintext"), "{unfinished:?}");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! whatever the size of the file.
 
 use super::MAX_ATTEMPTS;
+use super::current_secrets::CurrentSecrets;
 use super::layout::open_regular_file;
 use super::startable::find_startable_versions;
 use crate::facts::{
@@ -44,6 +45,7 @@ struct DatabaseRead {
     page_size: u32,
     used_bytes: u64,
     kubernetes: BTreeMap<String, ResourceStorage>,
+    current_secrets: Option<ResourceStorage>,
     landmarks: Landmarks,
     /// `None` for a file that a server is writing to.
     digest: Option<Result<ComputedDigest, Damage>>,
@@ -129,11 +131,13 @@ fn read_once(
 ) -> Result<DatabaseRead, Damage> {
     let database = Database::open(source)?;
     let mut kubernetes = BTreeMap::new();
+    let mut secrets = CurrentSecrets::default();
     let mut sampler = LandmarkSampler::default();
     let (summary, digest) = std::thread::scope(|scope| {
         let digest = scope.spawn(digest);
         let summary = summarize_database(&database, &mut |row| {
             count_kubernetes_value(row, &mut kubernetes);
+            secrets.apply_row(row);
             sample_row(&mut sampler, row);
         });
         (
@@ -151,6 +155,7 @@ fn read_once(
         page_size: database.meta.page_size,
         used_bytes: database.used_bytes(),
         kubernetes,
+        current_secrets: secrets.count(),
         digest,
         invalid_meta: database.metas.iter().find_map(|meta| meta.as_ref().err().cloned()),
         unchanged: database.is_current(),
@@ -188,6 +193,7 @@ fn record_database(
     (database.file_bytes, database.used_bytes) = (source.len(), read.used_bytes);
     database.pages.page_size = read.page_size;
     database.kubernetes = read.kubernetes;
+    database.current_secrets = read.current_secrets;
     database.landmarks = read.landmarks;
     let nothing_read = database.incomplete.len() == BUCKETS.len();
     if read.summary.structure.has_surgery {

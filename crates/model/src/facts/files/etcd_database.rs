@@ -75,6 +75,9 @@ pub struct EtcdDatabase {
     /// Kubernetes objects by resource, over all revisions.
     #[serde(skip)]
     pub kubernetes: BTreeMap<String, ResourceStorage>,
+    /// Only the last revision of each Secret that still exists; `None` if there are too many to follow.
+    #[serde(skip)]
+    pub current_secrets: Option<ResourceStorage>,
     #[serde(skip)]
     pub landmarks: Landmarks,
 }
