@@ -3,12 +3,13 @@
 use crate::activity::{ActivityOptions, SavedLog, observe_activity};
 use crate::backend::fleet::{max_observations, observe_fleet};
 use crate::backend::{Backend, ObserveOptions};
+use crate::discovery::serving_hosts::{HostTopics, add_host_answers, ask_hosts, list_host_questions};
 use crate::facts::Facts;
 use crate::failure::{Failure, FailureKind};
 use crate::quorum::{QuorumState, assess_quorum, mark_vouched_members};
 use crate::survey;
 use crate::target::Target;
-use crate::transport::block_on;
+use crate::transport::{Deadline, block_on};
 use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt};
 use std::collections::BTreeMap;
@@ -26,6 +27,8 @@ const OBSERVE_GRACE: Duration = Duration::from_secs(5);
 pub struct FurtherLooks {
     /// Set to look at the machines of members that do not serve. They get as much time as the queries.
     pub machines: Option<Target>,
+    /// Set to read on the hosts of members that serve, in the same time.
+    pub hosts: Option<(Target, HostTopics)>,
     pub activity: Option<(Target, ActivityOptions)>,
 }
 
@@ -67,6 +70,11 @@ pub fn observe_each_cluster(
                     let ((target, activity), facts) = measured.as_ref()?;
                     Some(observe_activity(target, facts, *activity, *timeout).await)
                 };
+                let questions = match looks.and_then(|looks| looks.hosts.as_ref()) {
+                    Some((target, topics)) => list_host_questions(target, &facts, *topics),
+                    None => Vec::new(),
+                };
+                let ask = Box::pin(ask_hosts(&questions, Deadline::after(*timeout)));
                 let look = async {
                     let Some(target) = looks.and_then(|looks| looks.machines.as_ref()) else { return };
                     if assess_quorum(&facts.common).state != QuorumState::Healthy && measured.is_none() {
@@ -77,7 +85,8 @@ pub fn observe_each_cluster(
                     }
                     survey::add_machines(target, &mut facts, options).await;
                 };
-                let (measured, ()) = tokio::join!(Box::pin(measure), look);
+                let (measured, answers, ()) = tokio::join!(Box::pin(measure), ask, look);
+                add_host_answers(&mut facts, answers);
                 let completed = measured.transpose().map(|measured| {
                     let (activity, logs) = measured.unzip();
                     facts.common.activity = activity.map(Box::new);

@@ -1,5 +1,9 @@
 //! Adds to what the servers said what only machines know: data directories, backups, drills, the environment of servers, and logs.
 
+mod remote_backups;
+
+pub use remote_backups::add_remote_backup;
+
 use crate::backend::{ObserveOptions, open_backend};
 use crate::baseline::parse_baseline;
 use crate::causes::ProbeRoute;

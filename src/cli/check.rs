@@ -32,6 +32,7 @@ use crate::report::{
 use crate::snapshot::OpenedBackup;
 use crate::survey::{self, Survey};
 use crate::target::Target;
+use crate::transport::Deadline;
 use clap::Args;
 use facts_file::{read_facts, save_facts};
 use gate::{Gate, GateArgs};
@@ -192,9 +193,11 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
                 let has_machines = is_alone || survey::has_known_machines(&target);
                 looks.push(FurtherLooks {
                     machines: (asks_why && has_machines).then(|| target.clone()),
+                    hosts: (args.before_restart.is_none() && survey::has_known_machines(&target))
+                        .then(|| (target.clone(), gate.list_host_topics())),
                     activity: activity.map(|options| (target.clone(), options)),
                 });
-                backends.push((backend, gate.timeout.unwrap_or(target.extend_timeout(DEFAULT_TIMEOUT))));
+                backends.push((backend, gate.find_timeout(&target)));
                 targets.push(target);
                 places.push(place);
             }
@@ -246,11 +249,21 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
             facts.common.runs.retain(|run| !ended.contains(&run.id));
         }
         facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());
-        let selection = Gate::new(args, &config, Some(&target.name))?.selection;
-        if args.before_restart.is_none()
-            && checks::needs_disk_writers(&facts, config.find_policy(&target.name), &selection, args.deep)
-        {
-            crate::discovery::data_dir::observe_disk_writers(&mut facts);
+        if args.before_restart.is_none() {
+            let gate = Gate::new(args, &config, Some(&target.name))?;
+            let policy = config.find_policy(&target.name);
+            if checks::needs_disk_writers(&facts, policy, &gate.selection, args.deep) {
+                crate::discovery::data_dir::observe_disk_writers(&mut facts);
+            }
+            if checks::needs_remote_backups(&facts, policy, &gate.selection) {
+                let deadline = Deadline::after(gate.find_timeout(target));
+                super::block_on(survey::add_remote_backup(
+                    target,
+                    &mut facts,
+                    &context.host_name(),
+                    deadline,
+                ))?;
+            }
         }
         run.logs.extend((!logs.is_empty()).then_some((places[index], logs)));
         run.judge(places[index], facts, &config, Some(target))

@@ -1,8 +1,10 @@
 //! Which checks run on a cluster, and which severity fails: an option wins over the config file.
 
 use super::{CheckArgs, Config, Failure};
-use crate::checks::Selection;
-use crate::config::values::{FailOn, check_selection, check_selector, duration};
+use crate::checks::{self, Selection};
+use crate::config::values::{DEFAULT_TIMEOUT, FailOn, check_selection, check_selector, duration};
+use crate::discovery::serving_hosts::HostTopics;
+use crate::target::Target;
 use clap::Args;
 use std::time::Duration;
 
@@ -65,6 +67,17 @@ impl Gate {
         };
         let timeout = args.gate.timeout.or(declared.and_then(|gate| gate.timeout));
         Ok(Gate { selection, fail_on, configured_fail_on, timeout })
+    }
+
+    pub(super) fn find_timeout(&self, target: &Target) -> Duration {
+        self.timeout.unwrap_or(target.extend_timeout(DEFAULT_TIMEOUT))
+    }
+
+    pub(super) fn list_host_topics(&self) -> HostTopics {
+        HostTopics {
+            variables: checks::needs_variables(&self.selection),
+            api_server_certificate: checks::needs_api_server_certificates(&self.selection),
+        }
     }
 }
 

@@ -114,6 +114,22 @@ pub fn needs_machines(selection: &Selection) -> bool {
     selection.includes(&quorum::start_failure::CHECK) || selection.includes(&quorum::unfinished_run::CHECK)
 }
 
+/// Whether a selected check needs the variables with which a member was started.
+pub fn needs_variables(selection: &Selection) -> bool {
+    selection.includes(&configuration::unsafe_flags::CHECK)
+}
+
+/// Whether a selected check judges the client certificates of Kubernetes' API servers.
+pub fn needs_api_server_certificates(selection: &Selection) -> bool {
+    selection.includes(&transport::certificate_expiry::CHECK)
+}
+
+/// Whether a selected check would report that this machine has no recent backup.
+pub fn needs_remote_backups(facts: &Facts, policy: &Policy, selection: &Selection) -> bool {
+    selection.includes(&backup::snapshot_age::CHECK)
+        && backup::snapshot_age::lacks_recent_backup(facts, policy)
+}
+
 /// Whether the selected checks ask only whether the voters serve, as long as all of them do.
 pub fn needs_only_quorum(selection: &Selection) -> bool {
     let mut selected = catalogue().filter(|check| selection.includes(check));

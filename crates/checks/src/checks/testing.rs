@@ -45,6 +45,7 @@ pub fn etcd_cluster(n: usize) -> TestFacts {
             })
             .collect(),
         own_certificate: None,
+        api_server_certificates: Default::default(),
         zones_declared: false,
         backups: None,
         data_dirs: Default::default(),

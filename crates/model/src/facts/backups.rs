@@ -36,6 +36,9 @@ pub struct Backups {
     /// The member in whose data directory they are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_with: Option<String>,
+    /// The newest in the same directory on the host of another member. It is looked for only if no recent one is here.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote: Option<RemoteBackup>,
     /// The public keys of `encrypt_to` in the config file; `None` without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configured_keys: Option<Observed<Vec<String>>>,
@@ -88,6 +91,15 @@ pub struct Backup {
     /// What fell sharply since the one before it, by their manifests, as a phrase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fall: Option<String>,
+}
+
+/// A snapshot of this cluster on another host.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RemoteBackup {
+    /// The member whose host has it.
+    pub member: String,
+    pub file: String,
+    pub taken_at: Timestamp,
 }
 
 /// A snapshot that does not count for the cluster.

@@ -41,7 +41,7 @@ impl Certificate {
     }
 }
 
-/// Our own client certificate, which can expire like any other.
+/// A client's own certificate, which can expire like any other.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct OwnCertificate {
     /// The file it was read from.

@@ -283,6 +283,9 @@ pub struct CommonFacts {
     pub views: Vec<MembershipView>,
     /// The client certificate we present.
     pub own_certificate: Option<OwnCertificate>,
+    /// The client certificate of the API server on the host of each member, by member name. Only static pods have one.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub api_server_certificates: BTreeMap<String, Observed<OwnCertificate>>,
     /// Whether zones were declared for the members.
     pub zones_declared: bool,
     /// The directory of snapshots; `None` where the config file names none.

@@ -14,6 +14,7 @@ pub(crate) fn build_cluster(members: &str) -> CommonFacts {
         membership: Observed::Known(MembershipSource::Cluster),
         views: Vec::new(),
         own_certificate: None,
+        api_server_certificates: Default::default(),
         zones_declared: false,
         backups: None,
         data_dirs: Default::default(),

@@ -18,7 +18,7 @@ pub use history::{LogSource, LogTail, ServiceHistory, read_log_file};
 pub use manager::{Declared, Launch, Manager, ServiceNeed, ServiceVerb};
 pub use static_pod::{
     ApiServerState, EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, Manifest, ask_api_server,
-    end_back_off, moved_manifest_path, read_encryption_config,
+    end_back_off, find_etcd_client_certificate, moved_manifest_path, read_encryption_config,
 };
 pub use systemd::{HOLD_LIBRARY, Unit};
 

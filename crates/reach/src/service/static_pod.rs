@@ -24,7 +24,7 @@ use crate::host::launch::manifest::parse_manifest;
 use crate::host::trusted::ServerData;
 use crate::host::{Host, HostError, HostOperation, Signal};
 use api_server::end_waiting_api_server;
-pub use api_server::{ApiServerState, ask_api_server, end_back_off};
+pub use api_server::{ApiServerState, ask_api_server, end_back_off, find_etcd_client_certificate};
 use async_trait::async_trait;
 use boot_link::BootLink;
 pub use encryption::{EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, read_encryption_config};

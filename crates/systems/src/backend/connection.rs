@@ -256,6 +256,7 @@ impl Connection {
             membership,
             views: Vec::new(),
             own_certificate: self.own_certificate(),
+            api_server_certificates: Default::default(),
             zones_declared: self.target.members.values().any(|member| member.zone.is_some()),
             backups: None,
             data_dirs: BTreeMap::new(),

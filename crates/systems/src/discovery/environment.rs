@@ -1,12 +1,13 @@
-//! Environment variables of etcd members on this machine. A member publishes its arguments, but not its environment, which
-//! can set everything too.
+//! Environment variables of etcd members. A member publishes its arguments, but not its environment, which can
+//! set everything too.
 
 use crate::facts::{
     BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed, PeerFiles, ProcessMemory,
 };
 use crate::host::local::{list_stats, read_process};
-use crate::host::{Process, ProcessStat};
+use crate::host::{Host, Process, ProcessStat};
 use crate::port_probe::peer_files::read_pem_files;
+use crate::transport::Deadline;
 use crate::trust::{self, redact_arguments, redact_variables};
 use std::collections::BTreeMap;
 use std::io;
@@ -15,6 +16,9 @@ use std::path::{Path, PathBuf};
 use std::thread::JoinHandle;
 
 const PREFIX: &str = "ETCD_";
+
+/// Of a member without `--name`.
+const DEFAULT_NAME: &str = "default";
 
 /// `USER_HZ`, in which the kernel reports the start of a process.
 const TICKS_PER_SECOND: f64 = 100.0;
@@ -68,7 +72,7 @@ impl LocalEnvironments {
             let key = (started.map(f64::to_bits), vars.cmdline.clone());
             let found = self.found.entry(key).or_insert_with(|| self.list.read_server(vars, started));
             (_, vars.memory, vars.peer_files) = found.clone();
-            if found.0.known().is_some() || vars.environment.known().is_none() {
+            if found.0.known().is_some() || vars.environment == Observed::default() {
                 vars.environment = found.0.clone();
             }
         }
@@ -141,14 +145,50 @@ fn find_environment(
     started: Option<f64>,
     processes: &[Process],
 ) -> Observed<BTreeMap<String, String>> {
-    let process = find_process(vars, started, processes);
-    match process.map(|process| process.env.as_ref()) {
-        Some(Some(variables)) => {
+    match find_process(vars, started, processes) {
+        Some(process) => read_variables(process),
+        None => Observed::unknown("run quorate on the machine of each member to read them"),
+    }
+}
+
+/// For a member whose host the config file names.
+pub(super) async fn read_variables_on_host(
+    host: &dyn Host,
+    member: &str,
+    cmdline: &[String],
+    deadline: Deadline,
+) -> Observed<BTreeMap<String, String>> {
+    match host.list_processes(&[PREFIX], deadline).await {
+        Ok(processes) => find_variables_of_member(member, cmdline, &processes),
+        Err(error) => Observed::unknown(error.to_string()),
+    }
+}
+
+/// Any user of the host can start a process that looks like the server, so a second one leaves the variables unknown.
+fn find_variables_of_member(
+    member: &str,
+    cmdline: &[String],
+    processes: &[Process],
+) -> Observed<BTreeMap<String, String>> {
+    let is_of_other_member = |variables: &BTreeMap<String, String>| {
+        variables.get("name").map_or(DEFAULT_NAME, String::as_str) != member
+    };
+    let candidates = processes.iter().filter(|process| shows_arguments(process, cmdline)).map(read_variables);
+    let mut candidates = candidates.filter(|variables| !variables.known().is_some_and(is_of_other_member));
+    match (candidates.next(), candidates.next()) {
+        (Some(variables), None) | (Some(variables @ Observed::Unknown(_)), Some(_)) => variables,
+        (Some(_), Some(_)) => Observed::unknown("several processes on its host look like this member"),
+        (None, _) => Observed::unknown("its process was not found on its host"),
+    }
+}
+
+fn read_variables(process: &Process) -> Observed<BTreeMap<String, String>> {
+    match &process.env {
+        Some(variables) => {
             let text = |word: &std::ffi::OsString| word.to_string_lossy().into_owned();
             Observed::Known(redact_variables(variables.iter().map(|(name, value)| (text(name), text(value)))))
         }
-        Some(None) => Observed::unknown("only root and the user that runs the server can read them"),
-        None => Observed::unknown("run quorate on the machine of each member to read them"),
+        None => Observed::unknown("only root and the user that runs the server can read them"),
     }
 }
 
@@ -165,6 +205,30 @@ fn shows_arguments(process: &Process, cmdline: &[String]) -> bool {
 mod tests {
     use super::*;
     use crate::host::ProcessId;
+
+    #[test]
+    fn on_its_host_a_member_is_identified_by_its_name() {
+        let process = |name: &str| Process {
+            id: ProcessId { pid: 7, start_ticks: 1 },
+            argv: vec!["/usr/bin/etcd".into()],
+            env: Some(vec![("ETCD_NAME".into(), name.into())]),
+            uid: 0,
+            gid: 0,
+            cwd: None,
+            exe: None,
+        };
+        let find =
+            |processes: &[Process]| find_variables_of_member("n2", &["/usr/bin/etcd".into()], processes);
+        assert_eq!(
+            find(&[process("n1"), process("n2")]),
+            Observed::Known([("name".into(), "n2".into())].into())
+        );
+        assert!(find(&[process("n1")]).reason().is_some());
+        assert!(find(&[process("n2"), process("n2")]).reason().is_some());
+        assert!(
+            find(&[Process { env: None, ..process("n2") }]).reason().is_some_and(|why| why.contains("root"))
+        );
+    }
 
     #[test]
     fn a_process_is_identified_by_its_arguments_and_its_start() {

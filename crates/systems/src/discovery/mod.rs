@@ -22,6 +22,7 @@ pub(crate) mod rancher;
 mod running;
 pub(crate) mod needs;
 mod settings_error;
+pub mod serving_hosts;
 pub mod start;
 pub(crate) mod units;
 pub(crate) mod validator;

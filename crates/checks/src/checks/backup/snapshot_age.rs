@@ -1,5 +1,5 @@
 use crate::checks::finding_without_judgement;
-use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Observed};
+use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Facts, Observed};
 use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -24,6 +24,9 @@ const SAVE_ANOTHER: &str =
 
 const NAME_BACKUPS: &str = "Set `snapshots` of the cluster in the config file to the directory or bucket of its backups. \
                             If there is no backup yet, save one: `quorate backup`.";
+
+const SHARE: &str = "Keep the backups in a bucket, or save them on this host too: `quorate backup`. Otherwise they are \
+                     lost with that host.";
 
 const COMPARE: &str =
     "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
@@ -106,17 +109,18 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         Some(Observed::Known(backups)) => backups,
     };
     let mut tally = Tally::new();
-    let age_problem = find_age_problem(backups, policy, now);
+    let age_problem = find_age_problem(backups, policy, now)
+        .map(|local| judge_remote_backup(backups, policy, now).unwrap_or(local));
     let recent = backups.doubtful.as_ref().filter(|other| judge_age(other.taken_at, policy, now).is_none());
     match (age_problem, recent) {
-        (Some(problem), Some(other)) => {
+        (Some(problem), Some(other)) if problem.severity > Severity::Info => {
             let missing = format!(
                 "whether {} is a snapshot of this cluster: {}; a new backup settles that",
                 other.file, other.why
             );
             tally.add_gap(missing, problem.severity);
         }
-        (Some(problem), None) => tally.add_problem(problem),
+        (Some(problem), _) => tally.add_problem(problem),
         (None, _) => {}
     }
     if let Some(newest) = &backups.newest {
@@ -189,6 +193,29 @@ fn find_age_problem(backups: &Backups, policy: &Policy, now: Timestamp) -> Optio
     Some(problem.with_value("dir", backups.dir.as_str()))
 }
 
+/// Whether the directory was read, and has no recent snapshot of this cluster.
+pub(in crate::checks) fn lacks_recent_backup(facts: &Facts, policy: &Policy) -> bool {
+    let backups = facts.common.backups.as_ref().and_then(Observed::known);
+    backups.is_some_and(|backups| find_age_problem(backups, policy, facts.taken_at).is_some())
+}
+
+/// `None` unless another host has a newer snapshot than this one.
+fn judge_remote_backup(backups: &Backups, policy: &Policy, now: Timestamp) -> Option<Problem> {
+    let remote = backups.remote.as_ref()?;
+    if backups.newest.as_ref().is_some_and(|local| local.taken_at >= remote.taken_at) {
+        return None;
+    }
+    let message =
+        "the newest snapshot ({file} in {dir}) is {age} old, and is on the host of {owner}, not on this one";
+    let problem = match judge_age(remote.taken_at, policy, now) {
+        Some(severity) => Problem::new(severity, message),
+        None => Problem::new(Severity::Info, message).with_remedy(SHARE),
+    };
+    let problem = problem.with_value("file", remote.file.as_str()).with_value("dir", backups.dir.as_str());
+    let age = rounded_age(age_in_days(remote.taken_at, now));
+    Some(problem.with_value("age", age).with_value("owner", remote.member.as_str()))
+}
+
 fn check_newest_snapshot(newest: &Backup, now: Timestamp, tally: &mut Tally) {
     if let Some(before) = newest.bytes_before.filter(|before| newest.bytes < before / 2) {
         let message = "the newest snapshot ({file}) has only {bytes}, less than half of the one before \
@@ -212,7 +239,7 @@ fn check_newest_snapshot(newest: &Backup, now: Timestamp, tally: &mut Tally) {
 mod tests {
     use super::*;
     use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
-    use crate::facts::{ConsulSnapshot, FileFacts, OtherBackup};
+    use crate::facts::{ConsulSnapshot, FileFacts, OtherBackup, RemoteBackup};
 
     #[test]
     fn consul_files_are_dated_by_their_id() {
@@ -262,6 +289,20 @@ mod tests {
         let fallen =
             changed(1, |backups, other| backups.newest.as_mut().expect("one").fall = Some(other.why));
         assert_problems(&CHECK, &fallen, &[Severity::Warning]);
+    }
+
+    #[test]
+    fn a_snapshot_on_the_host_of_another_member_counts() {
+        let with_remote = |hours| {
+            let mut sample = etcd_cluster(3);
+            let taken_at = sample.0.taken_at - jiff::SignedDuration::from_hours(hours);
+            let remote = Some(RemoteBackup { member: "n2".into(), file: "a.db".into(), taken_at });
+            sample.0.common.backups = Some(Observed::Known(Backups { remote, ..Backups::default() }));
+            sample
+        };
+        assert_problems(&CHECK, &with_remote(1), &[Severity::Info]);
+        assert_problems(&CHECK, &with_remote(25), &[Severity::Warning]);
+        assert_problems(&CHECK, &with_remote(24 * 8), &[Severity::Critical]);
     }
 
     #[test]

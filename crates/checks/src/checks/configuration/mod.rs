@@ -6,7 +6,7 @@ mod licence;
 mod settings_without_effect;
 mod shared_listener;
 mod start_files;
-mod unsafe_flags;
+pub(super) mod unsafe_flags;
 
 use crate::facts::{EtcdMember, EtcdVars};
 use crate::finding::{Check, Severity, Tally};

@@ -7,7 +7,7 @@ use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severit
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
-pub(super) const CHECK: Check = Check {
+pub(in crate::checks) const CHECK: Check = Check {
     slug: "unsafe-flags",
     family: Family::Configuration,
     question: "Do all members run without unsafe flags?",

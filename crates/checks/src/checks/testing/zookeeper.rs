@@ -61,6 +61,7 @@ pub fn zookeeper_ensemble(n: usize) -> TestFacts {
             membership: Observed::Known(MembershipSource::Cluster),
             views: ids.iter().map(view).collect(),
             own_certificate: None,
+            api_server_certificates: Default::default(),
             zones_declared: false,
             backups: None,
             data_dirs: Default::default(),

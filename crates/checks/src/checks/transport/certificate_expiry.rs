@@ -1,5 +1,5 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
-use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, TroubleKind};
+use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -23,7 +23,7 @@ const CA_WARN: Threshold = Threshold {
              long",
 };
 
-pub(super) const CHECK: Check = Check {
+pub(in crate::checks) const CHECK: Check = Check {
     slug: "certificate-expiry",
     family: Family::Transport,
     question: "Are all certificates valid, and not about to expire?",
@@ -64,6 +64,21 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         let problem = check_expiry(&own.certificate, OWN_MESSAGES, &WARN, policy, now);
         tally.add_problems(problem.map(|problem| problem.with_value("file", own.path.clone())));
     }
+    tally.judge_each(&facts.api_server_certificates, |(_, found), tally| match found {
+        Observed::Known(own) => {
+            ends.push(own.certificate.not_after);
+            let problem = check_expiry(&own.certificate, API_SERVER_MESSAGES, &WARN, policy, now);
+            let problem = problem.map(|problem| problem.with_value("file", own.path.clone()));
+            tally.add_problems(problem.map(|problem| problem.with_remedy(RENEW_FOR_API_SERVER)));
+        }
+        // A runner of a pipeline has the config file, but often no login to the hosts.
+        Observed::Unknown(why) => {
+            tally.add_gap_out_of_sight(
+                format!("the API server's client certificate: {why}"),
+                Severity::Critical,
+            );
+        }
+    });
     add_unseen_certificates(facts, &mut tally);
     tally.judge_each(members_with_certificates(facts), |member, tally| {
         for listener in member.listeners.iter().filter(|_| member.reachable) {
@@ -177,6 +192,13 @@ const OWN_MESSAGES: ExpiryMessages = ExpiryMessages {
     expired: "quorate's client certificate {file} expired {days} ago ({expires})",
     early: "quorate's client certificate {file} is not valid before {begins}",
 };
+const API_SERVER_MESSAGES: ExpiryMessages = ExpiryMessages {
+    expires: "the API server's client certificate {file} expires in {days} ({expires})",
+    expired: "the API server's client certificate {file} expired {days} ago ({expires})",
+    early: "the API server's client certificate {file} is not valid before {begins}",
+};
+
+const RENEW_FOR_API_SERVER: &str = "Renew it on that node, with kubeadm by `kubeadm certs renew apiserver-etcd-client`. Then restart its API server.";
 
 fn check_expiry(
     certificate: &Certificate,
@@ -251,7 +273,7 @@ mod tests {
     use crate::checks::testing::{
         TestFacts, assert_problems, assert_unknown, certificate, etcd_cluster, listener,
     };
-    use crate::facts::{Observed, OwnCertificate, Reachability, Trouble};
+    use crate::facts::{OwnCertificate, Reachability, Trouble};
     use jiff::SignedDuration;
 
     fn certificate_expiring_in(sample: &TestFacts, days: i64) -> Certificate {
@@ -305,6 +327,23 @@ mod tests {
             vec![certificate("10.0.0.1"), Certificate { ca: true, ..certificate_expiring_in(&sample, 100) }];
         sample.member_mut("n1").listeners[1].chain = Observed::Known(chain);
         assert_problems(&CHECK, &sample, &[Severity::Warning]);
+    }
+
+    #[test]
+    fn the_certificate_of_each_api_server_is_checked() {
+        let with_days = |days| {
+            let mut sample = etcd_cluster(3);
+            let certificate = certificate_expiring_in(&sample, days);
+            let own = OwnCertificate { path: "apiserver-etcd-client.crt".into(), certificate };
+            sample.0.common.api_server_certificates.insert("n2".into(), Observed::Known(own));
+            sample
+        };
+        assert_problems(&CHECK, &with_days(300), &[]);
+        assert_problems(&CHECK, &with_days(20), &[Severity::Warning]);
+        assert_problems(&CHECK, &with_days(3), &[Severity::Critical]);
+        let mut unread = with_days(300);
+        unread.0.common.api_server_certificates.insert("n3".into(), Observed::unknown("no login"));
+        assert_unknown(&CHECK, &unread, Severity::Critical);
     }
 
     #[test]

@@ -162,6 +162,7 @@ impl Facts {
                 membership: Observed::unknown(NO_CLUSTER_REASON),
                 views: Vec::new(),
                 own_certificate: None,
+                api_server_certificates: Default::default(),
                 zones_declared: false,
                 backups: None,
                 data_dirs: Default::default(),

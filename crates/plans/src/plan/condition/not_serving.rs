@@ -80,6 +80,7 @@ mod tests {
                 unlisted: Vec::new(),
                 views: Vec::new(),
                 own_certificate: None,
+                api_server_certificates: Default::default(),
                 zones_declared: false,
                 backups: None,
                 data_dirs: Default::default(),

@@ -66,6 +66,7 @@ pub(crate) fn sample_situation() -> Situation {
                 membership: Observed::Known(MembershipSource::Cluster),
                 views: Vec::new(),
                 own_certificate: None,
+                api_server_certificates: Default::default(),
                 zones_declared: false,
                 backups: None,
                 data_dirs: Default::default(),

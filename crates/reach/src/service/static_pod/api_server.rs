@@ -9,7 +9,7 @@ use crate::host::launch::manifest::parse_manifest;
 use crate::host::{Host, HostError, Process, Signal};
 use crate::service::{POLL, Service, ServiceError, to_argv};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// In this time, a kubelet that does not wait has started the pod.
@@ -51,6 +51,20 @@ pub async fn ask_api_server(host: &dyn Host, manifest: &Path, deadline: Deadline
         Ok(output) => judge_answer(output.code, &output.stdout),
         Err(error) => ApiServerState::Unknown(error.to_string()),
     })
+}
+
+/// Where the host has the `--etcd-certfile` of the API server next to this manifest of etcd. `None` without either.
+pub async fn find_etcd_client_certificate(
+    host: &dyn Host,
+    manifest: &Path,
+    deadline: Deadline,
+) -> Result<Option<PathBuf>, HostError> {
+    let text = match host.read_file(&manifest.with_file_name(MANIFEST_NAME), MANIFEST_LIMIT, deadline).await {
+        Err(HostError::NotFound(_)) => return Ok(None),
+        read => read?,
+    };
+    let containers = parse_manifest(&String::from_utf8_lossy(&text)).unwrap_or_default();
+    Ok(containers.iter().find_map(|one| one.paths.to_host(Path::new(one.command.flag("etcd-certfile")?))))
 }
 
 /// Restarts the kubelet, which then starts the API server at once: it keeps its back-off only in memory. Containers keep running.
