@@ -2,6 +2,7 @@
 
 pub(super) mod diagnose;
 mod facts_file;
+mod file;
 mod gate;
 mod outputs;
 
@@ -9,32 +10,30 @@ pub(super) use outputs::{OutputArgs, Outputs, is_plugin_run};
 
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::files::write_failure;
-use super::inspect::read_all_files;
 use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs};
 use crate::activity::{ActivityOptions, SavedLog};
 use crate::backend::ObserveOptions;
-use crate::checks::{self, ClusterVerdict, Selection};
+use crate::checks::{self, ClusterVerdict};
 use crate::config::values::{DEFAULT_TIMEOUT, FailOn, duration};
 use crate::config::{Config, Shard};
-use crate::facts::{BackendKind, Facts, FileFacts, FilesVerdict, Member};
+use crate::facts::{BackendKind, Facts, Member};
 use crate::failure::{Failure, FailureKind};
 use crate::finding::Finding;
 use crate::fleet::FurtherLooks;
 use crate::fleet::observe_each_cluster;
 use crate::nearest::closest_match;
-use crate::quote;
 use crate::report::waivers::note_expired_waivers;
 use crate::report::{
     Caller, CheckReport, ClusterReport, ConfigLocation, DiagnosisReport, JudgedCluster, RestartAnswer,
     ShardReport,
 };
-use crate::snapshot::OpenedBackup;
 use crate::survey::{self, Survey};
 use crate::target::Target;
 use crate::transport::Deadline;
 use clap::Args;
 use facts_file::{read_facts, save_facts};
+use file::check_file;
 use gate::{Gate, GateArgs};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -471,31 +470,4 @@ fn check_before_restart(member: &str, facts: &Facts, config: &Config) -> Result<
             }
         },
     )
-}
-
-/// Runs the checks that a file can answer.
-fn check_file(
-    (backup, log_dir): (&OpenedBackup, Option<&Path>),
-    config: &Config,
-    selection: &Selection,
-    now: jiff::Timestamp,
-) -> Result<JudgedCluster, Failure> {
-    let files = read_all_files(backup, log_dir, now)?;
-    let usable = match &files {
-        FileFacts::Etcd(files) => files.verdict() != FilesVerdict::Damaged && files.has_readable_database(),
-        // A data directory has several snapshots: damage to the newest one is a finding.
-        FileFacts::Zookeeper(_) => true,
-        _ => files.verdict() != FilesVerdict::Damaged,
-    };
-    if !usable {
-        let name = backup.name();
-        let details = quote::command_line("quorate inspect", &[&name]);
-        return Err(Failure::failed(format!("{name} is damaged or incomplete, and cannot be checked"))
-            .hint(format!("see details with `{details}`")));
-    }
-    let facts = Facts::from_files(&files, now);
-    let mut findings =
-        checks::evaluate_file_checks(&files, &facts, &config.policy, &config.waivers, selection);
-    note_expired_waivers(&mut findings, &facts, &config.waivers);
-    Ok(JudgedCluster { facts, findings, declared_at: None })
 }
