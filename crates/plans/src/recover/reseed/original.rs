@@ -7,6 +7,7 @@ use crate::facts::{BackendKind, FileFacts, Member};
 use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, Step};
+use crate::quote::shell_join;
 use crate::recover::destination::{is_address_of, is_same_host};
 use crate::site::Site;
 use crate::value::format_count;
@@ -38,9 +39,22 @@ impl ReseedChoice<'_> {
             )
             .say(".")
         });
-        Refusal::join(places.iter().filter_map(|(member, site)| {
+        let is_new = |address: &str| places.iter().any(|(_, site)| is_address_of(address, site));
+        // A host that was cloned from the original has these files.
+        let remembered = places.iter().filter_map(|(member, site)| {
+            let mut agents = site.consul.known_agents.iter().flat_map(|(file, all)| all.iter().map(move |one| (file, one)));
+            let (file, agent) = agents.find(|(_, agent)| is_saved(agent) && !is_new(agent))?;
+            let file = file.display().to_string();
+            let rename = site.command_on_host(shell_join(&["mv".to_owned(), file.clone(), format!("{file}.original")]));
+            Some(Err(Refusal::new(
+                RefusalRule::CannotStart,
+                format!("{} would join {agent}, a server of the cluster that the backup is from, because {file} has it", member.label()),
+                Advice::offer("A copy that reaches its original overwrites it. Set that file aside: ", rename),
+            )))
+        });
+        Refusal::join(remembered.chain(places.iter().filter_map(|(member, site)| {
             let mut others = list_joins(site)?;
-            others.retain(|join| !places.iter().any(|(_, site)| is_address_of(join, site)));
+            others.retain(|join| !is_new(join));
             let (join, what) = match others.iter().find(|join| is_saved(join)) {
                 Some(join) => (join, "a server of the cluster that the backup is from"),
                 // Containers find each other by the name of a service.
@@ -56,7 +70,7 @@ impl ReseedChoice<'_> {
                     site.host
                 )).and(confirm.clone().unwrap_or_default()),
             )))
-        }))
+        })))
     }
 
     pub(super) fn list_hazards_of_copy(&self, steps: &[Step]) -> Vec<Hazard> {

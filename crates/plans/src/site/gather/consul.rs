@@ -13,7 +13,7 @@ use crate::plan::SeenCopy;
 use crate::plan::consul_log::{list_segments, open_consul_log};
 use crate::plan::server_logs::{fetch_copy, find_consul_snapshot};
 use crate::site::UnusableData;
-use crate::site::{KEYRING_FILE, Site};
+use crate::site::{ConsulSite, KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
 use crate::transport::Deadline;
 use crate::trust::SETTINGS_LIMIT;
@@ -38,6 +38,11 @@ pub(super) async fn inspect_consul(
         && let Ok(keys) = serde_json::from_slice::<Vec<String>>(&text)
     {
         site.consul.keyring = Some(keys.into_iter().map(Secret::new).collect());
+    }
+    for file in ConsulSite::list_gossip_files(&site.data_dir) {
+        if let Ok(text) = host.read_file(&file, SETTINGS_LIMIT, deadline).await {
+            site.consul.note_known_agents(file, &String::from_utf8_lossy(&text));
+        }
     }
     if let Some(file) = site.consul.setup.as_ref().and_then(|setup| setup.ca_file.as_ref())
         && let Ok(pem) = host.read_file(file, SETTINGS_LIMIT, deadline).await

@@ -143,6 +143,24 @@ fn a_copy_whose_settings_are_unread_may_reach_its_original() {
 }
 
 #[test]
+fn a_cloned_host_of_consul_must_forget_the_original() {
+    let others = ["--allow-foreign-snapshot".to_owned()].into();
+    let options = Options { snapshot: Some(BACKUP.into()), others, ..Options::default() };
+    let plan_copy = |agent: &str| {
+        let mut world = find_world(BackendKind::Consul, Emergency::Staging, |_| true)();
+        let mut situation = world.observe_situation("r1", &options, &[]);
+        let site = situation.sites.get_mut("n7").expect("a site");
+        site.consul.note_known_agents(
+            "/data/serf/local.snapshot".into(),
+            &format!("alive: a b {agent}:8301\nclock: 4\n"),
+        );
+        plan_recovery(&situation).map(drop).map_err(|refusal| refusal.instead.to_string())
+    };
+    assert_eq!(plan_copy("10.0.0.6"), Ok(()));
+    assert!(plan_copy("n1").is_err_and(|advice| advice.contains("mv /data/serf/local.snapshot ")));
+}
+
+#[test]
 fn a_copy_of_consul_joins_only_its_own_servers() {
     let plan_copy = |join: &str, dead: &[&str]| {
         let options = Options {
