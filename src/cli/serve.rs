@@ -7,6 +7,7 @@ use crate::config::values::duration;
 use crate::exporter::{Environment, Limits, ListenerFiles, Server};
 use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
+use crate::hazard::{Hazard, HazardName};
 use crate::report::ClusterReport;
 use crate::survey::Survey;
 use crate::target::Target;
@@ -31,7 +32,7 @@ use std::time::Duration;
     Examples:\n  \
     quorate serve\n  \
     quorate serve --listen :9479 --tls-cert tls.crt --tls-key tls.key \\\n    --require-token-file token\n\n\
-    Exit codes: 0 ended by a signal · 2 it cannot listen · 64 usage or configuration")]
+    Exit codes: 0 ended by a signal · 2 it cannot listen · 4 refused · 64 usage or configuration")]
 pub(super) struct ServeArgs {
     /// Address; :PORT is every interface
     #[arg(long, default_value = "127.0.0.1:9479", value_name = "HOST:PORT")]
@@ -47,6 +48,8 @@ pub(super) struct ServeArgs {
     /// Clients send it as a bearer token, browsers as the password of any user. /healthz needs none.
     #[arg(long = "require-token-file", alias = "token-file", value_name = "FILE")]
     token_file: Option<PathBuf>,
+    #[command(flatten)]
+    accept: super::accept::AcceptArgs,
     /// Also answer to this name, such as that of a proxy
     ///
     /// On loopback without a token, only localhost, the name of this machine and IP addresses are accepted in the Host header.
@@ -92,14 +95,18 @@ pub(super) fn run(args: &ServeArgs, context: &Context) -> Result<u8, Failure> {
     let server = Server::new(Arc::new(process), limits, files)?;
     let socket = bind_socket(&args.listen)?;
     let address = socket.local_addr()?;
-    if !address.ip().is_loopback() {
-        match (&args.token_file, &args.tls_cert) {
-            (None, _) => context.notify(
-                "warning: every client that reaches this port can read all findings: set --require-token-file",
-            ),
-            (Some(_), None) => context.notify("warning: clients send the token without TLS: set --tls-cert"),
-            (Some(_), Some(_)) => {}
-        }
+    let is_public = !address.ip().is_loopback();
+    let hazard = (is_public && args.token_file.is_none()).then(|| {
+        Hazard::new(
+            HazardName::OpenAccess,
+            "every client that reaches this port can read all findings, such as which cluster needs no login",
+            format!("{address} is not on loopback, and no token is required"),
+            "Set --require-token-file FILE.",
+        )
+    });
+    args.accept.to_acceptance(true).settle(hazard.as_slice(), context)?;
+    if is_public && args.token_file.is_some() && args.tls_cert.is_none() {
+        context.notify("warning: clients send the token without TLS: set --tls-cert");
     }
     let scheme = if args.tls_cert.is_some() { "https" } else { "http" };
     let ready =

@@ -263,6 +263,7 @@ fn it_does_not_start_without_what_it_needs() {
     let home = Home::new();
     let config = home.file("fleet.toml", &list_clusters(["a"], &url()));
     let serve = |option: &str| home.run(&["serve", "--config=fleet.toml", option]);
+    serve("--listen=0.0.0.0:0").exits(4).says(&["--require-token-file", "--accept=open-access"]);
     serve("--listen=9479").exits(64).says(&["HOST:PORT"]);
     serve("--token-file=missing").exits(64).says(&["missing"]);
     serve("--tls-cert=fleet.toml").exits(64).says(&["--tls-cert"]);

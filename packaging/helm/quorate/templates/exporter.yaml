@@ -26,6 +26,8 @@ spec:
         - --listen=:9479
         {{- if $tokenSecret }}
         - --require-token-file=/etc/quorate/token/token
+        {{- else }}
+        - --accept=open-access
         {{- end }}
         {{- if $exporter.tlsSecretName }}
         - --tls-cert=/etc/quorate/tls/tls.crt
