@@ -1,8 +1,7 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::backend::LOCK_EPOCH_KEY;
-use crate::facts::ConsulLogStore;
 use crate::files::FileSource;
-use crate::format::consul::{META_FILE, STATE_FILE, SeedSnapshot, build_empty_log};
+use crate::format::consul::{META_FILE, STATE_FILE, SeedSnapshot};
 use crate::plan::prelude::*;
 use crate::snapshot::WRITE_BYTES;
 use std::collections::BTreeMap;
@@ -44,14 +43,9 @@ impl Operation for UnpackBackup {
         host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
         let meta = self.write_state(&part.join(STATE_FILE));
         let meta = meta.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?;
-        let bolt = ConsulLogStore::BoltDb;
-        // An older quorate that continues the run sends this raft.db to the servers.
-        let log = build_empty_log(bolt, self.term);
-        for (name, bytes) in [(META_FILE, meta.as_bytes()), (bolt.database_path(), &log)] {
-            host.write_new_file(consent, &part.join(name), FileContent::Bytes(bytes), 0o600, work)
-                .await
-                .map_err(error_text)?;
-        }
+        host.write_new_file(consent, &part.join(META_FILE), FileContent::Bytes(meta.as_bytes()), 0o600, work)
+            .await
+            .map_err(error_text)?;
         publish_dir(host, consent, &part, &self.to, None).await
     }
 }
