@@ -33,7 +33,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The version is not written: released readers reject unknown keys.
+/// The highest `format` that a file may state. It stays the same when a key is added.
 const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 11);
 
 /// How to log in to ZooKeeper with SASL.

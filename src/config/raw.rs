@@ -23,7 +23,7 @@ pub(super) struct RawConfig {
     #[serde(default)]
     #[schemars(with = "Vec<RawWaiver>")]
     pub(super) waivers: Vec<Spanned<RawWaiver>>,
-    /// Format version of this file; 1 if it is left out.
+    /// Optional, and without effect. A number above 11 is refused.
     #[serde(default, rename = "format")]
     _format: Option<std::num::NonZeroU32>,
 }
