@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Each line has its own version. Version 1 is not written: released readers reject unknown fields.
+/// Each line has its own version.
 const LINK_FORMAT: StoredFormat = StoredFormat::with_number("its line of chain.jsonl", 1);
 
 /// One line of the chain.
@@ -29,6 +29,13 @@ pub struct ChainLink {
     /// Set if a newer quorate wrote the line; `sealed_at` is then unknown.
     #[serde(skip)]
     pub newer: Option<NewerFormat>,
+}
+
+impl ChainLink {
+    /// Without the end of the line.
+    pub fn to_line(&self) -> serde_json::Result<String> {
+        serde_json::to_string(&LINK_FORMAT.add_version(self))
+    }
 }
 
 /// The fields of a line that every version keeps.
@@ -138,7 +145,7 @@ mod tests {
         let (mut prev, mut lines) = (first_prev_hash(), Vec::new());
         for id in ["a", "b", "c"] {
             let link = next_link(lines.len(), prev, id, id.as_bytes(), Timestamp::UNIX_EPOCH);
-            let line = serde_json::to_string(&link).expect("JSON");
+            let line = link.to_line().expect("JSON");
             prev = sha256_hex(line.as_bytes());
             lines.push(line);
         }

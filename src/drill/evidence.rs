@@ -263,13 +263,11 @@ impl Evidence {
         write_synced(&self.dir.join(RECORD_FILE), &bytes)?;
         let link = chain::next_link(text.lines().count(), prev, &report.id, &bytes, now);
         // A torn last line stays a break; it must not swallow this one.
-        let mut line = if text.is_empty() || text.ends_with('\n') { Vec::new() } else { vec![b'\n'] };
-        serde_json::to_writer(&mut line, &link)?;
-        line.push(b'\n');
-        file.write_all(&line)?;
+        let separator = if text.is_empty() || text.ends_with('\n') { "" } else { "\n" };
+        let line = link.to_line()?;
+        file.write_all(format!("{separator}{line}\n").as_bytes())?;
         file.sync_all()?;
-        let line = serde_json::to_vec(&link)?;
-        let head = ChainHead { drills: link.seq as usize, line: chain::sha256_hex(&line) };
+        let head = ChainHead { drills: link.seq as usize, line: chain::sha256_hex(line.as_bytes()) };
         // If we are killed before this, head.json describes a shorter chain, which is valid. If the end of the
         // chain is missing, keep the old file, so that it stays reported.
         let old_head = trust::read_record(&self.store.dir.join(HEAD_FILE)).unwrap_or_default();

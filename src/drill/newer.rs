@@ -121,7 +121,8 @@ mod tests {
         let chain = dir.path().join("chain.jsonl");
         let line = std::fs::read_to_string(&chain)
             .expect("readable")
-            .replace("\"sealed_at\"", "\"format\":2,\"at\"");
+            .replace("\"format\":1", "\"format\":2")
+            .replace("\"sealed_at\"", "\"at\"");
         std::fs::write(&chain, &line).expect("written");
         let hash = crate::drill::chain::sha256_hex(line.trim_end().as_bytes());
         let head = format!(r#"{{"format":2,"drills":1,"line":"{hash}"}}"#);

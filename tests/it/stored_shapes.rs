@@ -82,7 +82,7 @@ fn assert_pinned(shape: &BTreeSet<String>, schema: &str, constant: &str, excepti
         removed.chain(shape.difference(&pinned).map(|line| format!("+ {line}\n"))).collect();
     assert!(
         changes.is_empty(),
-        "{schema} differs from {file}, and other machines read it with an older quorate:\n{changes}\
+        "{schema} differs from {file}:\n{changes}\
          Raise the version in {constant}, keep the old version readable, and run this test with QUORATE_BLESS=1. If no \
          release has this version yet, delete {file} instead of raising it. {exception} See docs/development/formats.md."
     );

@@ -77,6 +77,12 @@ impl StoredFormat {
         }
     }
 
+    /// Whether `schema` names this format, in the current version or an earlier one.
+    pub fn knows_schema(self, schema: &str) -> bool {
+        let header = VersionHeader { schema: schema.into(), ..VersionHeader::default() };
+        self.find_version(&header).is_some_and(|found| (1..=u64::from(self.version())).contains(&found))
+    }
+
     /// Fails if the header names a later version. A document without a version is version 1.
     pub fn check_header(self, header: &VersionHeader) -> Result<(), NewerFormat> {
         let known = self.version();
@@ -125,7 +131,7 @@ impl StoredFormat {
         Ok(serde_json::from_value(Value::Object(fields))?)
     }
 
-    /// Adds `format` for writing. Not for a format at version 1 whose released reader rejects unknown fields.
+    /// Adds `format` for writing.
     pub fn add_version<T>(self, document: &T) -> Versioned<'_, T> {
         Versioned { format: self.version(), document }
     }
@@ -216,6 +222,17 @@ mod tests {
         assert!(NewerFormat::find_in(&error.into()).is_some());
         assert!(NAMED.check_version(br#"{"schema":"quorate.note/v10"}"#).is_err());
         assert!(NUMBERED.check_version(br#" [{"format":1},{"format":2}]"#).is_err());
+    }
+
+    #[test]
+    fn only_its_own_schema_is_known_up_to_the_current_version() {
+        let format = StoredFormat::with_schema("the note", "quorate.note/v2");
+        let schemas =
+            ["quorate.note/v0", "quorate.note/v1", "quorate.note/v2", "quorate.note/v3", "other/v1", ""];
+        assert_eq!(
+            schemas.map(|schema| format.knows_schema(schema)),
+            [false, true, true, false, false, false]
+        );
     }
 
     #[test]

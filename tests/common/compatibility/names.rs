@@ -50,7 +50,11 @@ fn add_output_names(invocation: &Invocation, stdout: &str, names: &mut Names) {
         let mut walk = SchemaWalk { root: &document, open_references: Vec::new(), names };
         return walk.add_names(&document, &format!("schema {name} "));
     }
-    let schema = text(&document["schema"]);
+    // `snapshot save` prints its manifest, which has the current version of that stored format.
+    let schema = match text(&document["schema"]) {
+        manifest if manifest.starts_with("quorate.snapshot/") => "quorate.snapshot",
+        other => other,
+    };
     add_keys(&document, &format!("{schema} "), names);
     match schema.split('/').next() {
         Some("quorate.check") => add_report_evidence(&document, names),

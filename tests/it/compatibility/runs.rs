@@ -8,7 +8,7 @@ use quorate::plan::shared::{Entry, StoredRun};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// The first release that has the archive, its name, and the versions of its plans.
+/// The first release that has the archive, its name, and the versions of its plans up to release 0.4.0.
 const ARCHIVES: [(&str, &str, &[u32]); 14] = [
     ("0.2.0", "recovery-etcd", &[2]),
     ("0.2.0", "recovery-restart", &[3]),
@@ -28,6 +28,14 @@ const ARCHIVES: [(&str, &str, &[u32]); 14] = [
 
 /// A release, and an archive that was not recorded for it. These need hosts of their own.
 const NOT_RECORDED: [(&str, &str); 3] = [("0.4.0", "containers"), ("0.4.0", "sudo"), ("0.4.0", "pods")];
+
+/// Up to 0.4.0, a release wrote the lowest version that a plan needs. Later releases write their current one.
+fn find_written_version(release: &Release, lowest: u32) -> u32 {
+    match release.version.as_str() {
+        "0.2.0" | "0.3.0" | "0.4.0" => lowest,
+        _ => 15,
+    }
+}
 
 /// Returns the schema of each run. A journal opens only if its plan has its hash.
 fn open_runs(release: &Release, archive: &str) -> Vec<String> {
@@ -51,12 +59,13 @@ fn open_runs(release: &Release, archive: &str) -> Vec<String> {
 #[test]
 fn each_version_opens_has_its_hash_and_shows_its_steps() {
     for (first, archive, versions) in ARCHIVES {
-        let schemas: Vec<String> =
-            versions.iter().map(|version| format!("quorate.plan/v{version}")).collect();
         for release in list_releases_since(first) {
             let is_recorded = !NOT_RECORDED.contains(&(release.version.as_str(), archive));
             assert_eq!(release.has_archive(archive), is_recorded, "{archive} of {}", release.version);
             if is_recorded {
+                let name_schema =
+                    |version| format!("quorate.plan/v{}", find_written_version(&release, version));
+                let schemas: Vec<String> = versions.iter().copied().map(name_schema).collect();
                 assert_eq!(open_runs(&release, archive), schemas, "{archive} of {}", release.version);
             }
         }
@@ -117,13 +126,15 @@ fn a_member_that_was_assumed_dead_is_read_from_the_journal() {
 
 #[test]
 fn upkeep_locks_open_with_every_value() {
-    for (first, archive, format) in [("0.2.0", "recovery-restart", 1), ("0.3.0", "recovery-keys-etcd", 2)] {
+    for (first, archive, has_work) in
+        [("0.2.0", "recovery-restart", false), ("0.3.0", "recovery-keys-etcd", true)]
+    {
         for release in list_releases_since(first) {
             let stored: Value = release.open_archive(archive).read_json("mark.json");
-            assert_eq!(stored["format"], format);
             let mark = UpkeepMark::parse(stored.to_string().as_bytes()).expect("the lock opens");
+            assert_eq!(mark.work.is_some(), has_work);
             let today = serde_json::from_slice(&mark.to_bytes()).expect("JSON");
-            assert_nothing_lost(&release, &find_changed_values(&stored, &today, "mark.json ", &[]));
+            assert_nothing_lost(&release, &find_changed_values(&stored, &today, "mark.json ", &["format"]));
         }
     }
 }

@@ -110,6 +110,13 @@ fn backups_are_listed_and_match_their_manifests() {
             let manifest: Value = files.read_json(&name);
             let today = json!(files.read_json::<quorate::offline::SnapshotManifest>(&name));
             assert_nothing_lost(&release, &find_changed_values(&manifest, &today, &name, &[]));
+            let again = quorate::offline::SnapshotManifest::parse(manifest.to_string().as_bytes());
+            let written = again.and_then(|manifest| manifest.to_bytes()).expect("it opens");
+            let written: Value = serde_json::from_slice(&written).expect("JSON");
+            assert_eq!(
+                (text(&written["schema"]), &written["salvaged"]),
+                ("quorate.snapshot/v3", &Value::Null)
+            );
             let mut wrong = manifest;
             wrong["sha256"] = "0".repeat(64).into();
             std::fs::write(files.dir.join(&name), wrong.to_string()).expect("written");

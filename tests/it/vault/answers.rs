@@ -197,7 +197,7 @@ fn a_token_follows_no_redirect_to_an_address_that_was_not_named() {
         .exits(64)
         .shows(&["only the active"]);
     save(&format!("{standby},{active}")).exits(0);
-    assert_eq!(read_json(&home, "a.snap.json")["schema"], "quorate.snapshot/v2");
+    assert_eq!(read_json(&home, "a.snap.json")["schema"], "quorate.snapshot/v3");
 }
 
 #[test]

@@ -320,7 +320,7 @@ impl SaveRun<'_> {
             content.raft_term = member.term;
         }
         SnapshotManifest {
-            schema: SnapshotManifest::name_schema(content.backend),
+            schema: crate::offline::MANIFEST_SCHEMA.to_owned(),
             file,
             cluster: self.facts.cluster.clone(),
             cluster_id: member.cluster_id.clone(),

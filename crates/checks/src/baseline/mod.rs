@@ -20,8 +20,9 @@ pub fn record_baseline(facts: &Facts, earlier: Option<&Baseline>) -> Baseline {
     let mut members: Vec<BaselineMember> =
         facts.common.members.iter().map(|member| record_member(member, facts, earlier)).collect();
     members.sort_by(|one, other| (&one.name, &one.id).cmp(&(&other.name, &other.id)));
+    let current = text::BASELINE_FORMAT.version();
     let baseline = Baseline {
-        format: facts.common.backend.profile().stored_version,
+        format: earlier.map_or(current, |earlier| earlier.format),
         backend: facts.common.backend,
         saved: earlier.map_or(Date::MIN, |earlier| earlier.saved),
         settings: settings::record_settings(
@@ -32,7 +33,7 @@ pub fn record_baseline(facts: &Facts, earlier: Option<&Baseline>) -> Baseline {
     };
     match earlier == Some(&baseline) {
         true => baseline,
-        false => Baseline { saved: to_date(facts.taken_at), ..baseline },
+        false => Baseline { format: current, saved: to_date(facts.taken_at), ..baseline },
     }
 }
 

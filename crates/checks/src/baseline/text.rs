@@ -6,7 +6,7 @@ use crate::stored::StoredFormat;
 use std::collections::BTreeSet;
 use toml::Value;
 
-const BASELINE_FORMAT: StoredFormat = StoredFormat::with_number("the baseline", 2);
+pub(super) const BASELINE_FORMAT: StoredFormat = StoredFormat::with_number("the baseline", 2);
 
 const HEADER: &str = "# Who is supposed to be a member. `quorate baseline save` writes this file again, without your comments.\n";
 

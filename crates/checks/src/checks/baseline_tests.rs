@@ -115,10 +115,21 @@ fn a_renewed_certificate_is_not_older_than_the_baseline() {
 }
 
 #[test]
+fn an_earlier_version_is_raised_only_with_a_change() {
+    let facts = etcd_cluster(3).0;
+    let mut earlier = record_baseline(&facts, None);
+    assert_eq!(earlier.format, 2);
+    earlier.format = 1;
+    assert_eq!(record_baseline(&facts, Some(&earlier)), earlier);
+    earlier.members.pop();
+    assert_eq!(record_baseline(&facts, Some(&earlier)).format, 2);
+}
+
+#[test]
 fn other_files_are_named_as_that() {
     let text = format_baseline(&record_baseline(&etcd_cluster(3).0, None)).expect("text");
     let refusal = |text: &str| parse_baseline(text).expect_err("refused");
-    assert!(refusal(&text.replace("format = 1", "format = 3\nlater = 1")).contains("newer quorate"));
+    assert!(refusal(&text.replace("format = 2", "format = 3\nlater = 1")).contains("newer quorate"));
     assert!(refusal(&text.replace("backend", "system")).contains("line 3"));
     assert!(refusal(&text.replace("authentication", "authentcation")).contains("no setting `authentcation`"));
     assert!(

@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The highest one.
 pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v3";
 const MANIFEST_FORMAT: StoredFormat = StoredFormat::with_schema("the manifest", MANIFEST_SCHEMA);
 
@@ -23,7 +22,7 @@ pub const MAX_MANIFEST_BYTES: u64 = 1 << 20;
 /// A saved snapshot. Ids are hex, times RFC 3339 UTC.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SnapshotManifest {
-    /// `quorate.snapshot/v1`; `v2` for Vault; `v3` for a salvaged snapshot.
+    /// `quorate.snapshot/v3`. Earlier releases also wrote `v1` and `v2`.
     pub schema: String,
     /// Name of the snapshot's file, without directory.
     pub file: String,
@@ -95,10 +94,6 @@ pub struct StoredFile {
 }
 
 impl SnapshotManifest {
-    pub fn name_schema(backend: BackendKind) -> String {
-        format!("quorate.snapshot/v{}", backend.profile().stored_version)
-    }
-
     /// Length and SHA-256 of the file beside it.
     pub fn describe_file(&self) -> (u64, &str) {
         match &self.stored {
@@ -114,23 +109,18 @@ impl SnapshotManifest {
     /// # Errors
     /// It is not a manifest of a snapshot, or is newer: see [`NewerFormat::find_in`].
     pub fn parse(bytes: &[u8]) -> io::Result<SnapshotManifest> {
-        let mut manifest: SnapshotManifest = MANIFEST_FORMAT.parse(bytes)?;
-        // An older release would take a salvaged snapshot for a backup, and prune sound ones for it.
-        let schema = match manifest.salvaged {
-            Some(_) => MANIFEST_SCHEMA.to_owned(),
-            None => SnapshotManifest::name_schema(manifest.content.backend),
-        };
-        // One without a schema has been given the highest.
-        if manifest.schema != schema && manifest.schema != MANIFEST_SCHEMA {
-            let why = format!("schema {} instead of {schema}", manifest.schema);
+        let manifest: SnapshotManifest = MANIFEST_FORMAT.parse(bytes)?;
+        if !MANIFEST_FORMAT.knows_schema(&manifest.schema) {
+            let why = format!("schema {} instead of {MANIFEST_SCHEMA}", manifest.schema);
             return Err(io::Error::new(io::ErrorKind::InvalidData, why));
         }
-        manifest.schema = schema;
         Ok(manifest)
     }
 
+    /// In the current version, also if it was read from an earlier one.
     pub fn to_bytes(&self) -> io::Result<Vec<u8>> {
-        let mut bytes = serde_json::to_vec_pretty(self)?;
+        let current = SnapshotManifest { schema: MANIFEST_SCHEMA.to_owned(), ..self.clone() };
+        let mut bytes = serde_json::to_vec_pretty(&current)?;
         bytes.push(b'\n');
         Ok(bytes)
     }

@@ -55,7 +55,7 @@ pub use zookeeper::*;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Highest version of the facts file of `check --save-facts`. Raised when an older quorate could misread a newer file.
+/// The version of the facts file of `check --save-facts`.
 pub const FACTS_FORMAT: u32 = 2;
 
 fn first_format() -> u32 {
@@ -141,7 +141,7 @@ impl<T> Default for Observed<T> {
 /// Everything one look at one cluster saw.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Facts {
-    /// The `stored_version` of its system.
+    /// [`FACTS_FORMAT`] of the quorate that collected them.
     #[serde(default = "first_format")]
     pub format: u32,
     /// Version of the quorate that collected them.

@@ -9,7 +9,6 @@ pub(super) const PROFILE: Profile = Profile {
     source_words: &["consul", "hashicorp"],
     consensus: Consensus::Raft,
     unit_words: "consul",
-    stored_version: 1,
     client: ClientProfile {
         ports: &[8500, 8501],
         protocol: ClientProtocol::Http,

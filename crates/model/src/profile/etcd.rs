@@ -9,7 +9,6 @@ pub(super) const PROFILE: Profile = Profile {
     source_words: &["etcd", "k3s"],
     consensus: Consensus::Raft,
     unit_words: "etcd|k3s",
-    stored_version: 1,
     client: ClientProfile {
         ports: &[2379, 4001],
         protocol: ClientProtocol::Http,

@@ -19,9 +19,6 @@ pub struct Profile {
     pub consensus: Consensus,
     /// One of them is in the file of a unit that starts it: a pattern for `grep -E`.
     pub unit_words: &'static str,
-    /// The version of facts files, manifests and baselines with which it came. Each system keeps to its own, so that older releases
-    /// still read the files of the systems that they know.
-    pub stored_version: u32,
     pub client: ClientProfile,
     pub variables: ClientVariables,
     pub members: MemberProfile,

@@ -9,7 +9,6 @@ pub(super) const PROFILE: Profile = Profile {
     source_words: &["vault", "openbao"],
     consensus: Consensus::Raft,
     unit_words: "(vault|bao) +server",
-    stored_version: 2,
     client: ClientProfile {
         ports: &[8200],
         protocol: ClientProtocol::Http,

@@ -9,7 +9,6 @@ pub(super) const PROFILE: Profile = Profile {
     source_words: &["zookeeper"],
     consensus: Consensus::Zab,
     unit_words: "zookeeper|zkserver",
-    stored_version: 1,
     client: ClientProfile {
         ports: &[2181, 2281, 9181],
         protocol: ClientProtocol::Session,

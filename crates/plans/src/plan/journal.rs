@@ -23,6 +23,9 @@ pub const JOURNAL_FILE: &str = "journal.jsonl";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JournalLine {
+    /// Format version of this line; 1 if it is left out.
+    #[serde(default = "first_format")]
+    pub format: u32,
     /// From 1.
     pub seq: u64,
     /// When it was written.
@@ -32,6 +35,17 @@ pub struct JournalLine {
     pub prev: String,
     /// What happened.
     pub record: JournalRecord,
+}
+
+fn first_format() -> u32 {
+    1
+}
+
+impl JournalLine {
+    /// In the current version.
+    pub fn new(seq: u64, time: Timestamp, prev: String, record: JournalRecord) -> JournalLine {
+        JournalLine { format: JOURNAL_FORMAT.version(), seq, time, prev, record }
+    }
 }
 
 /// What happened.
@@ -113,13 +127,6 @@ pub enum JournalRecord {
     Finished,
     /// Everything that could be undone is. After `abandon`, no server was started again.
     RolledBack,
-}
-
-impl JournalRecord {
-    /// The others are written as version 1, which earlier releases read.
-    pub(super) fn needs_version_2(&self) -> bool {
-        matches!(self, JournalRecord::AssumedDead { .. })
-    }
 }
 
 /// Something that a run leaves on a host, for a person to remove.
@@ -238,13 +245,8 @@ impl Journal {
 
     /// Writes one record.
     pub fn append(&mut self, record: JournalRecord, now: Timestamp) -> Result<(), JournalError> {
-        let line =
-            JournalLine { seq: self.lines.len() as u64 + 1, time: now, prev: self.last_hash.clone(), record };
-        let text = match line.record.needs_version_2() {
-            true => serde_json::to_vec(&JOURNAL_FORMAT.add_version(&line)),
-            false => serde_json::to_vec(&line),
-        };
-        let mut bytes = text.map_err(|error| JournalError::Damaged {
+        let line = JournalLine::new(self.lines.len() as u64 + 1, now, self.last_hash.clone(), record);
+        let mut bytes = serde_json::to_vec(&line).map_err(|error| JournalError::Damaged {
             line: line.seq,
             why: format!("it cannot be written as JSON: {error}"),
         })?;

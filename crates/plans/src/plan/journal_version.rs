@@ -7,8 +7,8 @@ use crate::stored::{NewerFormat, ParseError, StoredFormat, VersionHeader};
 use crate::value::format_hex;
 use serde::Deserialize;
 
-/// Each line has its own version, because a newer quorate can continue a run. Version 1 is not written: released readers
-/// reject unknown fields. The records and files that steps write in the directory of a run have the version of its plan.
+/// Each line has its own version, because a newer quorate can continue a run. The records and files that steps write in the
+/// directory of a run have the version of its plan.
 pub const JOURNAL_FORMAT: StoredFormat = StoredFormat::with_number("the journal", 2);
 
 /// What is read of a line before its version is known.
@@ -99,7 +99,7 @@ mod tests {
     fn a_later_version_or_an_unknown_name_is_newer() {
         for (from, to) in [
             (crate::plan::PLAN_SCHEMA, "quorate.plan/v99"),
-            ("{\"seq\":2", "{\"format\":3,\"seq\":2"),
+            ("{\"format\":2,\"seq\":2", "{\"format\":3,\"seq\":2"),
             ("\"action\":{\"", "\"action\":{\"later-"),
             ("\"effect\":[{\"", "\"effect\":[{\"later-"),
             ("\"kind\":\"finished\"", "\"kind\":\"paused\""),
@@ -107,7 +107,9 @@ mod tests {
             let error = open_changed(&[JournalRecord::Finished], from, to).err();
             assert!(matches!(error, Some(JournalError::Newer(_))), "{to}: {error:?}");
         }
-        assert!(open_changed(&[JournalRecord::Finished], "{\"seq\":2", "{\"format\":1,\"seq\":2").is_ok());
+        for earlier in ["{\"format\":1,\"seq\":2", "{\"seq\":2"] {
+            assert!(open_changed(&[JournalRecord::Finished], "{\"format\":2,\"seq\":2", earlier).is_ok());
+        }
     }
 
     #[test]

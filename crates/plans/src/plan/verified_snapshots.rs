@@ -19,7 +19,6 @@ use std::sync::{Mutex, PoisonError};
 /// Size limit of a record in bytes: a larger file is something else.
 const MAX_RECORD_BYTES: u64 = 64 << 10;
 
-/// Version 1 is not written: released readers reject unknown fields.
 const RECORD_FORMAT: StoredFormat = StoredFormat::with_number("the record of a verification", 1);
 
 /// What a whole snapshot holds, as far as the rest of a recovery is compared with it.
@@ -98,7 +97,10 @@ impl VerifiedSnapshots {
 
     pub(super) fn record_verified(&self, path: &Path, found: SnapshotSummary) -> io::Result<()> {
         let record = VerificationRecord { file: FileIdentity::from_metadata(&path.metadata()?), found };
-        private::write_private_file(&record_path(path), &serde_json::to_vec(&record)?)?;
+        private::write_private_file(
+            &record_path(path),
+            &serde_json::to_vec(&RECORD_FORMAT.add_version(&record))?,
+        )?;
         self.remember(path, record);
         Ok(())
     }

@@ -194,8 +194,7 @@ mod tests {
             JournalRecord::Done { step, already: false, took_ms: 0 },
             JournalRecord::AssumedDead { members: vec![lost.to_owned()] },
         ];
-        let lines =
-            records.map(|record| JournalLine { seq: 0, time: plan.made_at, prev: String::new(), record });
+        let lines = records.map(|record| JournalLine::new(0, plan.made_at, String::new(), record));
         list_successors(&plan, &lines, |_| has_snapshot)
             .iter()
             .map(|options| options.to_command().to_line())

@@ -298,7 +298,7 @@ impl Connection {
         // By name: ids may be hashes, whose order differs from cluster to cluster.
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
         Facts {
-            format: self.target.backend.profile().stored_version,
+            format: crate::facts::FACTS_FORMAT,
             quorate: env!("CARGO_PKG_VERSION").into(),
             cluster: self.target.name.clone(),
             taken_at: options.now,

@@ -19,8 +19,6 @@ pub const MARK_LIFETIME: SignedDuration = SignedDuration::from_mins(2);
 const MAX_SKEW: SignedDuration = SignedDuration::from_mins(1);
 
 const MARK_FORMAT: StoredFormat = StoredFormat::with_number("the key quorate.upkeep", 2);
-/// A restart keeps to version 1, which means a restart to every `quorate serve`.
-const RESTART_FORMAT: StoredFormat = StoredFormat::with_number("the key quorate.upkeep", 1);
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UpkeepMark {
@@ -45,8 +43,7 @@ pub struct MarkHolder {
 
 impl UpkeepMark {
     pub fn to_bytes(&self) -> Vec<u8> {
-        let format = if self.work.is_some() { MARK_FORMAT } else { RESTART_FORMAT };
-        serde_json::to_vec(&format.add_version(self)).unwrap_or_default()
+        serde_json::to_vec(&MARK_FORMAT.add_version(self)).unwrap_or_default()
     }
 
     pub fn parse(value: &[u8]) -> Option<UpkeepMark> {
@@ -117,6 +114,7 @@ mod tests {
         let at = |second| Timestamp::from_second(second).expect("a time");
         let written =
             UpkeepMark { run: "r".into(), written_at: at(1000), holder: None, work: None }.to_bytes();
+        assert!(written.starts_with(br#"{"format":2,"#));
         let mark: UpkeepMark = MARK_FORMAT.parse(&written).expect("a mark");
         assert_eq!([0, 950, 1100, 1120].map(|now| mark.is_current(at(now))), [false, true, true, false]);
     }

@@ -149,7 +149,7 @@ impl Facts {
             BackendKind::Vault => NativeFacts::Vault(VaultFacts::default()),
         };
         Facts {
-            format: files.backend().profile().stored_version,
+            format: super::FACTS_FORMAT,
             quorate: env!("CARGO_PKG_VERSION").into(),
             cluster: files.path().to_owned(),
             taken_at: now,

@@ -14,8 +14,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 const ENTRY_FORMAT: StoredFormat = StoredFormat::with_number("the copy of the journal", 2);
-/// Until a member is lost, so that an earlier release can take the run over.
-const FIRST_FORMAT: StoredFormat = StoredFormat::with_number("the copy of the journal", 1);
 
 /// Size limits in bytes.
 pub(super) const ENTRY_LIMIT: u64 = 1 << 20;
@@ -108,12 +106,7 @@ impl Entry {
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let format = if self.records.iter().any(|(_, record)| record.needs_version_2()) {
-            ENTRY_FORMAT
-        } else {
-            FIRST_FORMAT
-        };
-        serde_json::to_vec(&format.add_version(self)).unwrap_or_default()
+        serde_json::to_vec(&ENTRY_FORMAT.add_version(self)).unwrap_or_default()
     }
 
     /// The id of a run becomes a path, so one of another form is refused.
@@ -128,7 +121,7 @@ impl Entry {
     /// Without the plan, and without hashes.
     pub fn list_lines(&self) -> Vec<JournalLine> {
         let records = self.records.iter().filter_map(|(time, record)| Some((*time, redact_record(record)?)));
-        let to_line = |(seq, (time, record))| JournalLine { seq, time, prev: String::new(), record };
+        let to_line = |(seq, (time, record))| JournalLine::new(seq, time, String::new(), record);
         (2..).zip(records).map(to_line).collect()
     }
 }

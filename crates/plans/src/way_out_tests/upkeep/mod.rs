@@ -45,7 +45,7 @@ fn remember<K: Hash + Eq, V: Clone>(answers: &Answers<K, V>, key: K, ask: impl F
 }
 
 fn to_line(record: JournalRecord) -> JournalLine {
-    JournalLine { seq: 0, time: Timestamp::UNIX_EPOCH, prev: String::new(), record }
+    JournalLine::new(0, Timestamp::UNIX_EPOCH, String::new(), record)
 }
 
 struct Run {
