@@ -29,9 +29,10 @@ def start_etcd(site: Site, nodes: int) -> list[str]:
 
 
 def require_plan_version(state: Path, version: int) -> None:
+    """`version` has added what the run uses. A later release writes a higher one."""
     [plan] = state.glob("quorate/recover/*/plan.json")
     schema = json.loads(plan.read_text())["schema"]
-    if schema != f"quorate.plan/v{version}":
+    if int(schema.removeprefix("quorate.plan/v")) < version:
         raise RecordingError(f"{plan} has the schema {schema}, not version {version}")
 
 
