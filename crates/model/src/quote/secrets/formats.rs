@@ -30,7 +30,11 @@ pub(super) fn hide_known_formats(text: &str) -> Option<String> {
     for secret in SECRETS.as_ref()? {
         let hide = |found: &regex::bytes::Captures<'_>| {
             let end: &[u8] = if found[0].ends_with(b"@") { b"@" } else { b"" };
-            [&found[1], REDACTED.as_bytes(), end].concat()
+            // A line of JSON stays valid.
+            let quotes: [&[u8]; 2] = [br#"""#, br#"\""#];
+            let secret = &found[0][found[1].len()..];
+            let quote = quotes.into_iter().find(|quote| secret.starts_with(quote)).unwrap_or_default();
+            [&found[1], quote, REDACTED.as_bytes(), quote, end].concat()
         };
         bytes = secret.replace_all(&bytes, hide).into_owned();
     }
