@@ -1,5 +1,6 @@
 //! `quorate config`: write the config file, show what is in force, and find what is no longer true.
 
+mod backup_keys;
 mod check;
 mod init;
 mod show;

@@ -1,5 +1,6 @@
 //! `quorate config init`.
 
+use super::backup_keys::draw_backup_keys;
 use super::observe_cluster;
 use crate::address::redact_user;
 use crate::cli::context::LocalNeed;
@@ -221,7 +222,7 @@ fn draw_config(
         }
         None => text.push_str(&draw_credentials(target, facts)),
     }
-    text.extend(target.snapshots.iter().map(|place| format!("snapshots = {}\n", quote_path(place))));
+    text.push_str(&draw_backup_keys(target.snapshots.as_deref()));
     let sudo_login = hosts
         .values()
         .filter(|host| host.uses_sudo())

@@ -4,7 +4,8 @@ use crate::cli::backup_source::{
     BackupReader, DeclaredCluster, GivenTime, IdentityArgs, MomentArgs, NamedPlace, choose_moment,
     parse_position, parse_time,
 };
-use crate::cli::settings::{Settings, hide_argument, load_settings};
+use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
+use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs};
 use crate::config::values::duration;
 use crate::failure::{Failure, FailureKind};
@@ -74,7 +75,12 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
     let place = NamedPlace::find(&args.file, context)?;
     let is_backup = |path: &Path| path.is_file() || is_snapshot_directory(path) || needs_fetching(path, now);
     let other = match args.target.targets.as_slice() {
-        [other] if is_path(other) || is_backup(other.as_ref()) => Some(Path::new(other)),
+        [other] if is_path(other) || is_backup(other.as_ref()) => {
+            if is_backup(other.as_ref()) && !other.contains('/') {
+                check_target_or_path(other, &load_config(context)?, context)?;
+            }
+            Some(Path::new(other))
+        }
         [] if from != Moment::Newest && args.target.endpoints.is_empty() => Some(place.path.as_path()),
         _ if to != Moment::Newest => {
             return Err(Failure::usage("--to-time and --to-revision are the moment of the second side")
@@ -120,5 +126,7 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
 }
 
 fn is_path(text: &str) -> bool {
-    !text.contains("://") && (text.contains('/') || text.ends_with(".db"))
+    !text.contains("://")
+        && !text.starts_with(CLUSTER_PREFIX)
+        && (text.contains('/') || text.ends_with(".db"))
 }

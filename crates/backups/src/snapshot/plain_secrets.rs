@@ -141,8 +141,9 @@ impl EtcdValues {
 
 /// Searches the whole file. A snapshot also has the free pages, in which Secrets outlive the switch to encryption.
 fn has_secret_header(source: &(impl Source + ?Sized)) -> io::Result<bool> {
-    let overlap = SECRET_HEADERS.iter().map(|header| header.len()).max().unwrap_or_default();
-    let (mut window, mut offset) = (Vec::new(), 0);
+    let overlap = SECRET_HEADERS.into_iter().map(<[u8]>::len).max().unwrap_or_default();
+    let mut window = Vec::new();
+    let mut offset: u64 = 0;
     loop {
         window.drain(..window.len().saturating_sub(overlap));
         let kept = window.len();

@@ -373,9 +373,9 @@ impl ModelCluster {
         {
             repository.delete_snapshot(consent, &store, kept).expect("deleted");
         }
-        plan.orphans
-            .iter()
-            .for_each(|name| repository.delete_orphan(consent, &store, name).expect("deleted"));
+        for name in &plan.orphans {
+            repository.delete_orphan(consent, &store, name).expect("deleted");
+        }
         plan.changes.iter().for_each(|fate| repository.delete_changes(consent, fate).expect("deleted"));
     }
 }
