@@ -1,7 +1,9 @@
 //! Adds to what the servers said what only machines know: data directories, backups, drills, the environment of servers, and logs.
 
+mod backup_keys;
 mod remote_backups;
 
+pub use backup_keys::add_missing_backup_key;
 pub use remote_backups::add_remote_backup;
 
 use crate::backend::{ObserveOptions, open_backend};

@@ -263,6 +263,9 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
                     deadline,
                 ))?;
             }
+            if checks::needs_backup_keys(&gate.selection) {
+                survey::add_missing_backup_key(target, &mut facts, args.deep, gate.find_timeout(target))?;
+            }
         }
         run.logs.extend((!logs.is_empty()).then_some((places[index], logs)));
         run.judge(places[index], facts, &config, Some(target))

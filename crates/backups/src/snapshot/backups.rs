@@ -110,6 +110,7 @@ pub(crate) fn sort_into(
         older = manifest_before.as_ref();
     }
     if let Some(newer) = manifest {
+        backups.kubernetes_keys = Some(newer.content.encryption_keys.clone());
         // A wipe can also change the cluster id.
         let previous =
             at_its_address.windows(2).find(|pair| std::ptr::eq(pair[1], newer)).map(|pair| pair[0]);

@@ -124,6 +124,11 @@ pub fn needs_api_server_certificates(selection: &Selection) -> bool {
     selection.includes(&transport::certificate_expiry::CHECK)
 }
 
+/// Whether a selected check asks if the API servers can decrypt the newest backup.
+pub fn needs_backup_keys(selection: &Selection) -> bool {
+    selection.includes(&backup::snapshot_age::CHECK)
+}
+
 /// Whether a selected check would report that this machine has no recent backup.
 pub fn needs_remote_backups(facts: &Facts, policy: &Policy, selection: &Selection) -> bool {
     selection.includes(&backup::snapshot_age::CHECK)

@@ -39,6 +39,12 @@ pub struct Backups {
     /// The newest in the same directory on the host of another member. It is looked for only if no recent one is here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote: Option<RemoteBackup>,
+    /// The keys of Kubernetes that encrypt values in the newest one, old revisions included. `None` if it has no manifest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kubernetes_keys: Option<Vec<String>>,
+    /// `None` if no API server is known to lack a key that the newest one needs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing_key: Option<Observed<MissingKey>>,
     /// The public keys of `encrypt_to` in the config file; `None` without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configured_keys: Option<Observed<Vec<String>>>,
@@ -91,6 +97,15 @@ pub struct Backup {
     /// What fell sharply since the one before it, by their manifests, as a phrase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fall: Option<String>,
+}
+
+/// A key that is not in the EncryptionConfiguration of an API server.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MissingKey {
+    /// Such as `aescbc:v1:key1`.
+    pub key: String,
+    /// The member on whose host that API server runs.
+    pub member: String,
 }
 
 /// A snapshot of this cluster on another host.

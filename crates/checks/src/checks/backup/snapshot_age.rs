@@ -1,5 +1,5 @@
 use crate::checks::finding_without_judgement;
-use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Facts, Observed};
+use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed};
 use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -27,6 +27,9 @@ const NAME_BACKUPS: &str = "Set `snapshots` of the cluster in the config file to
 
 const SHARE: &str = "Keep the backups in a bucket, or save them on this host too: `quorate backup`. Otherwise they are \
                      lost with that host.";
+
+const KEEP_KEY: &str = "Save a new one now: `quorate backup`. Keep a copy of the old key for as long as you keep the \
+                        backups that need it.";
 
 const COMPARE: &str =
     "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
@@ -133,6 +136,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             problem.with_value("file", newest.file.as_str()).with_value("dir", backups.dir.as_str());
         tally.add_problem(problem.with_value("damage", damage).with_remedy(SAVE_ANOTHER));
     }
+    check_missing_key(backups, &mut tally);
     if let Some(member) = &backups.lost_with {
         let problem =
             Problem::new(Severity::Warning, "the snapshots in {dir} are lost with the data of {owner}");
@@ -214,6 +218,23 @@ fn judge_remote_backup(backups: &Backups, policy: &Policy, now: Timestamp) -> Op
     let problem = problem.with_value("file", remote.file.as_str()).with_value("dir", backups.dir.as_str());
     let age = rounded_age(age_in_days(remote.taken_at, now));
     Some(problem.with_value("age", age).with_value("owner", remote.member.as_str()))
+}
+
+fn check_missing_key(backups: &Backups, tally: &mut Tally) {
+    let Some((newest, missing)) = backups.newest.as_ref().zip(backups.missing_key.as_ref()) else { return };
+    match missing {
+        Observed::Known(MissingKey { key, member }) => {
+            let message = "the newest snapshot ({file}) has objects that are encrypted with {key}, which the API server \
+                           on the host of {owner} lacks: after a restore, it could not read them";
+            let problem = Problem::new(Severity::Critical, message).with_value("file", newest.file.as_str());
+            let problem = problem.with_value("key", key.as_str()).with_value("owner", member.as_str());
+            tally.add_problem(problem.with_remedy(KEEP_KEY));
+        }
+        Observed::Unknown(why) => {
+            let missing = format!("whether the API servers can decrypt the newest snapshot: {why}");
+            tally.add_gap_out_of_sight(missing, Severity::Critical);
+        }
+    }
 }
 
 fn check_newest_snapshot(newest: &Backup, now: Timestamp, tally: &mut Tally) {
@@ -303,6 +324,20 @@ mod tests {
         assert_problems(&CHECK, &with_remote(1), &[Severity::Info]);
         assert_problems(&CHECK, &with_remote(25), &[Severity::Warning]);
         assert_problems(&CHECK, &with_remote(24 * 8), &[Severity::Critical]);
+    }
+
+    #[test]
+    fn a_snapshot_whose_key_is_gone_is_critical() {
+        let with_key = |missing| {
+            let mut sample = with_newest_snapshot(1, None);
+            if let Some(Observed::Known(backups)) = &mut sample.0.common.backups {
+                backups.missing_key = Some(missing);
+            }
+            sample
+        };
+        let key = MissingKey { key: "aescbc:v1:key1".into(), member: "n1".into() };
+        assert_problems(&CHECK, &with_key(Observed::Known(key)), &[Severity::Critical]);
+        assert_unknown(&CHECK, &with_key(Observed::unknown("no login")), Severity::Critical);
     }
 
     #[test]

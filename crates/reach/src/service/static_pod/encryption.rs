@@ -105,6 +105,12 @@ impl EncryptionConfig {
             .any(|name| name == key)
     }
 
+    /// For a key whose resource is not known.
+    pub fn has_key_in_any_rule(&self, key: &str) -> bool {
+        let providers = self.resources.iter().flat_map(|rule| &rule.providers);
+        providers.flat_map(Provider::list_key_names).any(|name| name == key)
+    }
+
     pub fn reads_plain(&self, resource: &str) -> bool {
         self.find_rule(resource).is_none_or(|rule| rule.providers.iter().any(|one| one.identity.is_some()))
     }
