@@ -20,6 +20,74 @@ pub struct StartFacts {
     pub recovery: Option<String>,
     /// Unknown if its service starts a script.
     pub settings: Observed<StartSettings>,
+    /// Where a script hides the settings, this is about the files that its running process was given.
+    #[serde(skip_serializing_if = "StartTls::is_hidden")]
+    pub tls: StartTls,
+}
+
+/// Whether a server can use the TLS files that it reads at its start.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StartTls {
+    /// It is not known which files it reads, if any.
+    #[default]
+    Hidden,
+    /// Also if it reads none.
+    Usable,
+    Unusable(TlsDefect),
+    /// No defect was found, but this file could not be judged.
+    Unread {
+        path: String,
+        why: String,
+    },
+}
+
+impl StartTls {
+    pub fn is_hidden(&self) -> bool {
+        *self == StartTls::Hidden
+    }
+}
+
+/// What is proven to be wrong with a TLS file. It has only paths, never content.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TlsDefect {
+    Missing {
+        path: String,
+    },
+    NoCertificate {
+        path: String,
+    },
+    NoKey {
+        path: String,
+    },
+    /// In a Java key store, both paths are the same.
+    Mismatch {
+        key: String,
+        certificate: String,
+    },
+    WrongPassword {
+        store: String,
+    },
+}
+
+impl std::fmt::Display for TlsDefect {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            TlsDefect::Missing { path } => write!(f, "the file {path} does not exist"),
+            TlsDefect::NoCertificate { path } => write!(f, "{path} contains no certificate"),
+            TlsDefect::NoKey { path } => write!(f, "{path} contains no private key"),
+            TlsDefect::Mismatch { key, certificate } if key == certificate => {
+                write!(f, "the key in {key} does not belong to the certificate in that file")
+            }
+            TlsDefect::Mismatch { key, certificate } => {
+                write!(f, "the key {key} does not belong to the certificate {certificate}")
+            }
+            TlsDefect::WrongPassword { store } => {
+                write!(f, "the configured password does not open {store}, or that file is damaged")
+            }
+        }
+    }
 }
 
 /// What the settings of a server decide at its start.
@@ -38,7 +106,7 @@ pub struct StartSettings {
     /// Why they allow no start, whatever its data is. If possible, in the words of its own program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejection: Option<String>,
-    /// What they name and a start would not find: a program, a file or a service. A clause.
+    /// What they name and a start would not find: a program or a service. A clause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lack: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

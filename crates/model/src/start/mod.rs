@@ -8,7 +8,9 @@ pub mod zookeeper;
 
 pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
-use crate::facts::{BackendKind, CommonFacts, Member, Observed, StartFacts, StartObstacle, StartSettings};
+use crate::facts::{
+    BackendKind, CommonFacts, Member, Observed, StartFacts, StartObstacle, StartSettings, StartTls, TlsDefect,
+};
 use crate::quorum::assess_quorum;
 
 /// A member that is about to start.
@@ -161,6 +163,7 @@ pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Star
         settings.and_then(|settings| judge_member_list(settings, scene)),
         judge_peers_file(starter, scene),
         starter.obstacle.map(|(service, obstacle)| judge_service(service, obstacle)),
+        judge_tls_files(starter.facts),
         settings.and_then(|settings| judge_settings(starter, settings)),
         settings.and_then(|settings| judge_certificates(settings, scene)),
         judge_data(starter, scene),
@@ -244,6 +247,41 @@ fn judge_service(service: &str, obstacle: &StartObstacle) -> StartProblem {
             },
         ),
     }
+}
+
+fn judge_tls_files(facts: &StartFacts) -> Option<StartProblem> {
+    let StartTls::Unusable(defect) = &facts.tls else { return None };
+    let repair = match defect {
+        TlsDefect::Missing { .. } | TlsDefect::NoCertificate { .. } | TlsDefect::NoKey { .. } => {
+            "Put the right file in place."
+        }
+        TlsDefect::Mismatch { .. } => "Install the key of that certificate, or put the old certificate back.",
+        TlsDefect::WrongPassword { .. } => "Correct the password, or put the old store back.",
+    };
+    let why = format!("it cannot use its TLS files: {defect}");
+    Some(problem(StartFault::SettingsRejected, why, repair))
+}
+
+/// Why quorate cannot tell whether a running member would start with its TLS files, as a phrase. Hidden settings count only if the
+/// member is seen to use TLS.
+pub fn explain_unproven_start(facts: &StartFacts, member: &Member) -> Option<String> {
+    match &facts.tls {
+        StartTls::Unread { path, why } => Some(format!("its TLS file {path} could not be checked: {why}")),
+        StartTls::Hidden if uses_tls(member) => {
+            Some("it uses TLS, but neither its service nor its process shows the TLS files".to_owned())
+        }
+        StartTls::Hidden | StartTls::Usable | StartTls::Unusable(_) => None,
+    }
+}
+
+/// The peer URLs do not count: those of Vault are always `https`, with keys that are in no file.
+fn uses_tls(member: &Member) -> bool {
+    let mut urls = member.endpoint.iter().chain(&member.client_urls);
+    urls.any(|url| url.starts_with("https://") || url.starts_with("zk+tls://"))
+        || member
+            .listeners
+            .iter()
+            .any(|listener| listener.chain.known().is_some_and(|chain| !chain.is_empty()))
 }
 
 /// A plan that replaces the data also writes `myid`.

@@ -88,3 +88,32 @@ fn beside_an_empty_cluster_zookeeper_and_entry_scripts_drop_the_data() {
     assert_eq!(judge(BackendKind::Etcd, true), Some(LosesData));
     assert_eq!(judge(BackendKind::Etcd, false), None);
 }
+
+#[test]
+fn a_defect_of_a_tls_file_counts_also_if_a_script_hides_the_settings() {
+    let defect = TlsDefect::Mismatch { key: "/k".into(), certificate: "/c".into() };
+    let facts =
+        StartFacts { tls: StartTls::Unusable(defect), settings: Observed::unknown("a script"), ..sound() };
+    for backend in BackendKind::ALL {
+        for data in [ExpectedData::Own, ExpectedData::Replaced] {
+            assert_eq!(judge(&facts, data, backend), [Some(SettingsRejected); 3], "{backend:?}");
+        }
+    }
+}
+
+#[test]
+fn a_start_is_unproven_only_if_tls_files_are_in_doubt() {
+    let unread = StartTls::Unread { path: "/k".into(), why: "permission denied".into() };
+    for (tls, endpoint, is_unproven) in [
+        (unread, "http://n1:2379", true),
+        (StartTls::Hidden, "https://n1:2379", true),
+        (StartTls::Hidden, "zk+tls://n1:2281", true),
+        (StartTls::Hidden, "http://n1:2379", false),
+        (StartTls::Usable, "https://n1:2379", false),
+    ] {
+        let facts = StartFacts { tls, ..sound() };
+        let member = Member { endpoint: Some(endpoint.into()), ..Member::default() };
+        assert_eq!(explain_unproven_start(&facts, &member).is_some(), is_unproven, "{facts:?} {endpoint}");
+        assert_eq!(judge(&facts, ExpectedData::Replaced, BackendKind::Etcd), [None; 3]);
+    }
+}

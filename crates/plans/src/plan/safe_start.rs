@@ -51,6 +51,7 @@ impl LiveDriver {
             data_dir,
             wal_dir: declared.and_then(|(_, member)| member.wal_dir.as_deref()),
             seen_settings: Some(&trace.path),
+            processes: None,
             validation: Validation::Skipped,
         };
         let (machine, deadline) = (self.find_host(host).ok()?, Deadline::after(self.limits.host));

@@ -151,12 +151,14 @@ async fn inspect_site(
     if let Some(host) =
         hosts.open(&spec).ok().filter(|_| site.running.known().is_some() && !site.is_container())
     {
+        let processes = site.service.trace.to_matcher();
         let place = StartPlace {
             backend,
             service: Some(by),
             data_dir,
             wal_dir: member.wal_dir.as_deref(),
             seen_settings: Some(&site.service.trace.path),
+            processes: Some(&processes),
             validation: Validation::Wanted(
                 site.program.known().map(|(path, _)| path.as_path()).or(member.program.as_deref()),
             ),

@@ -244,7 +244,7 @@ async fn look_at_machine(
         read_log_files(member, &settings, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
         runs::find_open_run(member, host, deadline),
-        read_member_start(backend, member, settings.file.as_deref(), host, deadline),
+        read_member_start(backend, member, settings.file.as_deref(), trace.as_ref(), host, deadline),
         read_addresses(host, deadline),
     );
     logs.splice(..0, files);
@@ -285,16 +285,19 @@ async fn read_member_start(
     backend: BackendKind,
     member: &DeclaredMember,
     seen_settings: Option<&Path>,
+    trace: Option<&ProcessSpec>,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<StartFacts> {
     let (service, wal_dir) = (member.service.as_ref(), member.wal_dir.as_deref());
+    let processes = trace.map(ProcessSpec::to_matcher);
     let place = StartPlace {
         backend,
         service,
         data_dir: member.data_dir.as_ref()?,
         wal_dir,
         seen_settings,
+        processes: processes.as_ref(),
         validation: Validation::Wanted(member.program.as_deref()),
     };
     Some(read_start(place, host, deadline).await)

@@ -5,7 +5,9 @@ use crate::facts::{CommonFacts, Member, StartObstacle};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quote::shell_join;
 use crate::service::{ServiceManager, ServiceState};
-use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
+use crate::start::{
+    ExpectedData, StartFault, StartProblem, StartScene, Starter, explain_unproven_start, judge_start,
+};
 
 /// Refuses when a server could not make files in a mount point: a new disk belongs to root. `seed` is whose data is used.
 pub(crate) fn check_mount_owners<'a>(
@@ -62,6 +64,11 @@ impl Site {
             ..Starter::new(&name, &self.start, data)
         };
         judge_start(&starter, &StartScene::around(&name, facts))
+    }
+
+    /// Why it is not known whether its server can use its TLS files, as a phrase. The files of a container are never read.
+    pub(crate) fn explain_unproven_start(&self, member: &Member) -> Option<String> {
+        explain_unproven_start(&self.start, member).filter(|_| !self.is_container())
     }
 
     pub(crate) fn refuse_start(&self, member: &Member, problem: &StartProblem) -> Refusal {

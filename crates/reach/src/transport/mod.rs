@@ -14,6 +14,7 @@ pub mod http;
 pub mod limits;
 mod certificate_file;
 pub mod tls_files;
+pub mod server_keys;
 mod probe_random;
 mod server_names;
 pub mod tls;

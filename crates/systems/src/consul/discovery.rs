@@ -2,7 +2,8 @@
 
 use crate::address::Address;
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::needs::find_missing_file;
+use crate::discovery::start::StartReading;
+use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::{InstalledServer, SettingsError};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::{merge_settings, parse_settings};
@@ -247,28 +248,28 @@ pub(super) async fn read_start_settings(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartSettings, String> {
+) -> Result<StartReading, String> {
     let settings = Settings::read(server, host, deadline).await?;
     let find = |key| find_tls_setting(&settings, "internal_rpc", key);
     let verifies = ["verify_incoming", "verify_outgoing", "verify_server_hostname"].map(find);
     let is_verified = verifies.into_iter().flatten().any(|value| value == "true");
     let tls = ["cert_file", "ca_file"].map(|key| find(key).filter(|_| is_verified));
-    let mut needed = Vec::new();
+    let mut tls_needs = Vec::new();
     for listener in ["internal_rpc", "https", "grpc"] {
         let [cert, key, ca] =
             ["cert_file", "key_file", "ca_file"].map(|key| find_tls_setting(&settings, listener, key));
-        // Half a pair is not loaded.
-        needed.extend(cert.zip(key).into_iter().flat_map(<[String; 2]>::from).chain(ca));
+        tls_needs.extend(TlsNeed::pair(cert, key).into_iter().chain(ca.map(TlsNeed::Authorities)));
     }
-    Ok(StartSettings {
-        lack: find_missing_file(server, needed, host, deadline).await,
+    let settings = StartSettings {
+        lack: None,
         place: server.name_start(),
         serves_alone: server.command.has_switch("dev"),
         bootstraps_alone: bootstraps_alone(&server.command, &settings),
         refusal: None,
         rejection: None,
         peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
-    })
+    };
+    Ok(StartReading { settings, log_dir: None, tls_needs })
 }
 
 /// `bootstrap_expect = 1` is the same as `bootstrap` (agent/config/builder.go), and a server for development needs neither.

@@ -6,6 +6,7 @@
 //!
 //! - `contained/`: the same from the spec of a pod or a container.
 //! - `start.rs`: what a member would start with. `validator.rs`: asks the server's own program about those settings.
+//!   `tls_needs.rs`: reads the TLS files that they name.
 
 pub(crate) mod certificates;
 pub mod contained;
@@ -20,9 +21,10 @@ mod origin;
 mod pods;
 pub(crate) mod rancher;
 mod running;
-pub(crate) mod needs;
 mod settings_error;
 pub mod serving_hosts;
+mod needs;
+pub(crate) mod tls_needs;
 pub mod start;
 pub(crate) mod units;
 pub(crate) mod validator;
@@ -32,7 +34,7 @@ pub use crate::vault::discovery::VaultSetup;
 pub use settings_error::DeniedServer;
 pub(crate) use settings_error::SettingsError;
 
-use crate::facts::{BackendKind, StartSettings};
+use crate::facts::BackendKind;
 use crate::host::launch::{Denied, LaunchCommand};
 use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError, HostSpec, is_same_dir};
@@ -93,14 +95,13 @@ pub(crate) trait Discovery {
         deadline: Deadline,
     ) -> Result<InstalledServer, SettingsError>;
 
-    /// With the directory of its log, if that decides whether it has data.
     async fn read_start_settings(
         &self,
         server: &LaunchedServer,
         data_dir: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<(StartSettings, Option<PathBuf>), String>;
+    ) -> Result<start::StartReading, String>;
 
     /// `None` if its program cannot judge its settings without a start.
     async fn find_validator(

@@ -1,4 +1,4 @@
-//! What the settings of a server name, and its start would not find. A doubt is no lack: it must not stop a recovery.
+//! Whether the start of a server would find its program. A doubt is no lack: it must not stop a recovery.
 
 use super::launched::LaunchedServer;
 use crate::host::{Host, HostError};
@@ -8,27 +8,15 @@ use std::path::Path;
 /// systemd fills these only for a unit that starts.
 const RUNTIME_DIRS: [&str; 2] = ["/run", "/var/run"];
 
-async fn is_missing(server: &LaunchedServer, path: &str, host: &dyn Host, deadline: Deadline) -> bool {
-    // A helper has only the volumes with data.
-    let is_in_sight = path.starts_with('/')
-        && host.volumes().is_none()
-        && !RUNTIME_DIRS.iter().any(|dir| Path::new(path).starts_with(dir));
-    let Some(path) = server.on_host(path).ok().filter(|_| is_in_sight) else { return false };
-    matches!(host.real_path(&path, deadline).await, Err(HostError::NotFound(_)))
+pub(super) fn is_runtime_path(path: &Path) -> bool {
+    RUNTIME_DIRS.iter().any(|dir| path.starts_with(dir))
 }
 
-pub(crate) async fn find_missing_file(
-    server: &LaunchedServer,
-    paths: Vec<String>,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<String> {
-    for path in paths {
-        if is_missing(server, &path, host, deadline).await {
-            return Some(format!("the file {path} does not exist"));
-        }
-    }
-    None
+async fn is_missing(server: &LaunchedServer, path: &str, host: &dyn Host, deadline: Deadline) -> bool {
+    // A helper has only the volumes with data.
+    let is_in_sight = path.starts_with('/') && host.volumes().is_none() && !is_runtime_path(Path::new(path));
+    let Some(path) = server.on_host(path).ok().filter(|_| is_in_sight) else { return false };
+    matches!(host.real_path(&path, deadline).await, Err(HostError::NotFound(_)))
 }
 
 /// Not for a container, whose program is not on its host.

@@ -1,14 +1,17 @@
 //! Reads what a member would start with: its service and its files as they are now, not as its process has read them.
+//! Only for its TLS files, the process stands in for a service that hides the settings.
 
 use super::find_server_command;
 use super::launched::LaunchedServer;
-use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings};
+use super::tls_needs::{TlsInspector, TlsNeed};
+use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings, StartTls};
+use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::{LaunchCommand, UnitLaunch};
 use crate::host::path_map::PathMap;
 use crate::host::{FileKind, Host, HostError};
 use crate::port_probe::peer_files::read_peer_files;
 use crate::profile::LogFormat;
-use crate::service::{Launch, ServiceManager};
+use crate::service::{Launch, ProcessMatcher, Service, ServiceManager};
 use crate::system::find_system;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
@@ -20,7 +23,7 @@ use std::path::{Path, PathBuf};
 const FILE_LIMIT: u64 = 1 << 20;
 
 /// Where a member is.
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub struct StartPlace<'a> {
     pub backend: BackendKind,
     pub service: Option<&'a ServiceManager>,
@@ -29,10 +32,12 @@ pub struct StartPlace<'a> {
     pub wal_dir: Option<&'a Path>,
     /// The file of settings that its process was seen with. It counts if the service does not show the server's command.
     pub seen_settings: Option<&'a Path>,
+    /// Recognises its running process.
+    pub processes: Option<&'a ProcessMatcher>,
     pub validation: Validation<'a>,
 }
 
-/// Whether the server's own program is asked about its settings.
+/// Whether the TLS files are read, and the server's own program is asked about its settings.
 #[derive(Debug, Clone, Copy)]
 pub enum Validation<'a> {
     Skipped,
@@ -40,8 +45,29 @@ pub enum Validation<'a> {
     Wanted(Option<&'a Path>),
 }
 
+/// What the settings of one server say about its start.
+pub(crate) struct StartReading {
+    pub(crate) settings: StartSettings,
+    /// The directory of its log, if that decides whether it has data.
+    pub(crate) log_dir: Option<PathBuf>,
+    pub(crate) tls_needs: Vec<TlsNeed>,
+}
+
+/// A server as its service would start it.
+struct DeclaredStart {
+    server: LaunchedServer,
+    reading: StartReading,
+    /// A script hides the command, so only the file of settings was read.
+    is_guessed: bool,
+}
+
 pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> StartFacts {
     let read = read_settings(place, host, deadline).await;
+    let tls = match place.validation {
+        Validation::Skipped => StartTls::Hidden,
+        Validation::Wanted(_) => inspect_tls(read.as_ref().ok(), place, host, deadline).await,
+    };
+    let read = read.map(|declared| declared.reading);
     let data_dir = place.data_dir;
     let list = async |dir: &Path| match host.list_dir(dir, deadline).await {
         Ok(names) => Ok(names.iter().map(|name| name.to_string_lossy().into_owned()).collect::<Vec<_>>()),
@@ -54,7 +80,8 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
     let mut has_peers_file = false;
     let has_data = match place.backend.profile().files.log {
         // etcd decides by its log. Where the place of that is unknown, the database stands for it.
-        LogFormat::Wal => match read.as_ref().ok().and_then(|(_, log)| log.as_deref()).or(place.wal_dir) {
+        LogFormat::Wal => match read.as_ref().ok().and_then(|read| read.log_dir.as_deref()).or(place.wal_dir)
+        {
             Some(log) => has(list(log).await, |name| name.ends_with(".wal")),
             None => has(list(&data_dir.join("member/snap")).await, |name| name == "db"),
         },
@@ -71,38 +98,93 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
         data_dir: data_dir.display().to_string(),
         has_data: Observed::from_result(has_data),
         has_peers_file,
-        settings: Observed::from_result(read.map(|(settings, _)| settings)),
+        settings: Observed::from_result(read.map(|read| read.settings)),
+        tls,
         ..StartFacts::default()
     }
 }
 
-/// With the directory of etcd's log, if they tell it.
+async fn inspect_tls(
+    declared: Option<&DeclaredStart>,
+    place: StartPlace<'_>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> StartTls {
+    let by_service = match declared {
+        Some(DeclaredStart { server, reading, .. }) => {
+            TlsInspector { server, host, deadline }.inspect(&reading.tls_needs).await
+        }
+        None => StartTls::Hidden,
+    };
+    let shown = declared.filter(|declared| !declared.is_guessed);
+    if shown.is_some() && !matches!(by_service, StartTls::Unread { .. }) {
+        return by_service;
+    }
+    let Some(RunningStart { server, needs }) = read_running_start(place, host, deadline).await else {
+        return by_service;
+    };
+    // The process shows where the same paths lead. If the service names other files by now, the process proves nothing.
+    if shown.is_some_and(|declared| declared.reading.tls_needs != needs) {
+        return by_service;
+    }
+    TlsInspector { server: &server, host, deadline }.inspect(&needs).await
+}
+
+/// A server that runs, and the TLS files that it would read if it were started in the same way again.
+struct RunningStart {
+    server: LaunchedServer,
+    needs: Vec<TlsNeed>,
+}
+
+async fn read_running_start(
+    place: StartPlace<'_>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<RunningStart> {
+    let found = Service::new(host, place.service?, place.processes).find_processes(deadline).await.ok()??;
+    // ZooKeeper locks nothing, so no process of it is proven by a lock.
+    let has_no_lock = place.processes?.data.databases.is_empty();
+    let process = found.proven.first().or(found.unlocked.first().filter(|_| has_no_lock))?;
+    let command = LaunchCommand::from_process(process);
+    let server =
+        LaunchedServer::from_process(host, place.backend, process, command, ProcessOrigin::Other, deadline)
+            .await;
+    let discovery = find_system(place.backend).discovery();
+    let needs = discovery.read_start_settings(&server, place.data_dir, host, deadline).await.ok()?.tls_needs;
+    // Variables that could not be read may name TLS files.
+    (process.env.is_some() || !needs.is_empty()).then_some(RunningStart { server, needs })
+}
+
 async fn read_settings(
     place: StartPlace<'_>,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<(StartSettings, Option<PathBuf>), String> {
+) -> Result<DeclaredStart, String> {
     let service = place.service.ok_or("its service is not known")?;
-    let (command, paths) = match find_command(service, place.backend, host, deadline).await {
+    let found = find_command(service, place.backend, host, deadline).await;
+    let is_guessed = found.is_err();
+    let (command, paths) = match found {
         Ok(found) => found,
         Err(why) => (guess_command(place, host, deadline).await.ok_or(why)?, PathMap::default()),
     };
     let service = Some(service.clone());
     let server = LaunchedServer { backend: place.backend, command, paths, service, pid: None, user: None };
     let discovery = find_system(place.backend).discovery();
-    let (mut settings, log) = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;
+    let mut reading = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;
     // The program of a container is not on its host.
     let (Validation::Wanted(declared), true) = (place.validation, server.paths == PathMap::default()) else {
-        return Ok((settings, log));
+        return Ok(DeclaredStart { server, reading, is_guessed });
     };
-    settings.lack = super::needs::find_missing_program(&server, host, deadline).await.or(settings.lack);
+    let settings = &mut reading.settings;
+    settings.lack =
+        super::needs::find_missing_program(&server, host, deadline).await.or(settings.lack.take());
     if settings.lack.is_none()
         && settings.rejection.is_none()
         && let Some(validator) = discovery.find_validator(&server, host, deadline).await
     {
         settings.rejection = validator.ask(&server, declared, host, deadline).await;
     }
-    Ok((settings, log))
+    Ok(DeclaredStart { server, reading, is_guessed })
 }
 
 async fn find_command(
@@ -190,7 +272,7 @@ async fn read_shell_line(
     Ok((command, unexported))
 }
 
-/// No key leaves its machine. A relative path is left out: the directory of a start command is not known.
+/// Reads no key. A relative path is left out: the directory of a start command is not known.
 pub(crate) async fn read_pem_files(
     server: &LaunchedServer,
     [cert, ca]: [Option<String>; 2],
@@ -217,6 +299,7 @@ pub(crate) async fn read_pem_files(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::TlsDefect;
     use crate::host::local::LocalHost;
     use std::time::Duration;
 
@@ -237,7 +320,8 @@ mod tests {
             data_dir: dir.path(),
             wal_dir: None,
             seen_settings: None,
-            validation: Validation::Skipped,
+            processes: None,
+            validation: Validation::Wanted(None),
         };
         read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await
     }
@@ -282,6 +366,7 @@ mod tests {
             data_dir,
             wal_dir: None,
             seen_settings,
+            processes: None,
             validation: Validation::Skipped,
         };
         let by_process = read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await;
@@ -311,6 +396,38 @@ mod tests {
             assert_eq!(summarize(&read(lines).await), Some([true, true, false]), "{lines}");
         }
         assert!(refusal(&read("server.1=a:1:2 \nserver.2=b:1:2\n").await).is_some());
+    }
+
+    #[tokio::test]
+    async fn the_tls_files_of_every_system_are_read() {
+        let etcd = "etcd --listen-peer-urls https://a:1 --peer-cert-file DIR/c --peer-key-file DIR/k";
+        let zoo = "dataDir=DIR\nsecureClientPort=2281\nssl.keyStore.location=DIR/c\n";
+        let consul = r#"tls { defaults { cert_file = "DIR/c" key_file = "DIR/k" } }"#;
+        let vault = r#"listener "tcp" { tls_cert_file = "DIR/c" tls_key_file = "DIR/k" }"#;
+        for (backend, start, config) in [
+            (BackendKind::Etcd, etcd, ""),
+            (BackendKind::Zookeeper, "zkServer.sh start DIR/a.hcl", zoo),
+            (BackendKind::Consul, "consul agent -server -config-file DIR/a.hcl", consul),
+            (BackendKind::Vault, "vault server -config DIR/a.hcl", vault),
+        ] {
+            let judge = async |files: &[(&str, &str)]| {
+                read(backend, start, &[files, &[("a.hcl", config)]].concat()).await.tls
+            };
+            let missing = judge(&[("k", "")]).await;
+            assert!(matches!(missing, StartTls::Unusable(TlsDefect::Missing { .. })), "{start}: {missing:?}");
+            let empty = judge(&[("c", ""), ("k", "")]).await;
+            assert!(
+                matches!(empty, StartTls::Unusable(TlsDefect::NoCertificate { .. })),
+                "{start}: {empty:?}"
+            );
+            let unread = judge(&[("c/below", ""), ("k", "")]).await;
+            assert!(matches!(unread, StartTls::Unread { .. }), "{start}: {unread:?}");
+        }
+        assert_eq!(
+            read(BackendKind::Etcd, "etcd --cert-file DIR/c --key-file DIR/k", &[]).await.tls,
+            StartTls::Usable
+        );
+        assert_eq!(read(BackendKind::Etcd, "./start.sh", &[]).await.tls, StartTls::Hidden);
     }
 
     #[tokio::test]

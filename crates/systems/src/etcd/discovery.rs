@@ -6,8 +6,9 @@ use crate::backend::DECLARED_PREFIX;
 use crate::backend::hashicorp::parse_duration_ms;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::needs::find_missing_file;
 use crate::discovery::rancher::find_data_dir;
+use crate::discovery::start::StartReading;
+use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::units::read_unit_command;
 use crate::discovery::{InstalledServer, SettingsError, find_server_command};
 use crate::facts::{BackendKind, ListedMember, StartSettings};
@@ -80,10 +81,14 @@ impl<'a> Settings<'a> {
     pub(super) fn get(&self, flag: &str) -> Option<String> {
         let Some(file) = &self.file else { return self.command.etcd_setting(flag).map(str::to_owned) };
         let value = match flag {
-            "cert-file" | "key-file" | "trusted-ca-file" => &file["client-transport-security"][flag],
-            "peer-cert-file" | "peer-key-file" | "peer-trusted-ca-file" => {
-                &file["peer-transport-security"][&flag["peer-".len()..]]
+            "cert-file" | "key-file" | "client-cert-file" | "client-key-file" | "trusted-ca-file" => {
+                &file["client-transport-security"][flag]
             }
+            "peer-cert-file"
+            | "peer-key-file"
+            | "peer-client-cert-file"
+            | "peer-client-key-file"
+            | "peer-trusted-ca-file" => &file["peer-transport-security"][&flag["peer-".len()..]],
             _ => &file[flag],
         };
         let text = match value {
@@ -187,13 +192,12 @@ fn judge_retention(text: &str) -> Option<String> {
     })
 }
 
-/// With the directory of its log.
 pub(super) async fn read_start_settings(
     server: &LaunchedServer,
     data_dir: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<(StartSettings, Option<PathBuf>), String> {
+) -> Result<StartReading, String> {
     let settings = Settings::read(server, host, deadline).await?;
     let initial = settings.urls("initial-cluster");
     let names: BTreeSet<&str> = initial.iter().filter_map(|pair| Some(pair.split_once('=')?.0)).collect();
@@ -205,18 +209,8 @@ pub(super) async fn read_start_settings(
         Some(dir) => server.on_host(&dir).ok(),
         None => Some(data_dir.join("member/wal")),
     };
-    let mut needed = Vec::new();
-    for (side, prefix) in [("listen-client-urls", ""), ("listen-peer-urls", "peer-")] {
-        if settings.urls(side).iter().any(|url| url.starts_with("https")) {
-            needed.extend(
-                ["cert-file", "key-file", "trusted-ca-file"]
-                    .iter()
-                    .filter_map(|file| settings.get(&format!("{prefix}{file}"))),
-            );
-        }
-    }
     let found = StartSettings {
-        lack: find_missing_file(server, needed, host, deadline).await,
+        lack: None,
         place: server.command.etcd_setting("config-file").map_or_else(|| server.name_start(), str::to_owned),
         serves_alone: settings.is_on("force-new-cluster"),
         bootstraps_alone: is_new && !finds_others && names.len() <= 1,
@@ -224,7 +218,22 @@ pub(super) async fn read_start_settings(
         rejection: settings.get("auto-compaction-retention").and_then(|text| judge_retention(&text)),
         peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
     };
-    Ok((found, log))
+    Ok(StartReading { settings: found, log_dir: log, tls_needs: list_tls_needs(&settings) })
+}
+
+fn list_tls_needs(settings: &Settings<'_>) -> Vec<TlsNeed> {
+    let has_tls = |flag: &str| settings.urls(flag).iter().any(|url| url.starts_with("https"));
+    let client = (has_tls("listen-client-urls") || PAGE_ADDRESSES.into_iter().any(has_tls)).then_some("");
+    let peer = has_tls("listen-peer-urls").then_some("peer-");
+    let list_files = |prefix: &str| {
+        let get = |flag: &str| settings.get(&format!("{prefix}{flag}"));
+        [
+            TlsNeed::pair(get("cert-file"), get("key-file")),
+            TlsNeed::pair(get("client-cert-file"), get("client-key-file")),
+            get("trusted-ca-file").map(TlsNeed::Authorities),
+        ]
+    };
+    client.into_iter().chain(peer).flat_map(list_files).flatten().collect()
 }
 
 /// From `NAME=PEER_URL` of `--initial-cluster`. The others are taken to serve clients on the same port as this server.

@@ -11,7 +11,6 @@ use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::{Discovery, InstalledServer, SettingsError};
-use crate::facts::StartSettings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::lab::member::LabServer;
@@ -20,7 +19,7 @@ use crate::system::System;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 pub(crate) struct EtcdSystem;
 
@@ -63,7 +62,7 @@ impl Discovery for EtcdSystem {
         data_dir: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<(StartSettings, Option<PathBuf>), String> {
+    ) -> Result<crate::discovery::start::StartReading, String> {
         discovery::read_start_settings(server, data_dir, host, deadline).await
     }
 

@@ -5,7 +5,8 @@ use crate::address::Address;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::contained::keep_literal;
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::needs::find_missing_file;
+use crate::discovery::start::StartReading;
+use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::{InstalledServer, SettingsError};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::vault::{TcpListener, VaultSettings};
@@ -187,20 +188,20 @@ pub(super) async fn read_start_settings(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartSettings, String> {
+) -> Result<StartReading, String> {
     let settings = read_settings(server, host, deadline).await?;
     let listeners = settings.listeners.iter().filter(|listener| listener.uses_tls);
-    let needed =
-        listeners.flat_map(|one| [&one.cert_file, &one.key_file, &one.client_ca_file]).flatten().cloned();
-    let lack = match find_missing_file(server, needed.collect(), host, deadline).await {
-        None => super::seal_service::find_silent_service(server, &settings, host, deadline).await,
-        missing => missing,
-    };
-    Ok(StartSettings {
-        lack,
+    let mut tls_needs = Vec::new();
+    for listener in listeners {
+        tls_needs.extend(TlsNeed::pair(listener.cert_file.clone(), listener.key_file.clone()));
+        tls_needs.extend(listener.client_ca_file.clone().map(TlsNeed::Authorities));
+    }
+    let settings = StartSettings {
+        lack: super::seal_service::find_silent_service(server, &settings, host, deadline).await,
         place: server.name_start(),
         serves_alone: ["dev", "recovery"].iter().any(|flag| server.command.has_switch(flag)),
         refusal: require_raft(&server.command, &settings).err(),
         ..StartSettings::default()
-    })
+    };
+    Ok(StartReading { settings, log_dir: None, tls_needs })
 }

@@ -4,7 +4,8 @@ use super::client::parse::{SERVER_CLASSES, parse_member_list, parse_settings};
 use super::client::read_quorum_stores;
 use crate::address::Address;
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::needs::find_missing_file;
+use crate::discovery::start::StartReading;
+use crate::discovery::tls_needs::{JavaStore, TlsNeed};
 use crate::discovery::{InstalledServer, SettingsError};
 use crate::facts::{BackendKind, StartSettings, ZookeeperConfig, ZookeeperServer, ZookeeperStartFiles};
 use crate::format::zookeeper::settings::parse_start_settings;
@@ -144,7 +145,7 @@ pub(super) async fn read_start_settings(
     data_dir: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartSettings, String> {
+) -> Result<StartReading, String> {
     let (config, text) = read_config(server, host, deadline).await?;
     let file = parse_start_settings(&text);
     let dynamic = match file.get("dynamicConfigFile") {
@@ -159,14 +160,15 @@ pub(super) async fn read_start_settings(
     let dynamic = dynamic.as_deref().map(parse_start_settings);
     let files = ZookeeperStartFiles { file, dynamic, myid, left_over: None };
     let lines = files.dynamic.as_ref().unwrap_or(&files.file);
-    // A key store has the key too, which stays on its machine.
+    // That reader opens the files of this machine.
     let is_here = host.is_local() && server.paths == PathMap::default();
-    let has_tls = files.file.get("sslQuorum").is_some_and(|is_on| is_on.eq_ignore_ascii_case("true"));
-    let stores = ["keyStore", "trustStore"]
-        .iter()
-        .filter_map(|store| files.file.get(&format!("ssl.quorum.{store}.location")));
-    Ok(StartSettings {
-        lack: find_missing_file(server, stores.filter(|_| has_tls).cloned().collect(), host, deadline).await,
+    let properties = read_properties(&server.command);
+    // The server copies its zoo.cfg over the properties of its command line (QuorumPeerConfig.parseProperties).
+    let tls_needs = list_tls_needs(|key| {
+        files.file.get(key).or_else(|| properties.get(&format!("zookeeper.{key}"))).cloned()
+    });
+    let settings = StartSettings {
+        lack: None,
         rejection: find_invalid_value(&files).map(|refusal| format!("{}: {}", refusal.at, refusal.what)),
         place: config.display().to_string(),
         serves_alone: lines.keys().filter(|key| key.starts_with("server.")).count() <= 1,
@@ -175,7 +177,29 @@ pub(super) async fn read_start_settings(
             .first()
             .map(|refusal| format!("{}: {}", refusal.at, refusal.what)),
         peer_files: is_here.then(|| read_quorum_stores(|key| files.file.get(key).cloned(), &text)).flatten(),
-    })
+    };
+    Ok(StartReading { settings, log_dir: None, tls_needs })
+}
+
+fn list_tls_needs(get: impl Fn(&str) -> Option<String>) -> Vec<TlsNeed> {
+    let get = |key: &str| get(key).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
+    let is_on = |key: &str| get(key).is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    let find_store = |name: String| {
+        Some(JavaStore {
+            path: get(&format!("{name}.location"))?,
+            password: get(&format!("{name}.password")),
+            password_file: get(&format!("{name}.passwordPath")),
+        })
+    };
+    let quorum = is_on("sslQuorum").then_some("ssl.quorum");
+    let client = (get("secureClientPort").is_some() || is_on("client.portUnification")).then_some("ssl");
+    let list_stores = |prefix: &str| {
+        [
+            find_store(format!("{prefix}.keyStore")).map(TlsNeed::KeyStore),
+            find_store(format!("{prefix}.trustStore")).map(TlsNeed::TrustStore),
+        ]
+    };
+    quorum.into_iter().chain(client).flat_map(list_stores).flatten().collect()
 }
 
 /// Where a line has no client address, its server probably has the port of this one.

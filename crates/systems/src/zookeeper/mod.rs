@@ -10,7 +10,6 @@ use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::{Discovery, InstalledServer, SettingsError};
-use crate::facts::StartSettings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::lab::member::LabServer;
@@ -19,7 +18,7 @@ use crate::system::System;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 pub(crate) struct ZookeeperSystem;
 
@@ -62,8 +61,8 @@ impl Discovery for ZookeeperSystem {
         data_dir: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<(StartSettings, Option<PathBuf>), String> {
-        Ok((discovery::read_start_settings(server, data_dir, host, deadline).await?, None))
+    ) -> Result<crate::discovery::start::StartReading, String> {
+        discovery::read_start_settings(server, data_dir, host, deadline).await
     }
 
     fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]> {

@@ -90,7 +90,10 @@ pub(super) async fn survey_cluster(
         let what = format!("quorate can stop {} and give it new data", member.label());
         let site = situation.sites.get(&member.name);
         let place = site.map(describe_place);
-        preconditions.push(Precondition::new(what, place.unwrap_or_default(), obstacles));
+        preconditions.push(match site.and_then(|site| site.explain_unproven_start(member)) {
+            Some(why) if obstacles.is_empty() => Precondition::unknown(what, why),
+            _ => Precondition::new(what, place.unwrap_or_default(), obstacles),
+        });
         usable.extend(found.map(|found| (member.name.clone(), found)));
     }
     Ok(Survey { situation, hosts, usable, preconditions, notes })
