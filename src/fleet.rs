@@ -7,6 +7,7 @@ use crate::discovery::serving_hosts::{HostTopics, add_host_answers, ask_hosts, l
 use crate::facts::Facts;
 use crate::failure::{Failure, FailureKind};
 use crate::quorum::{QuorumState, assess_quorum, mark_vouched_members};
+use crate::site::machine::read_boot_starts;
 use crate::survey;
 use crate::target::Target;
 use crate::transport::{Deadline, block_on};
@@ -29,6 +30,8 @@ pub struct FurtherLooks {
     pub machines: Option<Target>,
     /// Set to read on the hosts of members that serve, in the same time.
     pub hosts: Option<(Target, HostTopics)>,
+    /// Set to ask the same hosts what they start after a reboot.
+    pub boot_starts: Option<Target>,
     pub activity: Option<(Target, ActivityOptions)>,
 }
 
@@ -75,6 +78,12 @@ pub fn observe_each_cluster(
                     None => Vec::new(),
                 };
                 let ask = Box::pin(ask_hosts(&questions, Deadline::after(*timeout)));
+                let booted =
+                    looks.and_then(|looks| Some((looks.boot_starts.as_ref()?, facts.common.clone())));
+                let ask_boots = Box::pin(async {
+                    let Some((target, common)) = &booted else { return Vec::new() };
+                    read_boot_starts(target, common, Deadline::after(*timeout)).await
+                });
                 let look = async {
                     let Some(target) = looks.and_then(|looks| looks.machines.as_ref()) else { return };
                     if assess_quorum(&facts.common).state != QuorumState::Healthy && measured.is_none() {
@@ -85,7 +94,8 @@ pub fn observe_each_cluster(
                     }
                     survey::add_machines(target, &mut facts, options).await;
                 };
-                let (measured, answers, ()) = tokio::join!(Box::pin(measure), ask, look);
+                let (measured, answers, boots, ()) = tokio::join!(Box::pin(measure), ask, ask_boots, look);
+                facts.common.members.iter_mut().zip(boots).for_each(|(member, boot)| member.boot = boot);
                 add_host_answers(&mut facts, answers);
                 let completed = measured.transpose().map(|measured| {
                     let (activity, logs) = measured.unzip();

@@ -5,6 +5,7 @@ mod facts_file;
 mod file;
 mod gate;
 mod outputs;
+mod unread_start;
 
 pub(super) use outputs::{OutputArgs, Outputs, is_plugin_run};
 
@@ -190,10 +191,12 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
                 }
                 let asks_why = args.before_restart.is_none() && checks::needs_machines(&gate.selection);
                 let has_machines = is_alone || survey::has_known_machines(&target);
+                let asks_hosts = args.before_restart.is_none() && survey::has_known_machines(&target);
                 looks.push(FurtherLooks {
+                    boot_starts: (asks_hosts && checks::needs_boot_starts(&gate.selection))
+                        .then(|| target.clone()),
                     machines: (asks_why && has_machines).then(|| target.clone()),
-                    hosts: (args.before_restart.is_none() && survey::has_known_machines(&target))
-                        .then(|| (target.clone(), gate.list_host_topics())),
+                    hosts: asks_hosts.then(|| (target.clone(), gate.list_host_topics())),
                     activity: activity.map(|options| (target.clone(), options)),
                 });
                 backends.push((backend, gate.find_timeout(&target)));
@@ -233,7 +236,7 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
                 &mut facts,
                 target.extend_timeout(DEFAULT_TIMEOUT),
             ))?;
-            warn_about_unread_start(&facts, context);
+            unread_start::warn_about_unread_start(&facts, context);
         }
         survey::add_configured_keys(&config, &mut facts);
         if let Some(activity) = &mut facts.common.activity {
@@ -270,17 +273,6 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
         run.logs.extend((!logs.is_empty()).then_some((places[index], logs)));
         run.judge(places[index], facts, &config, Some(target))
     })
-}
-
-fn warn_about_unread_start(facts: &Facts, context: &Context) {
-    for (name, machine) in &facts.common.machines {
-        let start = machine.known().and_then(|machine| machine.start.as_ref());
-        if let Some(why) = machine.reason().or_else(|| start?.settings.reason()) {
-            context.notify(&crate::render::escape(&format!(
-                "warning: the settings with which {name} will start were not read: {why}"
-            )));
-        }
-    }
 }
 
 pub(super) fn start_survey(

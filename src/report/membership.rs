@@ -118,10 +118,13 @@ pub struct ChangeReport {
     pub steps: Vec<ChangeStepReport>,
     /// How to start the server of the new member.
     pub start: Option<StartReport>,
-    /// The work on the machine of the new member; `null` if only the member list is changed.
+    /// The work on the machine of the new member, or of the one that `member remove` stops; `null` if only the member list is changed.
     pub machine: Option<RunProgress>,
     /// Why nothing is done on that machine, though the config file has it; else `null`.
     pub machine_skipped: Option<String>,
+    /// Why the server of the removed member is not stopped, though the config file has it. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub server_not_stopped: Option<String>,
 }
 
 /// One change.
@@ -170,6 +173,7 @@ impl ChangeReport {
             start: None,
             machine: None,
             machine_skipped: None,
+            server_not_stopped: None,
         }
     }
 

@@ -6,6 +6,7 @@ mod rolling_upgrade;
 mod start_failures;
 mod gate;
 mod way_out;
+mod next_start;
 
 use crate::common::{CommandResult, wait};
 use std::fs::{self, File};

@@ -1,10 +1,12 @@
 //! `quorate member add`, `remove`, `promote`, `update`, `lead`: one change each.
 
 use super::emptied::rejoin_emptied_member;
-use super::execute::{ChangeRequest, execute_changes};
+use super::execute::{ChangeRequest, execute_changes, forecast_changes};
 use super::machine::{MachineOptions, change_with_machine, declare_containers};
+use super::removal::Removal;
 use super::{ObservedCluster, member_operand, new_member_operand, split_member};
 use crate::cli::accept::{AcceptArgs, Acceptance};
+use crate::cli::runs::MachineArgs;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
@@ -91,7 +93,8 @@ pub(in crate::cli) struct AddArgs {
 
 /// Remove a member permanently
 ///
-/// It cannot come back with its old data. If it is the leader, another member becomes the leader first.
+/// It cannot come back with its old data. If it is the leader, another member becomes the leader first. If the config file
+/// has its `host`, `data_dir` and `service`, quorate then stops its server and disables it. Its data stays.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", member_operand),
@@ -106,6 +109,11 @@ pub(in crate::cli) struct AddArgs {
 pub(in crate::cli) struct RemoveArgs {
     #[command(flatten)]
     target: TargetArgs,
+    /// Change only the member list, and leave the server alone
+    #[arg(long)]
+    list_only: bool,
+    #[command(flatten)]
+    limits: MachineArgs,
     #[command(flatten)]
     how: ChangeOptions,
 }
@@ -208,7 +216,16 @@ pub(super) fn update_member(args: &UpdateArgs, context: &Context) -> Result<u8, 
 }
 
 pub(super) fn remove_member(args: &RemoveArgs, context: &Context) -> Result<u8, Failure> {
-    change_member(&args.target, &args.how, |id| MembershipChange::Remove { id }, context)
+    let (target, word) = split_member(&args.target)?;
+    let subject = ObservedCluster::observe_for_change(&target, context)?;
+    let member = subject.find_member(&word)?;
+    let changes = [MembershipChange::Remove { id: member.id.clone() }];
+    let order = ChangeRequest { changes: &changes, word: &member.label(), how: &args.how };
+    if args.list_only {
+        return execute_changes(&subject, &order, context);
+    }
+    let report = forecast_changes(&subject, &order, true, context)?;
+    Removal { member, limits: &args.limits }.execute(&subject, &order, report, context)
 }
 
 pub(super) fn promote_member(args: &PromoteArgs, context: &Context) -> Result<u8, Failure> {

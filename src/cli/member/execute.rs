@@ -11,7 +11,7 @@ use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::Upkeep;
-use crate::maintain::members::plan_list_changes;
+use crate::maintain::members::{RemovedServer, plan_list_changes};
 use crate::membership::{ChangeOutcome, MembershipChange};
 use crate::observed::member_changes::plan_changes;
 use crate::plan::driver::Timeouts;
@@ -23,6 +23,7 @@ use crate::plan::{Plan, new_run_id};
 use crate::quote;
 use crate::render::{self, Page, Style};
 use crate::report::membership::{ChangeReport, ChangeStepReport, StartReport};
+use crate::report::upkeep::RunProgress;
 use crate::suggest::suggest_command;
 use crate::target::Target;
 
@@ -90,23 +91,45 @@ pub(super) fn execute_changes(
 pub(super) fn change_list(
     subject: &ObservedCluster,
     order: &ChangeRequest<'_>,
+    report: ChangeReport,
+    context: &Context,
+) -> Result<u8, Failure> {
+    change_list_and_stop(subject, order, report, None, context)
+}
+
+/// The server of a removed member, and the time that its host has to stop it.
+pub(super) struct ServerStop {
+    pub(super) server: RemovedServer,
+    pub(super) limits: Timeouts,
+}
+
+pub(super) fn change_list_and_stop(
+    subject: &ObservedCluster,
+    order: &ChangeRequest<'_>,
     mut report: ChangeReport,
+    stop: Option<&ServerStop>,
     context: &Context,
 ) -> Result<u8, Failure> {
     warn_about_open_upkeep(&subject.target, context);
     if order.how.output == OutputFormat::Table {
-        context.print_page(|page| render::write_change_plan(&report, page))?;
+        context.print_page(|page| {
+            render::write_change_plan(&report, page);
+            if let Some(stop) = stop {
+                writeln!(page);
+                page.paragraph(&render::escape(&stop.server.describe()));
+            }
+        })?;
     }
     let done = match report.first_refusal() {
         Some((why, instead)) => Err(Failure::refused(why).hint(instead)),
         None if list_requests(&report).is_empty() => Ok(()),
-        None => plan_requests(subject, order, &report, context).and_then(|plan| {
+        None => plan_requests(subject, order, &report, stop, context).and_then(|plan| {
             if order.how.dry_run {
                 return Ok(());
             }
             let consent =
                 order.ask_consent("This changes the members of the cluster, as shown above.", context)?;
-            run_list_changes(subject, order, &plan, &mut report, &consent, context)
+            run_list_changes(subject, order, &plan, &mut report, stop, &consent, context)
         }),
     };
     if done.is_err() && report.steps.iter().any(|step| step.outcome == ChangeOutcome::OnStart) {
@@ -132,6 +155,7 @@ fn plan_requests(
     subject: &ObservedCluster,
     order: &ChangeRequest<'_>,
     report: &ChangeReport,
+    stop: Option<&ServerStop>,
     context: &Context,
 ) -> Result<Plan, Failure> {
     let ObservedCluster { target, facts, .. } = subject;
@@ -141,7 +165,8 @@ fn plan_requests(
         .map(|start| Page::draw(Style::FILE, |page| render::write_start_instructions(&start, page)))
         .transpose()?;
     let source = source.map(|text| String::from_utf8_lossy(&text).into_owned());
-    let plan = Plan { source, ..plan_list_changes(&upkeep, &list_requests(report)) };
+    let plan =
+        Plan { source, ..plan_list_changes(&upkeep, &list_requests(report), stop.map(|stop| &stop.server)) };
     order.how.to_acceptance().settle_upkeep(&plan, subject, context)
 }
 
@@ -161,16 +186,14 @@ fn run_list_changes(
     order: &ChangeRequest<'_>,
     plan: &Plan,
     report: &mut ChangeReport,
+    server_stop: Option<&ServerStop>,
     consent: &Consent,
     context: &Context,
 ) -> Result<(), Failure> {
     let target = &subject.target;
-    let driver = &open_driver(
-        plan,
-        target,
-        Timeouts { ready: order.how.list_timeout(), ..Timeouts::default() },
-        context,
-    )?;
+    let server = server_stop.map(|stop| &stop.server);
+    let limits = server_stop.map(|stop| stop.limits).unwrap_or_default();
+    let driver = &open_driver(plan, target, Timeouts { ready: order.how.list_timeout(), ..limits }, context)?;
     let on_disk = RunDirs::in_state_dir(context.state_dir())
         .and_then(|run_dirs| begin_journal(plan, &run_dirs, context.now()));
     let in_memory = |_| Journal::open_for_plan(plan, Box::<MemoryStorage>::default(), context.now());
@@ -180,10 +203,18 @@ fn run_list_changes(
         RunSession { plan, driver, target, way: RunMode::Run, yes, shows_steps: false, shared: None };
     let ended = session.execute(&mut journal, consent, context, async {});
     let failure = record_results(subject, report, driver.take_change_results())?;
+    // After an addition, it would say that quorate has started the new server.
+    let is_only_removal = server.is_some() && !report.steps.iter().any(is_addition);
+    report.machine = is_only_removal.then(|| RunProgress::new(plan, journal.lines()));
     let Err(stop) = ended else { return Ok(()) };
     // The message says how to go on. Only a process that is killed leaves its run unfinished.
     if !journal::is_over(journal.lines()) {
         journal.abandon(name_consent(yes), context.now()).map_err(journal_failure)?;
+    }
+    if let Some(server) = server.filter(|_| list_requests(report).is_empty() && failure.is_none()) {
+        let message =
+            format!("the member list is changed, but the removed server may still run: {}", stop.message);
+        return Err(Failure::failed(message).hint(server.advise_to_stop()));
     }
     let failure = failure.unwrap_or_else(|| match stop.kind {
         FailureKind::Refused => stop,

@@ -3,6 +3,7 @@
 use super::ObservedCluster;
 use super::change::ChangeOptions;
 use super::execute::{ChangeRequest, change_list, forecast_changes, list_requests, record_results};
+use super::removal::Removal;
 use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::facts::Member;
@@ -83,7 +84,14 @@ pub(super) fn change_with_machine(
             if let Some(why) = machine_skipped.as_ref().filter(|_| !how.dry_run) {
                 context.notify(&format!("warning: only the member list can be changed: {why}"));
             }
-            return change_list(subject, &order, ChangeReport { machine_skipped, ..report }, context);
+            let report = ChangeReport { machine_skipped, ..report };
+            // Under the same name, the operator may start the new server with the old service.
+            return match new.old.filter(|old| old.name != new.name && !options.list_only) {
+                Some(member) => {
+                    Removal { member, limits: &options.limits }.execute(subject, &order, report, context)
+                }
+                None => change_list(subject, &order, report, context),
+            };
         }
     };
     // Raft does not let a member forget its log, but ZooKeeper needs no new line for it, and no reconfig.

@@ -7,6 +7,7 @@ mod change_tests;
 mod emptied;
 mod list;
 mod machine;
+mod removal;
 mod replace;
 
 use super::observed::{ObservedCluster, observe_options};

@@ -381,6 +381,12 @@ released() { # $1 manager, $2 unit or manifest
     esac
 }
 
+starts_at_boot() { # $1 unit, $2 yes or no
+    unit=$(systemctl show --property=UnitFileState -- "$1") || { unknown "systemctl does not report the state of $1" || return; }
+    [ "$unit" = UnitFileState=enabled ] && enabled=yes || enabled=no
+    [ "$enabled" = "$2" ] || unmet "$1 is ${unit#*=}"
+}
+
 release_service() { # $1 manager, $2 unit or manifest, $3 parked manifest or nothing
     case $1 in
     systemd) release_unit "$2" ;;

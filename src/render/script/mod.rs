@@ -13,7 +13,7 @@ use crate::plan::{
     ScriptContext, Step, Undo,
 };
 use crate::quote::shell_join;
-use crate::service::HOLD_LIBRARY;
+use crate::service::{BOOT_LIBRARY, HOLD_LIBRARY};
 use crate::target::{Auth, Target};
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -137,12 +137,10 @@ impl<'a> ScriptSet<'a> {
             self.plan.steps.iter().enumerate().filter(|(at, _)| self.homes[*at] == host).collect();
         let mut text = self.render_header(host, &file);
         text.push_str(&self.render_constants(&file, access));
-        text.push('\n');
-        text.push_str(SHELL_LIBRARY);
-        text.push('\n');
-        text.push_str(HOLD_LIBRARY);
-        text.push('\n');
-        text.push_str(ETCD_LIBRARY);
+        for library in [SHELL_LIBRARY, HOLD_LIBRARY, BOOT_LIBRARY, ETCD_LIBRARY] {
+            text.push('\n');
+            text.push_str(library);
+        }
         text.push_str(
             "\n# ------------------------------------------------------------------------------------------------\
              ---------------------\n# The steps of this host. effect_NN: whether it is done. before_NN: its \

@@ -135,6 +135,11 @@ pub fn needs_remote_backups(facts: &Facts, policy: &Policy, selection: &Selectio
         && backup::snapshot_age::lacks_recent_backup(facts, policy)
 }
 
+/// Whether a selected check asks the hosts of the members that serve what they start after a reboot.
+pub fn needs_boot_starts(selection: &Selection) -> bool {
+    selection.includes(&quorum::boot_start::CHECK)
+}
+
 /// Whether the selected checks ask only whether the voters serve, as long as all of them do.
 pub fn needs_only_quorum(selection: &Selection) -> bool {
     let mut selected = catalogue().filter(|check| selection.includes(check));

@@ -95,6 +95,7 @@ fn etcd_common_member(id: &str) -> Member {
         inferred: false,
         other_cluster_id: None,
         is_vouched_for: false,
+        boot: None,
         is_unjudged: false,
         fails_clients: false,
         own_peer_url: None,

@@ -167,6 +167,9 @@ pub struct Member {
     pub clock: Observed<ClockOffset>,
     /// Its sockets, as seen from here.
     pub listeners: Vec<Listener>,
+    /// Only `check` reads it, and only for a member that answers and whose service is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub boot: Option<super::MemberBoot>,
 }
 
 impl Member {

@@ -6,6 +6,7 @@
 pub mod activity;
 mod backups;
 mod baseline;
+mod boot;
 mod certificate;
 mod common;
 mod consul;
@@ -33,6 +34,7 @@ mod zookeeper;
 pub use crate::profile::BackendKind;
 pub use backups::*;
 pub use baseline::*;
+pub use boot::*;
 pub use certificate::*;
 pub use common::*;
 pub use consul::*;

@@ -1,6 +1,9 @@
 //! Changes of the members, and the work on the machine of a new one.
 
 mod guards;
+mod removal;
+
+pub use removal::{RemovedServer, RemovedServerError, find_removed_server};
 
 use super::Upkeep;
 use crate::facts::Member;
@@ -49,10 +52,17 @@ pub struct Joining<'a> {
     pub hold: Option<&'a PlannedHold>,
 }
 
-/// Changes only the member list. Each change has its words.
-pub fn plan_list_changes(upkeep: &Upkeep<'_>, changes: &[(MembershipChange, String)]) -> Plan {
+/// Changes the member list, and then stops the server of a removed member. Each change has its words.
+pub fn plan_list_changes(
+    upkeep: &Upkeep<'_>,
+    changes: &[(MembershipChange, String)],
+    removed: Option<&RemovedServer>,
+) -> Plan {
     let mut steps = StepList::default();
     (0..changes.len()).for_each(|at| change_members(&mut steps, &changes[at..]));
+    if let Some(removed) = removed {
+        removed.add_steps(&mut steps);
+    }
     upkeep.new_plan(Purpose::Members, steps, |_| MemberOutcome::Unchanged).with_hash()
 }
 
@@ -113,16 +123,28 @@ pub fn plan_joining(
     change_members(&mut list.steps, &changes[removals..]);
     list.prepare_server();
     list.start_server();
+    list.steps.enable_server(joining.name, &joining.machine.site, Phase::Finish);
+    // The new member may use the same unit, with another data directory.
+    let is_own_service = |old: &&Machine| {
+        old.site.host != joining.machine.site.host
+            || old.site.service.manager != joining.machine.site.service.manager
+    };
+    if let Some((old, machine)) = joining.old.zip(joining.old_machine.filter(is_own_service)) {
+        list.steps.retire_server(&old.label(), &machine.site);
+    }
+    let boot_note = joining.machine.site.advise_on_boot(joining.name);
     let is_old = |member: &Member| joining.old.is_some_and(|old| old.id == member.id);
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
     let plan = upkeep.new_plan(Purpose::Members, list.steps, outcome);
     if joining.hold.is_some() {
-        let notes =
+        let mut notes =
             vec!["Nothing is deleted. Do not upgrade or scale the cluster until the run ends.".to_owned()];
+        notes.extend(boot_note);
         return Ok(Plan { notes, ..plan }.with_hash());
     }
     let mut notes = vec!["Nothing is deleted, and no file of the service is edited.".to_owned()];
+    notes.extend(boot_note);
     let site = &joining.machine.site;
     if joining.has_old_data() && matches!(site.disk.known(), Some(None)) {
         notes.push(format!(

@@ -33,6 +33,7 @@ pub mod identity;
 mod jump;
 mod marks;
 pub mod earlier_runs;
+mod lasting;
 mod lone_voter;
 mod lost_members;
 mod observe;

@@ -30,7 +30,12 @@ fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
     if !matches!(&plan, Err(refusal) if refusal.rule == crate::plan::refusal::RefusalRule::HasQuorum) {
         crate::distribution::check_recovery(None, Some(&situation.facts))?;
     }
-    super::successor::review_successor(plan?, situation.abandoned.as_ref())
+    let mut plan = plan?;
+    // The plan for containers gets further steps first.
+    if !situation.sites.values().any(crate::site::Site::is_container) {
+        super::lasting::enable_members(&mut plan, situation);
+    }
+    super::successor::review_successor(plan.with_hash(), situation.abandoned.as_ref())
 }
 
 /// Returns whether the situation has changed. A member that only has to be started is not taken for dead: what a recovery

@@ -166,6 +166,10 @@ async fn inspect_site(
         site.start = read_start(place, host.as_ref(), Deadline::after(HOST_TIMEOUT)).await;
         site.addresses.ips = read_interfaces(host.as_ref()).await;
     }
+    if let Some(host) = hosts.open(&spec).ok().filter(|_| site.running.known().is_some()) {
+        let boot = Service::new(host.as_ref(), by, None).read_boot(Deadline::after(HOST_TIMEOUT)).await;
+        site.boot = Observed::from_result(boot);
+    }
     site
 }
 

@@ -1,5 +1,6 @@
 //! Looks at the machines of members that do not serve. It only reads, with few commands, and all machines at once.
 
+mod boot;
 mod containers;
 mod disk;
 mod doubt;
@@ -7,6 +8,7 @@ mod here;
 mod runs;
 mod settings;
 
+pub use boot::read_boot_starts;
 pub use disk::find_damage;
 pub use doubt::Doubt;
 pub use here::{add_all_members_here, add_members_here};

@@ -6,6 +6,7 @@
 
 pub mod member_servers;
 mod addresses;
+mod boot;
 mod consul;
 mod raft;
 pub mod container_hold;
@@ -90,6 +91,8 @@ pub struct Site {
     pub disk: Observed<Option<MemberDisk>>,
     /// What it would start with. Not read in containers.
     pub start: crate::facts::StartFacts,
+    /// Whether its server starts after a reboot of its host.
+    pub boot: Observed<crate::facts::BootStart>,
     /// Whom files of its server have to belong to, by its unit.
     pub server_user: Option<Ownership>,
     /// Mount points in which its server has to make files, and whom they belong to.
@@ -141,6 +144,7 @@ impl Site {
             identity: Observed::unknown("it was not read"),
             disk: Observed::unknown("its host was not queried"),
             start: Default::default(),
+            boot: Observed::unknown("its host was not queried"),
             server_user: None,
             mount_owners: Vec::new(),
             free: Observed::unknown("its host was not queried"),

@@ -8,6 +8,7 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::facts::{BootSetting, BootStart};
 use crate::host::Host;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::trusted::ServerData;
@@ -113,6 +114,24 @@ impl Manager for MemberContainer {
 
     async fn release(&self, _: &Service<'_>, _: &Consent, _: Deadline) -> Result<(), ServiceError> {
         Ok(())
+    }
+
+    async fn read_boot(&self, service: &Service<'_>, deadline: Deadline) -> Result<BootStart, ServiceError> {
+        find_runtime(service)?
+            .read_boot(&self.name, deadline)
+            .await
+            .map_err(|error| service.boot_error(error))
+    }
+
+    async fn set_boot(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        setting: &BootSetting,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        let changed = find_runtime(service)?.set_boot(consent, &self.name, setting, deadline).await;
+        changed.map_err(|error| service.boot_error(error))
     }
 
     async fn pending_command(&self, _: &Service<'_>, _: Deadline) -> Result<Option<String>, ServiceError> {

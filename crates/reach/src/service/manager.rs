@@ -3,6 +3,7 @@
 use super::{HoldResult, RunStatus, Service, ServiceError, ServiceHistory, ServiceState};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::facts::{BootSetting, BootStart};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::LaunchCommand;
 use crate::host::launch::manifest::PodContainer;
@@ -183,6 +184,37 @@ pub trait Manager: Sync {
         consent: &Consent,
         deadline: Deadline,
     ) -> Result<(), ServiceError>;
+
+    /// Whether it starts after a reboot of its host. The hold of a run does not count.
+    async fn read_boot(&self, _: &Service<'_>, _: Deadline) -> Result<BootStart, ServiceError> {
+        Ok(BootStart::Hidden)
+    }
+
+    /// Neither starts nor stops it. Can be repeated.
+    async fn set_boot(
+        &self,
+        service: &Service<'_>,
+        _: &Consent,
+        _: &BootSetting,
+        _: Deadline,
+    ) -> Result<(), ServiceError> {
+        Err(service.boot_error("its kind of service has no such setting"))
+    }
+
+    /// The unit of systemd that has to be enabled for that.
+    fn find_boot_unit(&self) -> Option<&str> {
+        None
+    }
+
+    /// What a person would type instead of [`Manager::set_boot`].
+    fn name_boot_command(&self, _: &BootSetting) -> Option<Vec<String>> {
+        None
+    }
+
+    /// For a service that is stopped and held, and whose member was removed. The hold ends only if nothing would start it then.
+    async fn retire(&self, _: &Service<'_>, _: &Consent, _: Deadline) -> Result<(), ServiceError> {
+        Ok(())
+    }
 
     /// A start or stop that is still in progress, as a phrase.
     async fn pending_command(

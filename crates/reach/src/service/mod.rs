@@ -20,11 +20,12 @@ pub use static_pod::{
     ApiServerState, EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, Manifest, ask_api_server,
     end_back_off, find_etcd_client_certificate, moved_manifest_path, read_encryption_config,
 };
-pub use systemd::{HOLD_LIBRARY, Unit};
+pub use systemd::{BOOT_LIBRARY, HOLD_LIBRARY, Unit};
 
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::facts::{BootSetting, BootStart};
 use crate::host::trusted::{self, ServerData, ServerProcesses};
 use crate::host::{Host, HostError, Process, ProcessId};
 use serde::{Deserialize, Serialize};
@@ -149,6 +150,8 @@ pub enum ServiceError {
     OtherServer { service: String, reason: String },
     #[error("{service} is not the only one that starts this server: {reason}")]
     SecondManifest { service: String, reason: String },
+    #[error("cannot read or change whether {service} starts after a reboot: {reason}")]
+    Boot { service: String, reason: String },
 }
 
 impl<'a> Service<'a> {
@@ -251,6 +254,25 @@ impl<'a> Service<'a> {
         self.manager.release(self, consent, deadline).await
     }
 
+    pub async fn read_boot(&self, deadline: Deadline) -> Result<BootStart, ServiceError> {
+        self.manager.read_boot(self, deadline).await
+    }
+
+    /// Sets whether it starts after a reboot of its host.
+    pub async fn set_boot(
+        &self,
+        consent: &Consent,
+        setting: &BootSetting,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        self.manager.set_boot(self, consent, setting, deadline).await
+    }
+
+    /// After [`Service::disable`]: keeps the server of a removed member down for good.
+    pub async fn retire(&self, consent: &Consent, deadline: Deadline) -> Result<(), ServiceError> {
+        self.manager.retire(self, consent, deadline).await
+    }
+
     /// A start or stop that is still in progress, as a phrase. It continues when the process that requested it has exited.
     pub async fn pending_command(&self, deadline: Deadline) -> Result<Option<String>, ServiceError> {
         self.manager.pending_command(self, deadline).await
@@ -291,6 +313,10 @@ impl<'a> Service<'a> {
 
     fn not_started_error(&self, reason: impl fmt::Display) -> ServiceError {
         ServiceError::NotStarted { service: self.to_string(), reason: reason.to_string() }
+    }
+
+    fn boot_error(&self, reason: impl fmt::Display) -> ServiceError {
+        ServiceError::Boot { service: self.to_string(), reason: reason.to_string() }
     }
 
     fn missing_error(&self, reason: impl fmt::Display) -> ServiceError {

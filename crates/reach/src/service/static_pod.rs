@@ -11,7 +11,7 @@ mod boot_link;
 mod history;
 mod manifest;
 
-use super::systemd::is_unit_about_to_start;
+use super::systemd::{Unit, is_unit_about_to_start};
 use super::{
     Declared, HoldResult, Launch, Manager, POLL, RunStatus, Service, ServiceError, ServiceHistory,
     ServiceNeed, ServiceState, ServiceVerb, to_argv, to_words,
@@ -19,6 +19,7 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::facts::{BootSetting, BootStart};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::parse_manifest;
 use crate::host::trusted::ServerData;
@@ -53,6 +54,9 @@ const LONGEST_START_TIME: Duration = Duration::from_secs(300);
 /// Sends TERM to the processes that have one of the given files open, and succeeds if there is none. It needs only a shell: many
 /// nodes have no `fuser`.
 const END_USERS: &str = r#"for f; do for o in /proc/[0-9]*/fd/*; do [ ! "$o" -ef "$f" ] || { p=${o#/proc/}; kill "${p%%/*}"; }; done; done"#;
+
+/// The unit that starts static pods.
+const KUBELET: &str = "kubelet";
 
 /// Bytes of a manifest: it has a few thousand.
 const MANIFEST_LIMIT: u64 = 1 << 20;
@@ -169,6 +173,34 @@ impl Manager for Manifest {
             });
         }
         end_left_processes(service, consent, deadline).await
+    }
+
+    async fn read_boot(&self, service: &Service<'_>, deadline: Deadline) -> Result<BootStart, ServiceError> {
+        match Unit(KUBELET.into()).read_boot(service, deadline).await {
+            // A node can run its kubelet without systemd.
+            Err(ServiceError::Host(HostError::Failed { .. } | HostError::NotFound(_))) => {
+                Ok(BootStart::Hidden)
+            }
+            read => read,
+        }
+    }
+
+    async fn set_boot(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        setting: &BootSetting,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        Unit(KUBELET.into()).set_boot(service, consent, setting, deadline).await
+    }
+
+    fn find_boot_unit(&self) -> Option<&str> {
+        Some(KUBELET)
+    }
+
+    fn name_boot_command(&self, setting: &BootSetting) -> Option<Vec<String>> {
+        Unit(KUBELET.into()).name_boot_command(setting)
     }
 
     /// Its stop holds it.

@@ -1,6 +1,10 @@
 //! Units of systemd. Jobs are queued with `--no-block` and then polled, because systemctl waits without a limit.
 
+mod boot;
 mod history;
+mod properties;
+
+pub use boot::BOOT_LIBRARY;
 
 use super::{
     Declared, HoldResult, Launch, Manager, POLL, RunStatus, Service, ServiceError, ServiceHistory,
@@ -9,12 +13,14 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::facts::{BootSetting, BootStart};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
 use crate::host::trusted::ServerData;
 use crate::host::{Host, HostError, Owner};
 use crate::quote::shell_join;
 use async_trait::async_trait;
+use properties::UnitProperties;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
@@ -128,7 +134,7 @@ impl Manager for Unit {
         deadline: Deadline,
     ) -> Result<(), ServiceError> {
         let call = format!(": >{BOOT_FILE} && hold_unit \"$1\" {BOOT_FILE}");
-        call_hold_library(service, consent, &call, &self.0, deadline).await?;
+        call_library(service, consent, &call, &self.0, deadline).await?;
         start_unit(service, consent, &self.0, deadline).await
     }
 
@@ -163,9 +169,7 @@ impl Manager for Unit {
     ) -> Result<HoldResult, ServiceError> {
         let unit = self.0.as_str();
 
-        call_hold_library(service, consent, r#"hold_unit "$1""#, unit, deadline)
-            .await
-            .map(|()| HoldResult::Firmly)
+        call_library(service, consent, r#"hold_unit "$1""#, unit, deadline).await.map(|()| HoldResult::Firmly)
     }
 
     /// Undoes the hold of any run. Does not start the unit.
@@ -177,7 +181,47 @@ impl Manager for Unit {
     ) -> Result<(), ServiceError> {
         let unit = self.0.as_str();
 
-        call_hold_library(service, consent, r#"release_unit "$1""#, unit, deadline).await
+        call_library(service, consent, r#"release_unit "$1""#, unit, deadline).await
+    }
+
+    async fn read_boot(&self, service: &Service<'_>, deadline: Deadline) -> Result<BootStart, ServiceError> {
+        Ok(boot::read_boot(&self.0, service.host, deadline).await?)
+    }
+
+    async fn set_boot(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        setting: &BootSetting,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        let call =
+            if *setting == BootSetting::Enabled { r#"enable_unit "$1""# } else { r#"disable_unit "$1""# };
+        call_library(service, consent, call, &self.0, deadline).await
+    }
+
+    fn find_boot_unit(&self) -> Option<&str> {
+        Some(&self.0)
+    }
+
+    fn name_boot_command(&self, setting: &BootSetting) -> Option<Vec<String>> {
+        Some(boot::name_command(&self.0, setting))
+    }
+
+    /// A hold that stayed would make `systemctl start` do nothing, in silence, when the host is used again.
+    async fn retire(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        if self.read_boot(service, deadline).await? == BootStart::Automatic {
+            self.set_boot(service, consent, &BootSetting::Disabled, deadline).await?;
+        }
+        match self.read_boot(service, deadline).await? {
+            BootStart::Manual(_) => self.release(service, consent, deadline).await,
+            BootStart::Automatic | BootStart::Hidden => Ok(()),
+        }
     }
 
     /// A unit that is stopping, or a queued job for one that is not starting. A unit that is starting does not count: with
@@ -361,15 +405,15 @@ async fn start_unit(
     }
 }
 
-/// `call`: a line that uses [`HOLD_LIBRARY`], with the unit as `$1`.
-async fn call_hold_library(
+/// `call`: a line that uses [`HOLD_LIBRARY`] or [`BOOT_LIBRARY`], with the unit as `$1`.
+async fn call_library(
     service: &Service<'_>,
     consent: &Consent,
     call: &str,
     unit: &str,
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
-    let script = format!("{HOLD_LIBRARY}\n{call}");
+    let script = format!("{HOLD_LIBRARY}\n{BOOT_LIBRARY}\n{call}");
     let words = to_argv(&["sh", "-c", &script, "quorate", unit]);
     service.host.run(consent, &words, None, deadline).await?.require_success(service.host, &words)?;
     Ok(())
@@ -402,82 +446,9 @@ async fn query_unit(
     }
 }
 
-#[derive(Debug, Default, PartialEq)]
-struct UnitProperties {
-    load: String,
-    active: String,
-    sub: String,
-    main_pid: String,
-    job: String,
-    result: String,
-    file_state: String,
-    drop_ins: String,
-}
-
-impl UnitProperties {
-    fn parse(text: &str) -> UnitProperties {
-        let mut properties = UnitProperties::default();
-        for (key, value) in text.lines().filter_map(|line| line.split_once('=')) {
-            let field = match key {
-                "LoadState" => &mut properties.load,
-                "ActiveState" => &mut properties.active,
-                "SubState" => &mut properties.sub,
-                "MainPID" => &mut properties.main_pid,
-                "Job" => &mut properties.job,
-                "Result" => &mut properties.result,
-                "UnitFileState" => &mut properties.file_state,
-                "DropInPaths" => &mut properties.drop_ins,
-                _ => continue,
-            };
-            value.clone_into(field);
-        }
-        properties
-    }
-
-    /// `deactivating` is still running, and with `Restart=always` a unit is `activating` until it restarts.
-    fn run_status(&self) -> RunStatus {
-        match self.active.as_str() {
-            "inactive" | "failed" if matches!(self.main_pid.as_str(), "0" | "") => RunStatus::Stopped,
-            "active" | "activating" | "reloading" | "deactivating" | "inactive" | "failed" => {
-                RunStatus::Running
-            }
-            "" => RunStatus::Unknown("systemctl reports no state".into()),
-            other => RunStatus::Unknown(format!("systemctl reports {other}")),
-        }
-    }
-
-    fn has_job(&self) -> bool {
-        !matches!(self.job.as_str(), "" | "0")
-    }
-
-    fn describe(&self) -> String {
-        format!("{} ({}), result {}", self.active, self.sub, self.result)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_what_rests_without_a_process_has_stopped() {
-        let status = |active: &str, pid: &str| {
-            UnitProperties::parse(&format!("MainPID={pid}\nActiveState={active}\nId=a=b\nodd\n")).run_status()
-        };
-        assert_eq!(status("inactive", "0"), RunStatus::Stopped);
-        assert_eq!(status("failed", "0"), RunStatus::Stopped);
-        for (active, pid) in [("active", "7"), ("activating", "0"), ("deactivating", "7"), ("failed", "7")] {
-            assert_eq!(status(active, pid), RunStatus::Running, "{active}");
-        }
-        assert!(matches!(status("", "0"), RunStatus::Unknown(_)));
-        assert!(matches!(status("maintenance", "0"), RunStatus::Unknown(_)));
-    }
-
-    #[test]
-    fn a_queued_job_is_seen() {
-        assert!(UnitProperties::parse("Job=12\n").has_job());
-        assert!(!UnitProperties::parse("Job=\n").has_job() && !UnitProperties::parse("").has_job());
-    }
 
     /// As systemd 252 has it of a kubelet in the first second, after its start, stopped by hand, and disabled.
     #[test]

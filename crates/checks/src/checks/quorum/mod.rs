@@ -2,6 +2,7 @@
 
 mod autopilot;
 pub(super) mod before_restart;
+pub(super) mod boot_start;
 mod even_voters;
 #[cfg(test)]
 mod hidden_voters_tests;
@@ -34,6 +35,7 @@ pub(super) const CHECKS: &[&Check] = &[
     &single_voter::CHECK,
     &too_many_voters::CHECK,
     &zone_spread::CHECK,
+    &boot_start::CHECK,
     &unstarted_member::CHECK,
     &learner_stuck::CHECK,
     &autopilot::CHECK,

@@ -30,6 +30,7 @@ mod server_seeded;
 mod service_released;
 mod service_running;
 mod service_stopped;
+mod starts_at_boot;
 mod unlocked;
 mod unmoved;
 mod wal_opened;
@@ -43,7 +44,7 @@ pub use self::{
     path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone, quorum_lost::QuorumLost,
     quorum_serves::QuorumServes, same_node_count::SameNodeCount, server_seeded::ServerSeeded,
     service_released::ServiceReleased, service_running::ServiceRunning, service_stopped::ServiceStopped,
-    unlocked::Unlocked, unmoved::Unmoved, wal_opened::WalOpened,
+    starts_at_boot::StartsAtBoot, unlocked::Unlocked, unmoved::Unmoved, wal_opened::WalOpened,
 };
 pub use etcd::*;
 pub(crate) use ports_closed::find_open_port;
@@ -84,6 +85,7 @@ variants! {
         ChangesAllowed(ChangesAllowed),
         MembersChanged(MembersChanged),
         ContainerReplaced(ContainerReplaced),
+        StartsAtBoot(StartsAtBoot),
         /// What only etcd has.
         Etcd(EtcdCondition),
     }

@@ -25,11 +25,13 @@ mod release_service;
 mod rename;
 mod restart_container;
 mod restore_keys;
+mod retire_service;
 mod run_command;
 mod save_backup;
 mod seed_server;
 mod send_file;
 mod send_tree;
+mod set_boot_start;
 mod start_alone;
 mod start_service;
 mod stop_member;
@@ -62,11 +64,13 @@ pub use self::{
     rename::Rename,
     restart_container::RestartContainer,
     restore_keys::{KeyWork, RestoreKeys},
+    retire_service::RetireService,
     run_command::RunCommand,
     save_backup::SaveBackup,
     seed_server::{SeedServer, SeededFiles},
     send_file::SendFile,
     send_tree::SendTree,
+    set_boot_start::SetBootStart,
     start_alone::StartAlone,
     start_service::StartService,
     stop_member::StopMember,
@@ -124,6 +128,8 @@ variants! {
         MakeVaultLog(MakeVaultLog),
         RestoreVaultDatabase(RestoreVaultDatabase),
         AwaitUnseal(AwaitUnseal),
+        SetBootStart(SetBootStart),
+        RetireService(RetireService),
         /// Copies one file to this machine.
         FetchFile(FetchFile),
         /// Copies a file or a directory to a host.

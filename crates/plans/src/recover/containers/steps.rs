@@ -59,6 +59,7 @@ impl HeldCluster {
         plan.rollback_limit = limit.or(plan.rollback_limit);
         hold.add_release(&mut steps);
         plan.steps = steps.0;
+        crate::recover::lasting::enable_members(&mut plan, situation);
         self.add_words(&mut plan, situation);
         Ok(plan.with_hash())
     }

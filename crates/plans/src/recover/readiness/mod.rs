@@ -2,6 +2,7 @@
 //! No member is changed, and no data of a member is read.
 
 mod backup_place;
+mod reboot;
 mod suppose;
 mod survey;
 #[cfg(test)]
@@ -139,6 +140,7 @@ pub async fn assess_readiness(request: &ReadinessRequest<'_>) -> Result<Readines
     }
     let mut notes = survey.notes.clone();
     recoveries.push(survey.assess_backup(request, &mut notes).await);
+    recoveries.extend(reboot::assess_reboot(&survey.situation));
     Ok(Readiness { common: survey.preconditions, recoveries, notes, facts: survey.situation.facts })
 }
 

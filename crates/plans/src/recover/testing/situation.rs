@@ -214,6 +214,7 @@ fn sample_site(name: &str) -> Site {
             },
         })),
         start: Default::default(),
+        boot: Observed::Known(crate::facts::BootStart::Automatic),
         server_user: None,
         mount_owners: Vec::new(),
         free: Observed::Known(1 << 40),

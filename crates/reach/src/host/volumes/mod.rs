@@ -13,6 +13,7 @@ pub use child::ChildStream;
 use super::{HOST_TIMEOUT, HostError, HostOperation};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::facts::{BootSetting, BootStart};
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 use session::{Call, Reply, Request, Session, Sink};
@@ -92,6 +93,21 @@ pub trait ContainerRuntime: Debug + Send + Sync {
 
     async fn start(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), String>;
 
+    /// Whether the container starts after a reboot of its host. Kubernetes has no setting for that.
+    async fn read_boot(&self, _container: &str, _: Deadline) -> Result<BootStart, BootPolicyError> {
+        Ok(BootStart::Hidden)
+    }
+
+    async fn set_boot(
+        &self,
+        _: &Consent,
+        _container: &str,
+        _: &BootSetting,
+        _: Deadline,
+    ) -> Result<(), BootPolicyError> {
+        Err(BootPolicyError::NoPolicy)
+    }
+
     /// What a person would type to stop it, and to start it.
     fn name_commands(&self, container: &str) -> [Vec<String>; 2];
 
@@ -101,6 +117,16 @@ pub trait ContainerRuntime: Debug + Send + Sync {
 
     /// Removes what is left of this process's helpers, and of helpers that have ended.
     async fn remove_helpers(&self, deadline: Deadline);
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum BootPolicyError {
+    #[error("its platform has no restart policy that quorate can set")]
+    NoPolicy,
+    #[error("the container {0} is gone")]
+    Gone(String),
+    #[error("{output}")]
+    Engine { output: String },
 }
 
 /// One text that the platform keeps with a cluster. Errors are phrases.

@@ -1,15 +1,16 @@
 //! Containers during a recovery. They are stopped and started by name: `compose up` would replace one whose file has changed.
 
 use super::DockerCluster;
+use super::boot::{judge_policy, name_policy};
 use super::container::Container;
 use super::obstacles::list_obstacles;
-use super::units::list_units;
+use super::units::{has_enabled_unit, list_units, show_units};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
-use crate::facts::ServerActivity;
+use crate::facts::{BootSetting, BootStart, ServerActivity};
 use crate::host::volumes::{
-    ChildStream, ContainerHold, ContainerRuntime, ContainerState, HELPER_LABEL, HelperStream, HoldCheck,
-    HoldEnd, HoldObstacle, ObstacleKind, find_helper_program,
+    BootPolicyError, ChildStream, ContainerHold, ContainerRuntime, ContainerState, HELPER_LABEL,
+    HelperStream, HoldCheck, HoldEnd, HoldObstacle, ObstacleKind, find_helper_program,
 };
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
@@ -190,6 +191,30 @@ impl ContainerRuntime for DockerCluster {
 
     async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
         self.change(&["start", "--", name], deadline).await
+    }
+
+    async fn read_boot(&self, name: &str, deadline: Deadline) -> Result<BootStart, BootPolicyError> {
+        let members = self.refresh_members().await;
+        let container = members.iter().map(|member| &member.container).find(|one| one.name() == name);
+        let container = container.ok_or_else(|| BootPolicyError::Gone(name.to_owned()))?;
+        let by_policy = judge_policy(container, &self.engine.name_command(&[]));
+        if !matches!(by_policy, BootStart::Manual(_)) {
+            return Ok(by_policy);
+        }
+        let units =
+            show_units(&self.engine, deadline).await.map_err(|output| BootPolicyError::Engine { output })?;
+        Ok(if has_enabled_unit(&units, container) { BootStart::Hidden } else { by_policy })
+    }
+
+    async fn set_boot(
+        &self,
+        _: &Consent,
+        name: &str,
+        setting: &BootSetting,
+        deadline: Deadline,
+    ) -> Result<(), BootPolicyError> {
+        let changed = self.set_restart_policy(name, name_policy(setting), deadline).await;
+        changed.map_err(|output| BootPolicyError::Engine { output })
     }
 
     fn name_commands(&self, name: &str) -> [Vec<String>; 2] {

@@ -1,5 +1,6 @@
 //! Clusters in containers of Docker or podman.
 
+mod boot;
 mod container;
 mod discover;
 mod engine;

@@ -62,6 +62,11 @@ pub(super) fn list_obstacles(container: &Container, units: &[EngineUnit]) -> Vec
     found
 }
 
+/// Whether its labels show that a scheduler or a unit creates it.
+pub(super) fn has_labelled_owner(container: &Container) -> bool {
+    find_owner(container, &[]).is_some()
+}
+
 fn find_owner(container: &Container, units: &[EngineUnit]) -> Option<ContainerObstacle> {
     let labels = &container.0["Config"]["Labels"];
     if let Some((_, scheduler)) = SCHEDULERS.iter().find(|(label, _)| labels[label].is_string()) {

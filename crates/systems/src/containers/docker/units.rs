@@ -22,23 +22,46 @@ pub(super) struct EngineUnit {
 }
 
 pub(super) async fn list_units(engine: &Engine, deadline: Deadline) -> Result<Vec<EngineUnit>, String> {
+    Ok(show_units(engine, deadline).await?.split("\n\n").filter_map(EngineUnit::parse).collect())
+}
+
+/// Whether an enabled unit names the container or its compose project, also one that does not watch what it starts.
+pub(super) fn has_enabled_unit(shown: &str, container: &Container) -> bool {
+    let enabled = shown
+        .split("\n\n")
+        .filter(|unit| matches!(read_property(unit, "UnitFileState"), Some("enabled" | "generated")));
+    enabled
+        .filter_map(EngineUnit::parse_command)
+        .any(|unit| unit.runs_container(container) || unit.names_project(container))
+}
+
+fn read_property<'a>(shown: &'a str, key: &str) -> Option<&'a str> {
+    shown.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='))
+}
+
+pub(super) async fn show_units(engine: &Engine, deadline: Deadline) -> Result<String, String> {
     let output = engine.run(&["sh", "-c", SHOW_UNITS], None, deadline).await?;
     if output.code != 0 || output.truncated {
         return Err("the units of systemd cannot be listed".to_owned());
     }
-    Ok(String::from_utf8_lossy(&output.stdout).split("\n\n").filter_map(EngineUnit::parse).collect())
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 impl EngineUnit {
-    /// `None` if it calls no engine, does not watch what it starts, or is switched off.
-    pub(super) fn parse(shown: &str) -> Option<EngineUnit> {
-        let read = |key: &str| shown.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='));
+    fn parse_command(shown: &str) -> Option<EngineUnit> {
+        let read = |key| read_property(shown, key);
         let command = read("ExecStart")?.split_once("argv[]=")?.1.split(" ; ").next()?;
-        let unit = EngineUnit {
+        Some(EngineUnit {
             name: read("Id")?.to_owned(),
             words: command.split([' ', '=']).map(str::to_owned).collect(),
             dir: read("WorkingDirectory").unwrap_or_default().to_owned(),
-        };
+        })
+    }
+
+    /// `None` if it calls no engine, does not watch what it starts, or is switched off.
+    pub(super) fn parse(shown: &str) -> Option<EngineUnit> {
+        let read = |key| read_property(shown, key);
+        let unit = EngineUnit::parse_command(shown)?;
         let is_off = matches!(read("ActiveState"), Some("inactive" | "failed"))
             && read("UnitFileState") != Some("enabled");
         let calls_engine = unit.has_word(&["docker", "podman", "docker-compose", "podman-compose"]);
@@ -59,11 +82,16 @@ impl EngineUnit {
             || self.words.windows(2).any(|pair| pair[0] == "--name" && container.is_named(&pair[1]))
     }
 
+    fn names_project(&self, container: &Container) -> bool {
+        let mut files = container.find_compose_file().into_iter().flat_map(|files| files.split(','));
+        container.find_project_dir() == Some(self.dir.as_str())
+            || files.any(|file| self.words.iter().any(|word| word == file))
+    }
+
     /// Such a unit ends when the last container of the project stops.
     pub(super) fn runs_project(&self, container: &Container) -> bool {
-        let mut files = container.find_compose_file().into_iter().flat_map(|files| files.split(','));
-        let is_own = container.find_project_dir() == Some(self.dir.as_str())
-            || files.any(|file| self.words.iter().any(|word| word == file));
-        is_own && self.has_word(&["up"]) && !self.has_word(&["-d", "--detach", "--wait"])
+        self.names_project(container)
+            && self.has_word(&["up"])
+            && !self.has_word(&["-d", "--detach", "--wait"])
     }
 }

@@ -79,6 +79,7 @@ impl MemberMerger<'_> {
             inferred: false,
             other_cluster_id: None,
             is_vouched_for: false,
+            boot: None,
             is_unjudged: false,
             fails_clients: false,
             own_peer_url: self.find_own_peer_url(id, listed),

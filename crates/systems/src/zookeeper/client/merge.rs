@@ -143,6 +143,7 @@ impl MemberMerger<'_> {
             inferred: members.inferred.contains(key),
             other_cluster_id: None,
             is_vouched_for: false,
+            boot: None,
             is_unjudged: false,
             fails_clients: false,
             own_peer_url: None,
