@@ -126,5 +126,10 @@ fn tls_files_behind_a_script_are_checked_before_a_stop_as_root() {
             assert_ne!(machines.run("m1", command).prints(&["m.key", why]).code, 0, "{command}");
         }
     }
+    machines
+        .run("m1", "cd /srv && openssl pkey -in old.key -aes128 -passout pass:secret -out m.key")
+        .exits(0);
+    machines.run("m1", replace).exits(4).says(&["unproven-start", "m.key"]);
+    assert_ne!(machines.run("m1", "quorate drill run readiness c").prints(&["m.key"]).code, 0);
     assert_eq!(machines.run("m1", "pgrep -x etcd").stdout, started);
 }

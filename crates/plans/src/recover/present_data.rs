@@ -4,6 +4,7 @@
 use super::lost_members::{check_no_unmanaged_server, refuse_unproven_members};
 use super::situation::Situation;
 use crate::facts::{CommonFacts, Member};
+use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyOperation, DataLoss, LOCAL_HOST, MemberDirs, Phase, Plan, REPLACES_DATA, SAVE_PRESENT, SaveBackup,
@@ -119,6 +120,7 @@ impl Situation {
         };
         let why = format!("every change after {position} is undone, in all keys");
         plan.loss = Some(DataLoss::AtRisk { why, entries: vec![kept] });
+        plan.open_hazards.extend(self.find_unproven_start(common));
         plan.notes.push("All members are stopped: no client is served until they start again.".to_owned());
         if self.leaves_when_stopped() {
             plan.notes.push(
@@ -126,6 +128,24 @@ impl Situation {
                     .to_owned(),
             );
         }
+    }
+
+    /// A cluster that does not serve loses nothing by the stop, so its recovery goes on with this doubt.
+    fn find_unproven_start(&self, common: &CommonFacts) -> Option<Hazard> {
+        let explain = |member: &Member| {
+            let why = self.sites.get(&member.name)?.explain_unproven_start(member)?;
+            Some(format!("on {}, {why}", member.label()))
+        };
+        let doubts: Vec<String> = common.reachable_members().filter_map(explain).collect();
+        (assess_quorum(common).state.is_serving() && !doubts.is_empty()).then(|| {
+            Hazard::new(
+                HazardName::UnprovenStart,
+                "the cluster serves, and may not start again after it is stopped",
+                doubts.join("; "),
+                "Let quorate read the TLS files: run it as root, or add `sudo = true` to `host` in the config file. Otherwise \
+                 prove with `quorate restart` that each member starts, and accept the hazard then.",
+            )
+        })
     }
 
     fn leaves_when_stopped(&self) -> bool {
