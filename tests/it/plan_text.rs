@@ -48,8 +48,9 @@ fn plans_are_shown_as_accepted() {
         let text = script.text.replace(&read("src/render/script/lib.sh"), "# (lib.sh)\n");
         let text = text.replace(&read("src/render/script/etcd.sh"), "# (etcd.sh)\n");
         let text = text.replace(&read("crates/reach/src/service/hold.sh"), "# (hold.sh)\n");
+        let text = text.replace(&read("crates/reach/src/service/systemd/boot.sh"), "# (boot.sh)\n");
         assert!(
-            text.contains("(lib.sh)") && text.contains("(etcd.sh)") && text.contains("(hold.sh)"),
+            ["(lib.sh)", "(etcd.sh)", "(hold.sh)", "(boot.sh)"].iter().all(|name| text.contains(name)),
             "the library is in it, as it is"
         );
         shown.push((format!("plan-{}", script.file), text));
