@@ -174,7 +174,7 @@ fn rank_messages(
         MessageGroup {
             level: group.level,
             routine,
-            example: shorten(hide_secrets(&replace_ids(group.example, members)), EXAMPLE_BYTES),
+            example: shorten(replace_ids(hide_secrets(&group.example), members), EXAMPLE_BYTES),
             count: group.count,
             members: members.iter().filter_map(count_of).collect(),
             first: group.first,

@@ -17,7 +17,8 @@ const HARMLESS_NAMES: &str = "level caller msg message error err logger module r
     server servers host hostname address addresses addr from to target id ids partition namespace datacenter dc signal alarm metric \
     stacktrace steps step took size duration latency time timestamp ts expiration expiry index term zxid myid \
     vendor provider factory class classname scheme schemes whitelist suites protocols ciphers gates deprecation outputs format prefix \
-    retention policy clientAuth required verification cn cors metrics origin loginContext principal";
+    retention policy clientAuth required verification cn cors metrics origin loginContext principal \
+    dns-names node_to_add plain secure";
 
 /// Settings whose value is a path if it begins with `/`.
 const PATH_NAMES: &str = "path file filename dir home location socket url";
@@ -97,7 +98,11 @@ pub fn is_harmless(name: &str, value: &str) -> bool {
     let lower = name.to_lowercase();
     // etcd's `--auth-token` says which kind of token it gives out, and where the keys are.
     let is_token_kind = lower.ends_with("auth-token") && (text == "simple" || text.starts_with("jwt,"));
-    let is_plain = || PATTERNS.as_ref().is_some_and(|patterns| patterns.plain.is_match(value.as_bytes()));
+    // etcd names a variable, with or without its value.
+    let is_variable =
+        text.starts_with("ETCD_") && text.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'_'));
+    let is_plain =
+        |text: &str| PATTERNS.as_ref().is_some_and(|patterns| patterns.plain.is_match(text.as_bytes()));
     match () {
         () if matches!(text, "" | "true" | "false" | REDACTED | "(set)") || is_path || is_token_kind => true,
         () if SECRET_WORDS.iter().any(|word| lower.contains(word)) || ends_with_any(name, SECRET_ENDS) => {
@@ -108,8 +113,11 @@ pub fn is_harmless(name: &str, value: &str) -> bool {
         {
             true
         }
-        () if text.contains("://") && ends_with_any(name, ADDRESS_NAMES) => is_plain(),
-        () => ends_with_any(name, HARMLESS_NAMES) || is_plain(),
+        () if text.contains("://") && ends_with_any(name, ADDRESS_NAMES) => match text.rsplit_once('/') {
+            Some((server, page)) if KNOWN_PATHS.split(' ').any(|known| known == page) => is_plain(server),
+            _ => is_plain(value),
+        },
+        () => ends_with_any(name, HARMLESS_NAMES) || is_variable || is_plain(value),
     }
 }
 
@@ -221,6 +229,9 @@ mod tests {
             ("data-dir", "n1.etcd", true),
             ("auth-token", "simple", true),
             ("auth-token", "abc", false),
+            ("address", "http://10.0.0.2:2380/members", true),
+            ("environment-variable", "ETCD_NAME", true),
+            ("environment-variable", "ETCD_NAME=A", false),
             ("plugin.apiKey", "abc", false),
             ("plugin.hook", "https://a:1/abc", false),
             ("my.password", "123456", false),
