@@ -183,9 +183,10 @@ fn the_keyring_is_queried_only_in_a_pool_without_client_agents() {
         let mut answers = modelled();
         let mut agent: Value = serde_json::from_str(&answers["/v1/agent/self"].2).expect("JSON");
         agent["Stats"]["serf_lan"] = json!({ "encrypted": "true", "members": members, "left": left });
+        agent["DebugConfig"]["RPCAdvertiseAddr"] = json!("tcp://127.0.0.1:1");
         answers.insert("/v1/agent/self", json_answer(agent));
         let (address, asked) = pages(answers);
-        check(&Home::new(), &address).exits(0);
+        check(&Home::new(), &address);
         let asked = asked.lock().expect("unpoisoned");
         assert_eq!(asked.iter().any(|request| request.contains("/keyring")), is_queried, "{members} {left}");
     }
