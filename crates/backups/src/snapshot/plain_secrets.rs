@@ -211,7 +211,7 @@ mod tests {
         };
         assert_eq!(find(BackendKind::Vault, "consul/vault.snap"), None);
         assert!(matches!(find(BackendKind::Consul, "consul/saved.snap"), Some(PlainSecrets::Consul(_))));
-        assert_eq!(find(BackendKind::Etcd, "etcd/saved.db"), Some(PlainSecrets::UnknownValues));
+        assert_eq!(find(BackendKind::Etcd, "etcd/saved.db"), Some(PlainSecrets::KubernetesSecrets(10)));
         assert_eq!(find(BackendKind::Zookeeper, "zookeeper"), Some(PlainSecrets::UnknownValues));
         for backend in [BackendKind::Etcd, BackendKind::Consul] {
             assert_eq!(find(backend, "etcd/README.md"), Some(PlainSecrets::Unread));
