@@ -251,7 +251,9 @@ fn write_summary(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page
         checks.dedup();
         text = format!("no problem in {}", format_count(checks.len(), "check"));
     }
-    if !page.style.verbose {
+    // A line that also has a reason has no room for the hint.
+    let has_reason = cluster.is_decided_by_quorum() || cluster.conclude(Caller::Gate).is_silenced();
+    if !page.style.verbose && !has_reason {
         text.push_str(" (-v shows all)");
     }
     if cluster.fails_by_hardening_alone() {

@@ -88,6 +88,10 @@ impl ClusterReport {
     fn judge_all(&self, fail_on: FailOn) -> ClusterVerdict {
         let mut results = list_results(&self.findings, |_| true).unwrap_or_default();
         let of_findings = judge_results(&results, fail_on);
+        // Scripts tell a cluster that gives no answer at all by exit code 3.
+        if of_findings == ClusterVerdict::Unknown && self.members.iter().all(|member| !member.reachable) {
+            return of_findings;
+        }
         results.extend(self.find_quorum_result());
         // The quorum is no evidence for checks that are all unknown.
         of_findings.max(judge_results(&results, fail_on))

@@ -133,6 +133,16 @@ fn settings_in_variables_do_not_fail_the_gate_of_a_runner() {
 }
 
 #[test]
+fn a_cluster_without_any_answer_fails_each_gate() {
+    let mut facts = read_recording("etcd-tls")["lost-quorum"].clone();
+    let members = facts[0]["common"]["members"].as_array_mut().expect("members");
+    members.iter_mut().for_each(|member| member["reachable"] = false.into());
+    for only in ["serving", "data-safety", "hardening", "snapshot-age"] {
+        assert!(check(&add_backup(&facts), &["--only", only]).0 >= 2, "{only}");
+    }
+}
+
+#[test]
 fn the_action_is_the_gate_of_the_manual() {
     let action: Value = serde_saphyr::from_str(include_str!("../../action.yml")).expect("YAML");
     assert_eq!(

@@ -331,3 +331,30 @@ pub(crate) fn rank_cluster_ids(reported: impl Iterator<Item = String>) -> Vec<St
     counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
     counts.into_iter().map(|(id, _)| id).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::target::DeclaredMember;
+
+    #[test]
+    fn a_certificate_need_only_name_the_addresses_that_the_user_has_named() {
+        let parse = |url: &str| Address::parse(url, false, 8200);
+        let declared = DeclaredMember { endpoint: Some("10.0.0.1:8200".into()), ..DeclaredMember::default() };
+        let target = Target {
+            members: [("n1".to_owned(), declared)].into(),
+            ..Target::new("prod".into(), BackendKind::Vault, vec!["10.0.0.9:8200".into()])
+        };
+        let connection = Connection::open(target, parse).expect("a connection");
+        let judge = |url, kind| {
+            connection
+                .excuse_guessed_address(&parse(url).expect("an address"), Trouble::new(kind, "refused"))
+                .kind
+        };
+        let wrong_name = TroubleKind::CertificateName;
+        assert_eq!(judge("10.0.0.9:8200", wrong_name), wrong_name);
+        assert_eq!(judge("10.0.0.1:8200", wrong_name), wrong_name);
+        assert_eq!(judge("10.0.0.2:8200", wrong_name), TroubleKind::AddressUnknown);
+        assert_eq!(judge("10.0.0.2:8200", TroubleKind::CertificateExpired), TroubleKind::CertificateExpired);
+    }
+}
