@@ -12,7 +12,11 @@ fn a_cluster_is_recovered_from_a_salvaged_snapshot() {
         let etcd = site.server_dir().join("etcd").canonicalize().expect("a link");
         symlink(etcd.with_file_name("etcdutl"), site.server_dir().join("etcdutl")).expect("a link");
         let run = ["recover", "run", "--snapshot=backups/rescued.db", "--yes", "--config=lab/quorate.toml"];
-        site.files.run(&run).exits(0).prints(&["salvaged from"]);
+        site.files.run(&run).exits(4).says(&["--accept=incomplete-backup"]);
+        site.files
+            .run(&[&run[..], &["--accept=incomplete-backup"]].concat())
+            .exits(0)
+            .prints(&["salvaged from"]);
         assert_serves(&site, &site.expected.keys, &[]);
     }
 }
