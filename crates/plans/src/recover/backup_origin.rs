@@ -156,8 +156,8 @@ impl Situation {
             OriginMatch::Same => String::new(),
             _ if self.is_move_confirmed() => " The cluster moves to other hosts.".to_owned(),
             OriginMatch::Unknown(why) => {
-                // Without `--replace-data`, no member has data that the backup lacks.
-                plan.open_hazards.extend(self.replaces_data.then(|| {
+                // Without `--replace-data`, no member has data that the backup lacks. An abandoned run has settled its origin.
+                plan.open_hazards.extend((self.replaces_data && !self.replaces_run()).then(|| {
                     describe_foreign(
                         format!("the backup of another cluster may replace the data of {cluster}"),
                         &why,

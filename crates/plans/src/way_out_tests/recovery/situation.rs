@@ -124,6 +124,7 @@ impl World {
                     None => Err(UnusableData::Damaged("a page is torn".into())),
                 });
                 site.consul.setup = (backend == BackendKind::Consul).then(Default::default);
+                site.vault.setup = (backend == BackendKind::Vault).then(Default::default);
                 let database = site.database_path().filter(|path| self.state.paths.contains_key(path));
                 site.vault.database_bytes = database.map(|_| 1 << 20);
             }

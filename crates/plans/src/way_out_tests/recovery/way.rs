@@ -15,7 +15,7 @@ impl Options {
     fn is_true(&self, world: &World) -> bool {
         let is_true = |name: &String| match name.as_str() {
             "--assume-no-jobs" => true,
-            "--allow-foreign-snapshot" | "--accept=copy-reaches-original" => !world.original.is_empty(),
+            "--allow-foreign-snapshot" => !world.original.is_empty(),
             _ => false,
         };
         self.dead.iter().all(|name| world.is_dead(name))
