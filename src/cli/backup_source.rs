@@ -2,7 +2,7 @@
 
 use super::Context;
 use super::cluster_or_path::{CLUSTER_PREFIX, Operand, refuse_ambiguous_word};
-use super::settings::{explain_unknown_cluster, find_declared_origin, load_config};
+use super::settings::{explain_unknown_cluster, find_closed_file, find_declared_origin, load_config};
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::repository::{
@@ -167,14 +167,15 @@ impl NamedPlace {
         let name = spelled.unwrap_or(word);
         let may_be_path = is_path && spelled.is_none();
         let Some(cluster) = config.clusters.get(name) else {
-            return if spelled.is_some() {
+            let may_be_hidden = !given.exists() && !word.contains('.') && find_closed_file(context).is_some();
+            return if spelled.is_some() || may_be_hidden {
                 Err(explain_unknown_cluster(name, &config, context))
             } else {
                 Ok(as_path)
             };
         };
         let Some(path) = cluster.snapshots.clone() else {
-            return if may_be_path { Ok(as_path) } else { Err(explain_missing_place(name)) };
+            return if may_be_path { Ok(as_path) } else { Err(explain_missing_place(name, context)) };
         };
         if may_be_path && !is_same_place(given, &path) {
             return Err(refuse_ambiguous_word(word, Operand::First, context));
@@ -196,7 +197,14 @@ impl NamedPlace {
     }
 }
 
-pub(super) fn explain_missing_place(cluster: &str) -> Failure {
+pub(super) fn explain_missing_place(cluster: &str, context: &Context) -> Failure {
+    if let Some(closed) = find_closed_file(context) {
+        return Failure::usage(format!(
+            "the place for backups is unknown: this user may not read {}",
+            closed.display()
+        ))
+        .hint("run the command with sudo");
+    }
     Failure::usage(format!("the config file names no place for the backups of {cluster}"))
         .hint("set `snapshots` of the cluster to a directory or to s3://BUCKET/PREFIX")
 }

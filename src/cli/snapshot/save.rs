@@ -147,7 +147,7 @@ pub(in crate::cli) fn run_backup(
     let target = load_one_target(&target, context)
         .map_err(|failure| failure.hint("backup saves to `snapshots` of a cluster in the config file"))?;
     let Some(place) = &target.snapshots else {
-        return Err(explain_missing_place(&target.name).hint(ELSEWHERE));
+        return Err(explain_missing_place(&target.name, context).hint(ELSEWHERE));
     };
     // With its last slash, a directory that is missing is not taken for a file.
     let place = if is_bucket(place) { place.clone() } else { place.join("") };

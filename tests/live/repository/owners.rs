@@ -54,7 +54,9 @@ fn the_user_of_the_timer_prunes_what_root_has_saved(backend: &str, version: &str
     );
 
     std::fs::set_permissions(&config, PermissionsExt::from_mode(0o640)).expect("a mode");
-    as_timer(&["backup", name]).exits(64).says(&["may not read", "sudo"]);
+    for args in [&["backup", name][..], &["backup", &cluster.target()], &["snapshot", "list", name]] {
+        as_timer(args).exits(64).says(&["may not read", "sudo"]);
+    }
     as_timer(&["config", "show"]).exits(0).prints(&["may not read"]);
 }
 
