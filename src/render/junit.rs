@@ -61,7 +61,11 @@ fn test_case(case: &Case<'_>, cluster: &ClusterReport) -> TestCase {
 }
 
 fn test_status(case: &Case<'_>, cluster: &ClusterReport) -> TestCaseStatus {
-    let Some(worst) = case.worst_finding() else { return TestCaseStatus::success() };
+    // An unknown finding can be skipped, so it must not hide a failure of the same case.
+    let failures =
+        case.findings.iter().copied().filter(|finding| Standing::from_finding(finding) <= Standing::Warning);
+    let failure = failures.max_by_key(|finding| finding.severity);
+    let Some(worst) = failure.or(case.worst_finding()) else { return TestCaseStatus::success() };
     // A gate also fails if nothing at all is in sight.
     let is_out_of_sight =
         case.findings.iter().all(|finding| finding.status != Status::Unknown || finding.out_of_sight)

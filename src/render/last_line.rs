@@ -7,14 +7,19 @@ use crate::report::{Caller, ClusterReport, Conclusion};
 
 pub(super) fn write_last_line(conclusion: Conclusion, text: &str, page: &mut Page) {
     let verdict = conclusion.verdict;
-    let silenced = conclusion.is_silenced().then_some("passes by `--fail-on never`");
-    page.hanging(&verdict.name().to_uppercase(), choose_color(verdict), &join_clauses(silenced, text));
+    let silenced = if conclusion.is_silenced() { " (--fail-on never)" } else { "" };
+    let text = format!("{text}{silenced}");
+    page.hanging(&verdict.name().to_uppercase(), choose_color(verdict), text.trim_start());
 }
 
 /// The three verdicts, and the last line below them.
 pub(super) fn write_verdicts(cluster: &ClusterReport, text: &str, page: &mut Page) {
     page.paragraph(&cluster.describe_verdicts());
-    let text = join_clauses(describe_deciding_quorum(cluster).as_deref(), text);
+    let text = match describe_deciding_quorum(cluster) {
+        Some(reason) if text.is_empty() => reason,
+        Some(reason) => format!("{reason}; {text}"),
+        None => text.to_owned(),
+    };
     write_last_line(cluster.conclude(Caller::Gate), &text, page);
 }
 
@@ -26,14 +31,6 @@ pub(super) fn describe_deciding_quorum(cluster: &ClusterReport) -> Option<String
         QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => "counts for serving",
     };
     cluster.is_decided_by_quorum().then(|| format!("quorum {}, which {effect}", state.name()))
-}
-
-fn join_clauses(first: Option<&str>, rest: &str) -> String {
-    match first {
-        Some(first) if rest.is_empty() => first.to_owned(),
-        Some(first) => format!("{first}; {rest}"),
-        None => rest.to_owned(),
-    }
 }
 
 #[cfg(test)]
@@ -59,7 +56,7 @@ mod tests {
             let (word, text) = line.split_once("  ").expect("a word");
             prop_assert!(["OK", "WARNING", "CRITICAL", "UNKNOWN"].contains(&word), "{}", line);
             let expected = match (word, text) {
-                (_, text) if text.starts_with("passes by `--fail-on never`") => 0,
+                (_, text) if text.ends_with("(--fail-on never)") => 0,
                 ("OK", _) => 0,
                 ("WARNING", _) => u8::from(is_strict),
                 ("CRITICAL", _) => 2,

@@ -39,6 +39,11 @@ fn assert_verdict(home: &Home, verdict: &str, path: &Path, log_dir: Option<&Path
     assert_eq!(run(&["inspect", "-o", "json"]).json()["verdict"], verdict);
     let checked = run(&["check", "--snapshot"]);
     assert_eq!(checked.code == 0, code == 0, "{path}: {}{}", checked.stdout, checked.stderr);
+    assert!(
+        !checked.stdout.contains("QUORUM") && !checked.stdout.contains("serving ok"),
+        "{}",
+        checked.stdout
+    );
     Answers { text: [inspected.stdout, checked.stdout, checked.stderr].concat(), verified }
 }
 

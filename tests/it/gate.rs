@@ -159,7 +159,7 @@ fn merge_does_not_inherit_never() {
     home.run(&["merge", "part"]).exits(2);
     home.run(&["merge", "part", "--fail-on", "never"])
         .exits(0)
-        .prints(&["CRITICAL  passes by `--fail-on never`"]);
+        .prints(&["\nCRITICAL  ", "(--fail-on never)"]);
 }
 
 #[test]
