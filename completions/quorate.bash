@@ -771,7 +771,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__backup)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --timeout --idle --output --all --rename-existing --to --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --timeout --idle --output --all --rename-existing --to --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -847,6 +847,10 @@ _quorate() {
                     ;;
                 --encrypt-to)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -1649,7 +1653,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__defrag)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --compact --min-free --skip --dry-run --yes --timeout --output --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --compact --min-free --skip --dry-run --yes --accept --timeout --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1725,6 +1729,10 @@ _quorate() {
                     ;;
                 --skip)
                     COMPREPLY=($(compgen -W "version-known-bug disk-space running-snapshot" -- "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -4803,7 +4811,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__add)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --peer-urls --voter --list-only --assume-paused --service-timeout --host-timeout --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --peer-urls --voter --list-only --assume-paused --service-timeout --host-timeout --yes --accept --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4879,6 +4887,10 @@ _quorate() {
                     ;;
                 --host-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5039,7 +5051,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__lead)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --yes --accept --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5103,6 +5115,10 @@ _quorate() {
                     ;;
                 --context)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5231,7 +5247,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__promote)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --wait --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --wait --yes --accept --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5295,6 +5311,10 @@ _quorate() {
                     ;;
                 --context)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5329,7 +5349,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__remove)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --list-only --service-timeout --host-timeout --yes --accept --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5395,6 +5415,18 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --service-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --host-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
+                    return 0
+                    ;;
                 --timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -5427,7 +5459,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__replace)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --peer-urls --name --even-if-alive --list-only --assume-paused --service-timeout --host-timeout --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --peer-urls --name --even-if-alive --list-only --assume-paused --service-timeout --host-timeout --yes --accept --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5509,6 +5541,10 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
+                    return 0
+                    ;;
                 --timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -5541,7 +5577,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__update)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --peer-urls --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --peer-urls --yes --accept --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5609,6 +5645,10 @@ _quorate() {
                     ;;
                 --peer-urls)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5993,7 +6033,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__abandon)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --assume-dead --yes --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --assume-dead --yes --accept --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6069,6 +6109,10 @@ _quorate() {
                     ;;
                 --assume-dead)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --service-timeout)
@@ -6211,7 +6255,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__plan)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --replace-data --allow-inexact --ignore-repository --allow-foreign-snapshot --skip-trial --backup-password-file --backup-user --backup-token-file --alone --restart-survivor --host-timeout --output --to --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --replace-data --allow-inexact --ignore-repository --allow-foreign-snapshot --skip-trial --backup-password-file --backup-user --backup-token-file --alone --restart-survivor --accept --host-timeout --output --to --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6321,6 +6365,10 @@ _quorate() {
                     COMPREPLY=($(compgen -W "true false" -- "${cur}"))
                     return 0
                     ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
+                    return 0
+                    ;;
                 --host-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -6353,7 +6401,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__resume)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --assume-dead --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --assume-dead --yes --output --command --timeout --identity --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6431,11 +6479,23 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
                 --command)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6479,7 +6539,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__rollback)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --assume-dead --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --assume-dead --yes --output --command --timeout --identity --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6557,11 +6617,23 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
                 --command)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6605,7 +6677,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__run)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --replace-data --allow-inexact --ignore-repository --allow-foreign-snapshot --skip-trial --backup-password-file --backup-user --backup-token-file --alone --restart-survivor --host-timeout --dry-run --yes --service-timeout --idle --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --replace-data --allow-inexact --ignore-repository --allow-foreign-snapshot --skip-trial --backup-password-file --backup-user --backup-token-file --alone --restart-survivor --accept --host-timeout --dry-run --yes --output --service-timeout --idle --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6715,8 +6787,20 @@ _quorate() {
                     COMPREPLY=($(compgen -W "true false" -- "${cur}"))
                     return 0
                     ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
+                    return 0
+                    ;;
                 --host-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
                     return 0
                     ;;
                 --service-timeout)
@@ -6773,7 +6857,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__restart)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --command --members --skip --without-quorum --command-timeout --dry-run --yes --timeout --output --service-timeout --host-timeout --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --command --members --skip --without-quorum --command-timeout --dry-run --yes --accept --timeout --output --service-timeout --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6857,6 +6941,10 @@ _quorate() {
                     ;;
                 --command-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -7099,7 +7187,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__serve)
-            opts="-v -h --listen --tls-cert --tls-key --require-token-file --allow-host --max-requests --max-connected --refresh --config --color --verbose --help"
+            opts="-v -h --listen --tls-cert --tls-key --require-token-file --accept --allow-host --max-requests --max-connected --refresh --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7119,6 +7207,10 @@ _quorate() {
                     ;;
                 --require-token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --allow-host)
@@ -7327,7 +7419,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__follow)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --encrypt-to --every --hash-every --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --encrypt-to --accept --every --hash-every --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7403,6 +7495,10 @@ _quorate() {
                     ;;
                 --encrypt-to)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --every)
@@ -7853,7 +7949,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__restore)
-            opts="-o -v -h --backend --endpoints --cacert --cert --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --key --prefix --all-keys --kubernetes-namespace --hex --before-deletion --to-revision --from-time --identity --cluster --wal-dir --overwrite --rate --allow-foreign-snapshot --allow-inexact --skip --dry-run --yes --output --all --to-time --client-key --timeout --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --key --prefix --all-keys --kubernetes-namespace --hex --before-deletion --to-revision --from-time --identity --cluster --wal-dir --overwrite --rate --allow-foreign-snapshot --allow-inexact --skip --dry-run --yes --accept --output --all --to-time --client-key --timeout --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7959,6 +8055,10 @@ _quorate() {
                     COMPREPLY=($(compgen -W "quota encryption-key" -- "${cur}"))
                     return 0
                     ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
+                    return 0
+                    ;;
                 --output)
                     COMPREPLY=($(compgen -W "table json" -- "${cur}"))
                     return 0
@@ -8029,7 +8129,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__save)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --member --all-members --encrypt-to --rename-existing --timeout --idle --output --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --member --all-members --encrypt-to --accept --rename-existing --timeout --idle --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8109,6 +8209,10 @@ _quorate() {
                     ;;
                 --encrypt-to)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens running-application unchecked-objects unfinished-keys unproven-backup unproven-start unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)

@@ -24,7 +24,7 @@ function __fish_quorate_using_subcommand
     contains -- $cmd[1] $argv
 end
 
-complete -c quorate -n "__fish_quorate_needs_command" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_needs_command" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_needs_command" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -99,7 +99,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l snapshot -d 'C
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l wal-dir -d 'With --snapshot: log directory, if it is separate' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l facts -d 'Check the data that --save-facts saved' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -151,7 +151,7 @@ never\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l only -d 'Run only these checks or families' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l skip -d 'Do not run these checks or families' -r
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l timeout -d 'Time limit [default: 2s; forwarded: 5s]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -182,7 +182,7 @@ json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l timeout -d 'Time limit for each update [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l watch -d 'Repeat at this interval [2s if omitted]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l count -d 'With --watch: stop after N updates' -r
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -233,7 +233,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l voters -d 'W
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -242,7 +242,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l values -d 'W
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l survivors -d 'Rank copies of one cluster for a recovery'
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen_subcommand_from up status kill pause resume start partition heal down help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen_subcommand_from up status kill pause resume start partition heal down help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen_subcommand_from up status kill pause resume start partition heal down help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -267,7 +267,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l timeout -d 'Maximum wait until ready' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -281,7 +281,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from status" -l member -d 'Exit with 0 only if this member is running' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from status" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from status" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -292,7 +292,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from kill" -l dir -d 'Directory of the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from kill" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from kill" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from kill" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from kill" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -302,7 +302,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from pause" -l dir -d 'Directory of the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from pause" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from pause" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from pause" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from pause" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -312,7 +312,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from resume" -l dir -d 'Directory of the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from resume" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from resume" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from resume" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from resume" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -323,7 +323,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from start" -l dir -d 'Directory of the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from start" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from start" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from start" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from start" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -334,7 +334,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from partition" -l dir -d 'Directory of the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from partition" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from partition" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from partition" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from partition" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -343,14 +343,14 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -l dir -d 'Directory of the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from heal" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l dir -d 'Directory of the lab' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -368,7 +368,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from help" -f -a "heal" -d 'Restore the network between all members'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from help" -f -a "down" -d 'Stop labs and delete their files'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and not __fish_seen_subcommand_from disk commit tls help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and not __fish_seen_subcommand_from disk commit tls help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and not __fish_seen_subcommand_from disk commit tls help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -385,7 +385,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 never\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -412,7 +412,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l timeout -d 'Timeout for each write' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -429,7 +429,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l truststore-password-file -d 'File that contains the password of --cacert, if that is a PKCS#12 store' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l server-name -d 'Name to expect instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l timeout -d 'Time limit for everything' -r
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -439,7 +439,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from help" -f -a "commit" -d 'Measure how long a cluster takes to commit a write'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from help" -f -a "tls" -d 'Show the TLS settings of a listener'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -471,7 +471,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -498,11 +498,32 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l peer-urls -d 'Peer URLs of the new member' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -531,16 +552,40 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l service-timeout -d 'How long a service may take to start or stop' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l list-only -d 'Change only the member list, and leave the server alone'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l dry-run -d 'Show the effect and the steps; change nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l all -d 'All clusters in the config file'
@@ -561,11 +606,32 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -596,11 +662,32 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l name -d 'New name [default: the old one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -630,11 +717,32 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l peer-urls -d 'Its new peer URLs' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -660,11 +768,32 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -703,10 +832,31 @@ complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l min-free -d '
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l skip -d 'Go on without these checks' -r -f -a "version-known-bug\t''
 disk-space\t''
 running-snapshot\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l timeout -d 'How long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
 json\t''"
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -738,12 +888,33 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l command -d '
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l members -d 'Restart only these members [default: all]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l skip -d 'Go on despite findings of these checks' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l command-timeout -d 'How long the command may take on one machine' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l timeout -d 'How long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
 json\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -755,7 +926,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l yes -d 'Do n
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -792,11 +963,32 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l member -d 'Member to save from' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l encrypt-to -d 'Public key of age, or a file with some' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit to start the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l idle -d 'Maximum pause of the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -825,9 +1017,30 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l to -d 'Repository, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l encrypt-to -d 'Public key of age, or a file with some' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l every -d 'Time between full snapshots' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l hash-every -d 'etcd: time between hashes, with which a rebuild is compared' -r
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -842,7 +1055,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l to-time -d 'Moment of a repository [default: the newest]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l identity -d 'File with the private key of an encrypted backup' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -851,7 +1064,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l wal-dir -d 'Log directory, if it is separate' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from salvage" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -863,7 +1076,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -875,7 +1088,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -906,7 +1119,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit for each member' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -926,7 +1139,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l to-time -d 'Moment of a repository' -r
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from get" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -962,12 +1175,33 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l rate -d 'Most keys a second; 0 for no limit' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l skip -d 'Go on without these checks' -r -f -a "quota\t''
 encryption-key\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
 json\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l to-time -d 'Moment of a repository' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l client-key -d 'Client key, if it is not in the file of --cert' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l timeout -d 'How long a request is repeated without success' -r
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -986,7 +1220,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1000,7 +1234,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-monthly -d 'Keep the last one of each of N months' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1038,12 +1272,33 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l kubeconfig -d
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l member -d 'Member to save from' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l encrypt-to -d 'Public key of age, or a file with some' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l timeout -d 'Time limit to start the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l idle -d 'Maximum pause of the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l to -d 'Output file or directory, instead of the second argument' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand backup" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1054,7 +1309,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All c
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l rename-existing -d 'Rename an existing FILE, then save'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1094,13 +1349,34 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
 false\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -s o -l output -d 'Output format' -r -f -a "table\t'For people'
 json\t'For scripts, as in `quorate schema plan`'
 markdown\t'For a ticket'
 script\t'A shell script with comments for each host, if you cannot install quorate there'"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l to -d 'With -o script: output directory' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1144,10 +1420,33 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
 false\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1184,15 +1483,18 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l assume-dead -d 'Members that were lost during the run, and will not come back' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l command -d 'To take over a restart: the command that it got with --command' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1220,15 +1522,18 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l assume-dead -d 'Members that were lost during the run, and will not come back' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l command -d 'To take over a restart: the command that it got with --command' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l identity -d 'File with the private key of an encrypted backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-token-file -d 'Consul, Vault: file with a token from the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1256,10 +1561,31 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l run -d 'Run [default: the only unfinished one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l assume-dead -d 'Members that were lost during the run, and will not come back' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1272,7 +1598,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s o -l output -d 'Output format' -r -f -a "table\t'For people'
 json\t'For scripts'
 markdown\t'The report of one run'"
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1286,7 +1612,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "abandon" -d 'End an interrupted run, and start no server'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1315,7 +1641,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l grace -d 'Time between TERM and KILL when the lock is lost [default: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l max-wait -d 'Maximum wait for the lock; 0 does not wait [default: no limit]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1342,7 +1668,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1367,7 +1693,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1383,7 +1709,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from help" -f -a "show" -d 'Show who holds a lock and who waits for it'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from help" -f -a "release" -d 'Take a lock from its holder'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_seen_subcommand_from run show help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_seen_subcommand_from run show help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_seen_subcommand_from run show help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1411,7 +1737,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l grace -d 'Time between TERM and KILL when the lock is lost [default: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l every -d 'Run COMMAND once in each period, on whichever machine leads' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1438,7 +1764,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1450,7 +1776,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from help" -f -a "run" -d 'Run a command on one machine of several'
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from help" -f -a "show" -d 'Show who leads, and when the job ran last'
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_seen_subcommand_from sql help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_seen_subcommand_from sql help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_seen_subcommand_from sql help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1458,7 +1784,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_se
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_seen_subcommand_from sql help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_seen_subcommand_from sql help" -f -a "sql" -d 'Print SQL that makes a database refuse old fencing tokens'
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and not __fish_seen_subcommand_from sql help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_subcommand_from sql" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_subcommand_from sql" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_subcommand_from sql" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1466,7 +1792,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_subcommand_from sql" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_subcommand_from help" -f -a "sql" -d 'Print SQL that makes a database refuse old fencing tokens'
 complete -c quorate -n "__fish_quorate_using_subcommand fence; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and not __fish_seen_subcommand_from list run due show help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and not __fish_seen_subcommand_from list run due show help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and not __fish_seen_subcommand_from list run due show help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1480,7 +1806,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and not __fish_se
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -l evidence -d 'Directory of the evidence [default: $QUORATE_EVIDENCE, or in the state directory]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1510,7 +1836,7 @@ json\t'for scripts, as in `quorate schema drill`'
 markdown\t'for a ticket or an audit'
 html\t'a page with a timeline'"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l report -d 'Also write the result to a file in another format' -r
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1540,7 +1866,7 @@ critical\t'One that is due'"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l evidence -d 'Directory of the evidence [default: $QUORATE_EVIDENCE, or in the state directory]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1551,7 +1877,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 json\t'for scripts, as in `quorate schema drill`'
 markdown\t'for a ticket or an audit'
 html\t'a page with a timeline'"
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from show" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1563,7 +1889,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from help" -f -a "due" -d 'Check if a drill is due, for example in CI'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from help" -f -a "show" -d 'Show a past drill'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_seen_subcommand_from init show check help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_seen_subcommand_from init show check help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_seen_subcommand_from init show check help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1593,7 +1919,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l name -d 'Name of the cluster in the file [default: name of its system]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l snapshots -d 'Where `backup` is to save: a directory, or s3://BUCKET/PREFIX' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l to -d 'File to write, or - for stdout' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1605,7 +1931,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from show" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1629,7 +1955,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1642,7 +1968,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from help" -f -a "show" -d 'Show the settings in force, and where each comes from'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from help" -f -a "check" -d 'Compare the config file with the cluster and its machines'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand runbook; and not __fish_seen_subcommand_from list show run help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand runbook; and not __fish_seen_subcommand_from list show run help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and not __fish_seen_subcommand_from list show run help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1654,7 +1980,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand runbook; and not __fish_
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and not __fish_seen_subcommand_from list show run help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from list" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from list" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1663,14 +1989,14 @@ complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -l set -d 'Value that replaces {NAME}' -r
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from show" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from run" -l set -d 'Value that replaces {NAME}' -r
-complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from run" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1686,17 +2012,38 @@ complete -c quorate -n "__fish_quorate_using_subcommand serve" -l listen -d 'Add
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l tls-cert -d 'Serve HTTPS with this certificate' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l tls-key -d 'Its key, if it is in another file' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l require-token-file -d 'Require the token in this file' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+running-application\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unproven-backup\t''
+unproven-start\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l allow-host -d 'Also answer to this name, such as that of a proxy' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l max-requests -d 'Requests at a time; more get 429' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l max-connected -d 'Clusters whose connections stay open' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l refresh -d 'Longest life of connections to a healthy cluster' -r
-complete -c quorate -n "__fish_quorate_using_subcommand serve" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1724,7 +2071,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1754,7 +2101,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1779,7 +2126,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand merge" -l report -d 'Als
 complete -c quorate -n "__fish_quorate_using_subcommand merge" -l fail-on -d 'Severity that fails [default: that of each check]' -r -f -a "warning\t''
 critical\t''
 never\t''"
-complete -c quorate -n "__fish_quorate_using_subcommand merge" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand merge" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1787,7 +2134,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand merge" -s v -l verbose -
 complete -c quorate -n "__fish_quorate_using_subcommand merge" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand explain" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand explain" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand explain" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand explain" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1796,27 +2143,27 @@ complete -c quorate -n "__fish_quorate_using_subcommand explain" -s v -l verbose
 complete -c quorate -n "__fish_quorate_using_subcommand explain" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand size" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand size" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand size" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand size" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand size" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand size" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand schema" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand schema" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand schema" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand schema" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand schema" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -l to -d 'Write the files for all shells to a directory' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand completions" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand completions" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand man" -l to -d 'Write one page for each command to a directory' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand man" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand man" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand man" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1824,7 +2171,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand man" -s v -l verbose -d 
 complete -c quorate -n "__fish_quorate_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand doctor" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand doctor" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
