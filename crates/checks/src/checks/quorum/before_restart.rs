@@ -121,6 +121,9 @@ pub(in crate::checks) fn judge_restart<'a>(
     prohibitions: &'a Prohibitions,
     policy: &Policy,
 ) -> RestartJudgement<'a> {
+    if let Some(judged) = judge_harm_to_only_voter(facts, member, prohibitions) {
+        return judged;
+    }
     let outcome = judge_quorum_during_restart(facts, member, policy);
     let (mut problems, mut gaps) = match &outcome {
         Outcome::Judged { problems, gaps } => (problems.clone(), gaps.clone()),
@@ -146,6 +149,27 @@ pub(in crate::checks) fn judge_restart<'a>(
     gaps.extend(prohibitions.gaps_of_restart(member));
     let is_clear = problems.is_empty() && gaps.is_empty();
     RestartJudgement { outcome: if is_clear { outcome } else { Outcome::Judged { problems, gaps } }, causes }
+}
+
+/// An operator may accept the pause of the only voter, and must know if it would not come back. The finding has no value `causes`,
+/// because `--skip` lifts a finding that has.
+fn judge_harm_to_only_voter<'a>(
+    facts: &Facts,
+    member: &Member,
+    prohibitions: &'a Prohibitions,
+) -> Option<RestartJudgement<'a>> {
+    let quorum = quorum::assess_quorum(&facts.common);
+    let is_only_voter = member.reachable && member.voter && quorum.voters == 1 && quorum.state.is_serving();
+    let causes = prohibitions.against_restart(member, Some(member));
+    if !is_only_voter || causes.is_empty() {
+        return None;
+    }
+    let slugs: BTreeSet<String> = causes.iter().map(|cause| cause.check.slug.to_owned()).collect();
+    let message =
+        "this is the only voter, and the cluster may not serve again after its restart: see {checks}";
+    let problem = Problem::new(Severity::Critical, message).with_value("checks", Vec::from_iter(slugs));
+    let outcome = Outcome::from_problem(problem.with_remedy(CORRECT_CAUSE).on_member(member.label()));
+    Some(RestartJudgement { outcome, causes })
 }
 
 /// The problems that keep the member from coming back, else those that keep the others from electing a leader.
