@@ -4,6 +4,7 @@ mod certificates;
 mod consul_agents;
 mod consul_new_leader;
 mod endpoints;
+mod key_stores;
 mod zookeeper_kerberos;
 mod properties;
 mod units;
