@@ -40,7 +40,9 @@ class Losses(Project):
         self.run_here(f"quorate recover run {self.target} {options} --yes")
         self.wait_until_healthy()
         self.assert_kept(keys)
-        self.assertEqual(self.inspect(POLICY), self.policies)
+        # Docker starts a container after a reboot only by its policy. On podman, a policy is not enough.
+        lasting = "unless-stopped" if self.engine == "docker" else "no"
+        self.assertEqual(self.inspect(POLICY), [lasting if policy == "no" else policy for policy in self.policies])
         wait("the helpers are gone", lambda: not self.order("ps --all --quiet --filter label=quorate.recovery/helper"), 20)
 
     def recover_twice(self, system, verb):
@@ -52,7 +54,9 @@ class Losses(Project):
         # Consul takes no snapshot while its last entry is a change of members.
         keys |= self.write_keys()
         saved = self.keep_snapshot()
-        self.run_here(f"quorate drill run readiness {self.target} --snapshot {saved}")
+        stays_down = "no" in self.inspect(POLICY)
+        drill = self.run_here(f"quorate drill run readiness {self.target} --snapshot {saved}", codes=[2 if stays_down else 0])
+        self.assertEqual("stays down after a reboot" in " ".join(drill.stdout.split()), stays_down)
         self.lose(3, "create")
         self.recover(keys, f"--snapshot {saved}")
         self.recover(keys, f"--snapshot {saved} --replace-data")
