@@ -63,7 +63,8 @@ fn a_zookeeper_server_by_reconfig() {
 
     let leader = cluster.with_role("leader")[0].clone();
     change("lead", &["n1", "--yes"]).exits(if leader == "n1" { 0 } else { 4 });
-    change("remove", &[&leader, "--yes"]).exits(0);
+    // The removed server keeps running, so its number is not free.
+    change("remove", &[&leader, "--yes", "--list-only"]).exits(0);
     let add = ["n9", "--peer-urls", "127.0.0.1:1,127.0.0.1:2", "--yes"];
     change("add", &add).exits(4).says(&["same number"]);
 }
