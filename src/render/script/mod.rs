@@ -333,7 +333,12 @@ impl<'a> ScriptSet<'a> {
                 );
             }
             last = *at;
-            let _ = writeln!(go, "    step {id} {} {what}", step.settle_s);
+            let mut call = format!("step {id} {} {what}", step.settle_s);
+            if step.is_dispensable() {
+                let warning = escape(&format!("warning: {}", step.advise_after_omission()));
+                call = format!("({call}) || say {}", quote_word(&warning));
+            }
+            let _ = writeln!(go, "    {call}");
             let _ = writeln!(show, "    show {id} {what}");
         }
         for (at, step) in own.iter().rev() {

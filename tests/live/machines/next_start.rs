@@ -37,7 +37,9 @@ fn a_replaced_member_survives_a_reboot_and_a_removed_one_stays_down_as_root() {
     crate::needs::root();
     let machines = Machines::start_etcd();
     machines.declare_member("m3", &NAMES);
-    let check = |change: &str| machines.run("m3", &format!("{change} && quorate check c --only boot-start"));
+    let check = |change: &str| {
+        machines.run("m3", &format!("{change} && quorate check c --only boot-start --fail-on warning"))
+    };
     check("true").exits(0);
     check("systemctl disable etcd").exits(1).prints(&["the unit etcd is disabled", "systemctl enable etcd"]);
     check("systemctl enable --runtime etcd").exits(1).prints(&["until the next reboot"]);
@@ -66,7 +68,7 @@ fn a_replaced_member_survives_a_reboot_and_a_removed_one_stays_down_as_root() {
 fn a_recovery_enables_its_unit_and_a_rollback_disables_it_as_root() {
     crate::needs::root();
     let machines = Machines::start_etcd();
-    machines.run("m1", "systemctl disable etcd").exits(0);
+    machines.run("m1", "etcdctl --endpoints=10.78.0.21:2379 put a 1 && systemctl disable etcd").exits(0);
     for name in ["m2", "m3"] {
         assert!(machines.script(&["wipe", name]).status().expect("bash runs").success());
     }
@@ -74,21 +76,33 @@ fn a_recovery_enables_its_unit_and_a_rollback_disables_it_as_root() {
     wait("the quorum is lost", || machines.run("m1", &format!("quorate recover plan {dead}")).code == 0);
     let is_enabled = || machines.run("m1", "systemctl is-enabled etcd").stdout == "enabled\n";
 
+    let links = "/etc/systemd/system/default.target.wants";
+    let prevent_enabling = format!("mkdir -p {links} && mount --bind -o ro {links} {links}");
+    let advice = ["stays down after a reboot", "systemctl enable etcd"];
+
+    // A unit that cannot be enabled does not stop the script, and a second run of it makes up for the step.
     machines.run("m1", &format!("quorate recover plan {dead} -o script >/root/recover.sh")).exits(0);
     let script = "export CONFIRM=$(sed -n 's/^old_id=//p' /root/recover.sh | tr -d \\'); sh /root/recover.sh";
-    machines.run("m1", script).exits(0);
+    machines.run("m1", &format!("{prevent_enabling} && {script}")).exits(0).says(&advice);
+    assert!(!is_enabled());
+    machines.run("m1", &format!("umount {links} && {script}")).exits(0);
     assert!(is_enabled());
     machines.run("m1", &format!("{script} rollback")).exits(0);
     assert!(!is_enabled());
 
-    machines.run("m1", &format!("quorate recover run {dead} --yes")).exits(0);
+    let recover = format!("quorate recover run {dead} --yes");
+    let roll_back =
+        "quorate recover rollback --yes --run=$(ls ~/.local/state/quorate/recover | grep z- | tail -n 1)";
+    machines.run("m1", &format!("{prevent_enabling} && {recover}")).exits(0).says(&advice);
+    assert!(!is_enabled());
+    machines.run("m1", &format!("{roll_back} && umount {links}")).exits(0);
+
+    machines.run("m1", &recover).exits(0);
     assert!(is_enabled());
-    machines
-        .run("m1", "quorate recover rollback --yes $(ls -t ~/.local/state/quorate/runs | head -n 1)")
-        .exits(0);
+    machines.run("m1", roll_back).exits(0);
     assert!(!is_enabled());
 
-    machines.run("m1", &format!("quorate recover run {dead} --yes")).exits(0);
+    machines.run("m1", &recover).exits(0);
     machines.reboot("m1");
     machines.run("m1", "etcdctl --endpoints=10.78.0.21:2379 put after reboot").exits(0);
 }

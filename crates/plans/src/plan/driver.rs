@@ -366,6 +366,10 @@ impl Driver for LiveDriver {
         self.watch_step(watch).await
     }
 
+    fn warn(&self, line: &str) {
+        self.notify(line);
+    }
+
     fn extend_wait(&self, planned: Duration) -> Duration {
         let is_raised = self.limits.service > Timeouts::default().service && !planned.is_zero();
         if is_raised { planned.max(self.limits.service) } else { planned }

@@ -16,6 +16,7 @@
 //! steps only.
 
 mod boot_hold;
+mod boot_setting;
 mod error;
 mod lost_members;
 mod gate;
@@ -80,6 +81,9 @@ pub trait Driver {
     async fn find_harm(&self, _: &StartService, _: ExpectedData) -> Option<String> {
         None
     }
+
+    /// Shows a line to the operator.
+    fn warn(&self, _: &str) {}
 
     /// How long an effect is waited for, which the operator may have raised.
     fn extend_wait(&self, planned: Duration) -> Duration {
@@ -197,14 +201,17 @@ impl<'a> Executor<'a> {
         self.start_held_again(consent).await?;
         self.start_after_reboot(consent).await?;
         self.remove_lost_members(consent).await?;
+        let mut warnings = Vec::new();
         for step in &plan.steps {
             self.check_not_cancelled(step)?;
             let activity = Activity::begin(|| format!("step {}", step.id));
-            activity.end_with(match self.plan.purpose.is_recovery() {
+            let ended = activity.end_with(match self.plan.purpose.is_recovery() {
                 true => self.execute_step(step, consent).await,
                 false => self.execute_upkeep_step(step, consent).await,
-            })?;
+            });
+            warnings.extend(ended.err().map(|error| boot_setting::excuse_failure(step, error)).transpose()?);
         }
+        warnings.iter().for_each(|warning| self.driver.warn(warning));
         if !journal::is_over(self.journal.lines()) {
             self.mark_end(FINISHED, consent).await?;
             self.check_still_serves().await?;

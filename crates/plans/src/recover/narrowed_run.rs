@@ -34,7 +34,9 @@ pub fn drop_repeated_names(
             .steps
             .iter()
             .filter(|step| whole.find_step_member(step).is_some_and(|member| member.name == *name));
-        own.any(|step| journal::step_progress(lines, &step.id) == StepProgress::Failed)
+        own.any(|step| {
+            !step.is_dispensable() && journal::step_progress(lines, &step.id) == StepProgress::Failed
+        })
     };
     let is_repeated = |name: &String| {
         target.containers.is_none()
