@@ -146,6 +146,19 @@ class Recover(VaultTest):
         self.assert_whole()
         self.assertEqual(hashlib.sha256((self.dir / "a.snap").read_bytes()).digest(), digest)
 
+    def test_a_revoked_token_does_not_return_unnamed(self):
+        self.start_cluster()
+        self.find_active().ask("sys/policy/app", {"policy": 'path "secret/*" { capabilities = ["read"] }'}, self.root)
+        token = self.administer("auth/token/create", {"policies": ["app"]})["auth"]["client_token"]
+        self.quorate("snapshot", "save", "--to", "a.snap")
+        plan = ("recover", "plan", "--snapshot", "a.snap", "--replace-data")
+        self.write()
+        self.quorate(*plan)
+        self.find_active().ask("auth/token/revoke", {"token": token}, self.root)
+        self.find_active().ask("sys/policy/app", {"policy": 'path "secret/a" { capabilities = ["read"] }'}, self.root)
+        for more in ((), ("--skip-trial",)):
+            self.quorate(*plan, *more, codes=[4], says=["hazard open-access", "1 token revoked", "policy app"])
+
     def test_restores_a_backup(self):
         self.start_cluster()
         self.restore_twice()

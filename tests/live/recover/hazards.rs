@@ -69,6 +69,30 @@ fn yes_accepts_no_hazard_and_a_resume_does_not_ask_again() {
 }
 
 #[test]
+fn a_user_or_a_right_that_was_removed_does_not_return_unnamed() {
+    let (cluster, options) = start_with_two_hazards();
+    let login: Vec<&str> = options[2..].iter().map(String::as_str).collect();
+    let ctl = Ctl::new(&cluster, 0).user("root:pw");
+    ctl.does(&["del", "--prefix", "vault/"]);
+    for name in ["ann", "bob"] {
+        ctl.does(&["user", "add", &format!("{name}:pw")]);
+        ctl.does(&["role", "add", name]);
+        ctl.does(&["role", "grant-permission", name, "read", "a"]);
+        ctl.does(&["user", "grant-role", name, name]);
+    }
+    let backup = cluster.home.path("later").display().to_string();
+    cluster.run(&[&["snapshot", "save", "--to", &backup], &login[..]].concat()).exits(0);
+    let plan = [&["recover", "plan", "--replace-data", "--snapshot", &backup], &login[..]].concat();
+    ctl.does(&["role", "grant-permission", "ann", "read", "b"]);
+    cluster.run(&plan).exits(0);
+    ctl.does(&["role", "revoke-permission", "ann", "a"]);
+    ctl.does(&["user", "delete", "bob"]);
+    for more in [&[][..], &["--skip-trial"]] {
+        cluster.run(&[&plan, more].concat()).exits(4).says(&["hazard open-access", "users: ann, bob"]);
+    }
+}
+
+#[test]
 fn a_terminal_asks_about_each_hazard() {
     let (cluster, options) = start_with_two_hazards();
     let mut words = vec!["recover", "run", "--config", cluster.config()];
@@ -94,7 +118,7 @@ fn a_backup_of_zookeeper_waits_until_the_brokers_have_left() {
         assert!(put(&cluster, key));
     }
     let Store::Zookeeper(runtime, broker) = Store::open(cluster.endpoints()[0]) else {
-        panic!("no ZooKeeper")
+        unreachable!("no ZooKeeper")
     };
     let ephemeral = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
     for path in ["/brokers/ids/1", "/of-another-client"] {
@@ -104,6 +128,19 @@ fn a_backup_of_zookeeper_waits_until_the_brokers_have_left() {
     cluster.run(&plan).exits(4).says(&["Kafka is running", "/brokers/ids/1", "Stop all brokers"]);
     runtime.block_on(broker.delete("/brokers/ids/1", None)).expect("deleted");
     cluster.run(&plan).exits(0);
+}
+
+#[test]
+fn an_acl_that_only_the_log_of_zookeeper_has_is_not_lost_unnamed() {
+    let cluster = start("zookeeper", versions::zookeeper(), 1);
+    let plan = ["recover", "plan", "--snapshot", &save(&cluster), "--replace-data"];
+    let Store::Zookeeper(runtime, client) = Store::open(cluster.endpoints()[0]) else {
+        unreachable!("no ZooKeeper")
+    };
+    runtime.block_on(client.set_acl("/m-old", &Acls::anyone_read(), None)).expect("set");
+    for more in [&[][..], &["--skip-trial"]] {
+        cluster.run(&[&plan, more].concat()).exits(4).says(&["hazard open-access", "ACLs of /m-old"]);
+    }
 }
 
 fn make_key(cluster: &Cluster) -> (String, String) {
@@ -117,7 +154,8 @@ fn make_key(cluster: &Cluster) -> (String, String) {
 /// Returns how many encrypted copies there are.
 #[track_caller]
 fn assert_no_plain_copy(cluster: &Cluster) -> usize {
-    let found = files(&cluster.home.path("state/quorate"));
+    let (state, servers) = (cluster.home.path("state/quorate"), cluster.home.path("state/quorate/labs"));
+    let found: Vec<_> = files(&state).into_iter().filter(|(path, _)| !path.starts_with(&servers)).collect();
     for (path, bytes) in &found {
         let is_copy = bytes.windows(6).any(|part| part == b"CANARY") || bytes.starts_with(&[0x1f, 0x8b]);
         assert!(!is_copy, "{} is in clear text", path.display());
@@ -130,6 +168,7 @@ fn no_plain_copy_of_an_encrypted_backup_stays(backend: &str, version: &str) {
     let (key, recipient) = make_key(&cluster);
     wait("a write", || put(&cluster, "CANARY"));
     let backups = cluster.home.path("backups").display().to_string();
+    std::fs::create_dir(&backups).expect("a directory");
     let keys = format!("snapshots = {backups:?}\nencrypt_to = [{recipient:?}]\nbackend = ");
     let config = config_with(&cluster, "encrypted.toml", &[("backend = ", &keys)]);
     cluster.wait_for_quorum_state("healthy");
@@ -200,4 +239,7 @@ fn the_values_of_a_key_restore_are_encrypted_and_still_roll_back() {
     with(&cluster, &config, &rollback).exits(64).says(&["--identity"]);
     with(&cluster, &config, &[&rollback[..], &["--identity", &key]].concat()).exits(0);
     assert!(ctl.keys("m-").is_empty() && !encrypted.with_file_name("keys.json").exists());
+    let said = cluster.run(&["snapshot", "restore", &backup, "--key=m-old", "--yes"]).exits(0).stdout;
+    let undo = said.split('`').find(|part| part.starts_with("quorate recover rollback")).expect("a command");
+    cluster.home.run(&undo.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>()).exits(0);
 }

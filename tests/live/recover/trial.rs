@@ -249,14 +249,35 @@ fn a_backup_of_zookeeper_is_tried_and_compared() {
     assert_untouched(&cluster);
 }
 
-/// Returns its secret.
-fn create_token(cluster: &Cluster, grant: &str) -> String {
+fn run_acl(cluster: &Cluster, words: &[&str]) -> CommandResult {
     let tls = |name: &str| cluster.lab["tls"][name].as_str().expect("a path");
     let mut consul = Command::new(Path::new(cluster.program()));
-    consul.args(["acl", "token", "create", "-format=json", grant, "-http-addr", cluster.endpoints()[0]]);
+    consul.arg("acl").args(words).args(["-http-addr", cluster.endpoints()[0]]);
     consul.args(["-ca-file", tls("ca"), "-token-file", cluster.lab["token_file"].as_str().expect("a path")]);
-    let created =
-        CommandResult::new("consul acl".into(), &consul.output().expect("consul runs")).exits(0).json();
+    CommandResult::new("consul acl".into(), &consul.output().expect("consul runs")).exits(0)
+}
+
+#[test]
+fn a_right_that_was_taken_from_a_token_does_not_return_unnamed() {
+    let cluster = Cluster::of("consul", versions::consul(), 1, &["--tls", "--no-client-cert-auth"]);
+    let acl = |words: &[&str]| run_acl(&cluster, words);
+    let anonymous = ["token", "update", "-id=00000000-0000-0000-0000-000000000002"];
+    acl(&["policy", "create", "-name=all", r#"-rules=key_prefix "" { policy = "write" }"#]);
+    acl(&["role", "create", "-name=writer", "-policy-name=all"]);
+    acl(&[&anonymous[..], &["-role-name=writer"]].concat());
+    let backup = save(&cluster, "old.snap", &[]);
+    acl(&[&anonymous[..], &["-merge-roles", "-service-identity=web"]].concat());
+    let plan = ["recover", "plan", "--replace-data", "--snapshot", &backup];
+    cluster.run(&plan).exits(0);
+    acl(&["policy", "update", "-name=all", r#"-rules=key_prefix "" { policy = "read" }"#]);
+    for more in [&[][..], &["--skip-trial"]] {
+        cluster.run(&[&plan, more].concat()).exits(4).says(&["hazard open-access", "tokens: anonymous"]);
+    }
+}
+
+/// Returns its secret.
+fn create_token(cluster: &Cluster, grant: &str) -> String {
+    let created = run_acl(cluster, &["token", "create", "-format=json", grant]).json();
     created["SecretID"].as_str().expect("a secret").to_owned()
 }
 

@@ -18,6 +18,10 @@ pub(super) const CA_PROVIDER_STATE: u8 = 14;
 pub(super) const CA_CONFIG: u8 = 15;
 /// Tokens.
 pub(super) const ACL_TOKEN: u8 = 17;
+/// Rules that tokens and roles refer to.
+pub(super) const ACL_POLICY: u8 = 19;
+/// Sets of policies and identities that tokens refer to.
+pub(super) const ACL_ROLE: u8 = 23;
 /// Ways to log in, some with a credential.
 pub(super) const AUTH_METHOD: u8 = 27;
 /// Secrets between peered clusters.
@@ -49,11 +53,11 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
         16 => "Index",
         ACL_TOKEN => "ACLToken",
         18 => "ACLTokenDelete",
-        19 => "ACLPolicy",
+        ACL_POLICY => "ACLPolicy",
         20 => "ACLPolicyDelete",
         21 => "ConnectCALeaf",
         22 => "ConfigEntry",
-        23 => "ACLRole",
+        ACL_ROLE => "ACLRole",
         24 => "ACLRoleDelete",
         25 => "ACLBindingRule",
         26 => "ACLBindingRuleDelete",

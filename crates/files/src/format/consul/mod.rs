@@ -41,5 +41,5 @@ pub use log_changes::{ConsulChange, ConsulEntry, play_back_entries, scan_recent_
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
 pub use seed::{SeedSnapshot, append_key_write};
 pub use settings::{merge_settings, parse_settings};
-pub use tokens::StoredTokens;
+pub use tokens::{Grant, StoredTokens};
 pub use usage::count_by_prefix;

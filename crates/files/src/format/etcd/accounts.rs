@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::GeneralPurpose;
 use base64::engine::general_purpose::NO_PAD;
 use prost::Message;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Each step doubles the time: 16 takes seconds. etcd's default is 10.
 const MAX_BCRYPT_COST: u32 = 16;
@@ -61,6 +61,24 @@ pub struct Accounts {
     /// With their permissions, as stored.
     pub roles: BTreeMap<String, Vec<u8>>,
     pub leases: BTreeMap<Vec<u8>, Vec<u8>>,
+}
+
+/// `authpb.Role`.
+#[derive(Clone, PartialEq, Message)]
+struct Role {
+    /// Each is an encoded `authpb.Permission`: a kind of access and a range of keys.
+    #[prost(bytes = "vec", repeated, tag = "2")]
+    permissions: Vec<Vec<u8>>,
+}
+
+impl Accounts {
+    /// Through all roles of the user. A role that cannot be decoded counts as one permission.
+    pub fn list_permissions(&self, user: &Account) -> BTreeSet<Vec<u8>> {
+        let decode = |role: &Vec<u8>| {
+            Role::decode(&role[..]).map_or_else(|_| vec![role.clone()], |role| role.permissions)
+        };
+        user.roles.iter().filter_map(|name| self.roles.get(name)).flat_map(decode).collect()
+    }
 }
 
 pub fn read_accounts(database: &Database<'_>) -> Result<Accounts, Damage> {

@@ -1,5 +1,6 @@
 //! Vault's files: snapshots, `vault.db`, the commands in Raft's log, and its settings. Paths are in clear text, values are not.
 
+mod access;
 mod database;
 mod entries;
 mod log;
@@ -10,6 +11,7 @@ mod snapshot;
 mod tests;
 
 pub use super::raft::configuration::read_last_configuration;
+pub use access::{StoredAccess, read_archive_access};
 pub use database::{
     AppliedPosition, DATABASE_FILE, build_database, is_database, read_database, read_position,
 };

@@ -1,8 +1,10 @@
 //! What changes when the backup takes the place of the present data, as sentences. "Added" is what only the backup has.
 
 use super::{Trial, TrialReport};
+use crate::advice::Advice;
 use crate::facts::BackendKind;
 use crate::format::source::Damage;
+use crate::hazard::{Hazard, HazardName};
 use crate::plan::own_keys::is_own_key;
 use crate::snapshot::{KeyDifferences, KeySource, PrefixDifferences, compare_keys};
 use std::cmp::Reverse;
@@ -41,6 +43,7 @@ impl Trial<'_> {
         contents: &str,
         report: &mut TrialReport,
     ) {
+        report.hazards.extend(compared.as_ref().err().and_then(|why| self.doubt_access(why.as_ref())));
         match compared {
             Ok(changes) => report.changes.extend(changes),
             Err(why) if self.situation.replaces_data => report.changes.push(format!(
@@ -67,6 +70,21 @@ pub(super) fn describe_counts(added: u64, removed: u64, changed: u64) -> String 
     let parts: Vec<String> =
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, how)| format!("{count} {how}")).collect();
     if parts.is_empty() { "no change".to_owned() } else { parts.join(", ") }
+}
+
+/// `kind` heads the list of names.
+pub(super) fn judge_revoked_access<'a>(
+    kind: &str,
+    names: impl Iterator<Item = &'a String>,
+) -> Option<Hazard> {
+    name_some(names).map(|names| {
+        Hazard::new(
+            HazardName::OpenAccess,
+            "clients get back access that was taken from them",
+            format!("the backup has logins or rights that the cluster no longer has ({kind}: {names})"),
+            Advice::by_hand("Use a backup from after that change. Otherwise keep clients away until you have made it again."),
+        )
+    })
 }
 
 /// `None` without a name.

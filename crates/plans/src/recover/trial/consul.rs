@@ -1,6 +1,6 @@
 //! The trial of a Consul snapshot.
 
-use super::changes::describe_counts;
+use super::changes::{describe_counts, judge_revoked_access};
 use super::server::{
     REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, describe_unusable, limit_for, undecided,
 };
@@ -20,6 +20,7 @@ use crate::target::{Auth, Secret, Target};
 use crate::transport::Deadline;
 use crate::trust;
 use crate::value::format_count;
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::Path;
 
@@ -69,10 +70,7 @@ impl Trial<'_> {
             _ => None,
         };
         let snapshot = snapshot.ok_or_else(|| self.refuse("it is not a snapshot of Consul"))?;
-        let token = match self.login() {
-            Some(Auth::Token { token, .. }) => Some(token),
-            _ => None,
-        };
+        let token = self.find_token();
         let stored = read_tokens(files.backup.path(), token).map_err(|why| self.refuse(&why.to_string()))?;
         let setups: Vec<_> = self.list_setups().collect();
         let reported = self.list_settings().filter_map(|settings| settings.acls_enabled);
@@ -197,21 +195,49 @@ impl Trial<'_> {
         let count = present.keys.max(snapshot.keys.count);
         let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
         let mut changes = changes?;
-        let (now, then) = (read_tokens(&present.path, None)?.accessors, &stored.accessors);
-        let (added, removed) = (then.difference(&now).count() as u64, now.difference(then).count() as u64);
+        let present = read_tokens(&present.path, None)?;
+        let (now, then) = (&present.accessors, &stored.accessors);
+        let (added, removed) = (then.difference(now).count() as u64, now.difference(then).count() as u64);
         changes.extend(
             (added + removed > 0).then(|| format!("ACL tokens: {}.", describe_counts(added, removed, 0))),
         );
-        if then.is_empty() && !now.is_empty() {
-            report.defects.push(Hazard::new(
-                HazardName::OpenAccess,
-                "any client may be able to get a management token with `consul acl bootstrap`",
-                "the cluster has ACL tokens, and the backup has none",
-                Advice::by_hand("Use a backup from after the ACLs were bootstrapped."),
-            ));
-        }
+        report.defects.extend(judge_tokens(stored, &present));
         Ok(changes)
     }
+
+    fn find_token(&self) -> Option<&Secret> {
+        match self.login() {
+            Some(Auth::Token { token, .. }) => Some(token),
+            _ => None,
+        }
+    }
+
+    pub(super) fn compare_tokens(
+        &self,
+        backup: &Path,
+        present: &Path,
+    ) -> Result<Option<Hazard>, Box<dyn Error>> {
+        Ok(judge_tokens(&read_tokens(backup, self.find_token())?, &read_tokens(present, None)?))
+    }
+}
+
+fn judge_tokens(backup: &StoredTokens, present: &StoredTokens) -> Option<Hazard> {
+    if backup.accessors.is_empty() && !present.accessors.is_empty() {
+        return Some(Hazard::new(
+            HazardName::OpenAccess,
+            "any client may be able to get a management token with `consul acl bootstrap`",
+            "the cluster has ACL tokens, and the backup has none",
+            Advice::by_hand("Use a backup from after the ACLs were bootstrapped."),
+        ));
+    }
+    // A wiped cluster has no token of the backup, although none was revoked.
+    if backup.accessors.is_disjoint(&present.accessors) {
+        return None;
+    }
+    let none = BTreeSet::new();
+    let regained =
+        backup.grants.iter().filter(|(name, old)| !old.is_subset(present.grants.get(*name).unwrap_or(&none)));
+    judge_revoked_access("tokens", regained.map(|(name, _)| name))
 }
 
 fn read_tokens(path: &Path, wanted: Option<&Secret>) -> Result<StoredTokens, Box<dyn Error>> {
@@ -229,6 +255,7 @@ mod tests {
         let stored = |accessors: &[&str], has_secret| StoredTokens {
             accessors: accessors.iter().map(|id| (*id).to_owned()).collect(),
             has_secret,
+            ..StoredTokens::default()
         };
         let plain = ConsulSetup::default();
         let initial = ConsulSetup { initial_token: Some(token.clone()), ..ConsulSetup::default() };

@@ -1,7 +1,8 @@
 //! The trial of an etcd snapshot.
 
 use super::etcd_accounts::{
-    EtcdLogin, compare_accounts, has_authentication, judge_login, judge_switch, logs_in_without_root,
+    EtcdLogin, compare_accounts, find_revoked_users, has_authentication, judge_login, judge_switch,
+    logs_in_without_root,
 };
 use super::etcd_quota::{find_quota, fits};
 use super::server::{
@@ -14,6 +15,7 @@ use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
 use crate::format::etcd::{Accounts, read_accounts};
+use crate::hazard::Hazard;
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
 use crate::plan::{RestoredMember, restore_command};
 use crate::site::gather::restore_tool_names;
@@ -180,6 +182,7 @@ impl Trial<'_> {
             let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
             let present = read_file_accounts(&present.path)?;
             is_on_now = Some(present.is_enabled);
+            report.defects.extend(find_revoked_users(&present, accounts, self.name_backup_user()));
             Ok([changes?, compare_accounts(&present, accounts)].concat())
         });
         report.defects.extend(judge_switch(is_on_now, self.situation.account.is_some(), accounts.is_enabled));
@@ -191,6 +194,25 @@ impl Trial<'_> {
             if accounts.is_enabled { "on" } else { "off" }
         );
         self.add_changes(compared, &contents, report);
+    }
+
+    fn name_backup_user(&self) -> Option<&str> {
+        match self.backup_login {
+            Some(Auth::Password { user, .. }) => Some(user),
+            _ => None,
+        }
+    }
+
+    pub(super) fn compare_users(
+        &self,
+        backup: &Path,
+        present: &Path,
+    ) -> Result<Option<Hazard>, Box<dyn Error>> {
+        Ok(find_revoked_users(
+            &read_file_accounts(present)?,
+            &read_file_accounts(backup)?,
+            self.name_backup_user(),
+        ))
     }
 }
 

@@ -1,8 +1,8 @@
 //! The users of an etcd backup: whether the run can log in, and what changes for other clients.
 
-use super::changes::{describe_counts, describe_names};
+use super::changes::{describe_counts, describe_names, judge_revoked_access};
 use crate::advice::Advice;
-use crate::format::etcd::Accounts;
+use crate::format::etcd::{Account, Accounts};
 use crate::hazard::{Hazard, HazardName};
 use crate::recover::situation::Situation;
 use crate::target::Secret;
@@ -98,6 +98,28 @@ pub(super) fn judge_switch(present: Option<bool>, has_password: bool, backup: bo
     }
 }
 
+/// `operator` is the user whose login of the backup was given, so its return is known.
+pub(super) fn find_revoked_users(
+    present: &Accounts,
+    backup: &Accounts,
+    operator: Option<&str>,
+) -> Option<Hazard> {
+    let is_root = |user: &Account| user.roles.iter().any(|role| role == ROOT_ROLE);
+    let regains = |name: &String, old: &Account| {
+        let rights = backup.list_permissions(old);
+        match present.users.get(name) {
+            Some(now) if now.has_same_hash(old) => {
+                !is_root(now) && (is_root(old) || !rights.is_subset(&present.list_permissions(now)))
+            }
+            _ => is_root(old) || !rights.is_empty(),
+        }
+    };
+    let users =
+        backup.users.iter().filter(|(name, old)| Some(name.as_str()) != operator && regains(name, old));
+    judge_revoked_access("users", users.map(|(name, _)| name))
+        .filter(|_| present.is_enabled && backup.is_enabled)
+}
+
 fn list_only_in<'a, K: Ord, V>(
     one: &'a BTreeMap<K, V>,
     other: &'a BTreeMap<K, V>,
@@ -141,7 +163,6 @@ pub(super) fn compare_accounts(present: &Accounts, backup: &Accounts) -> Vec<Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::etcd::Account;
 
     /// Of the password `U*U`.
     const HASH: &str = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";

@@ -124,7 +124,7 @@ impl Trial<'_> {
         if !is_same || !files.damage.is_empty() {
             return Err(Failure::failed(format!("the compacted copy of {} differs from it", path.display())));
         }
-        let given = self.find_backup().unwrap_or(path).display().to_string();
+        let given = self.situation.find_backup_path().unwrap_or(path).display().to_string();
         Ok(CompactedBackup { copy: OpenedBackup::open(&to)?.keep_with(dir, &given), files })
     }
 }

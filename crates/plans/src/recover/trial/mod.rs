@@ -80,7 +80,7 @@ impl Trial<'_> {
     /// Empty for a plan without a backup. The error is a refusal if the backup would not serve.
     pub async fn run(&self) -> Result<TrialReport, Failure> {
         let mut report = TrialReport::default();
-        let Some(path) = self.find_backup() else { return Ok(report) };
+        let Some(path) = self.situation.find_backup_path() else { return Ok(report) };
         if let Some(mark) = read_manifest(path).ok().flatten().and_then(|manifest| manifest.salvaged) {
             report.notes.push(mark.describe());
             report.defects.extend((!mark.loss.is_empty()).then(|| {
@@ -102,26 +102,75 @@ impl Trial<'_> {
         }
         let files = if self.is_skipped {
             report.statements.push("the backup is used without a trial (--skip-trial)");
-            report.defects.extend(etcd_accounts::find_change_of_authentication(self.situation));
-            None
+            self.compare_untried(path, &mut report).await
         } else {
             Some(self.try_backup(path, &mut report).await?)
         };
-        // A copy that an abandoned run has made of a survivor is as new as that survivor.
-        let runs = self.situation.run_dir.parent().filter(|_| self.situation.replaces_run());
-        if runs.is_none_or(|runs| !path.starts_with(runs)) {
+        if !self.situation.has_backup_of_abandoned_run() {
             report.hazards.extend(self.find_running_applications(files.as_ref()));
             self.check_secrets(files.as_ref(), &mut report).await;
         }
         Ok(report)
     }
 
-    async fn try_backup(&self, path: &Path, report: &mut TrialReport) -> Result<TrialFiles, Failure> {
-        let files = TrialFiles {
+    fn open_files(&self, path: &Path) -> Result<TrialFiles, Failure> {
+        Ok(TrialFiles {
             backup: OpenedBackup::open_in(path, self.scratch)?,
             dir: ClearTextDir::create_in(self.scratch)?,
             present: OnceCell::new(),
+        })
+    }
+
+    /// `--skip-trial` leaves out the server and the refusals, but no hazard.
+    async fn compare_untried(&self, path: &Path, report: &mut TrialReport) -> Option<TrialFiles> {
+        report.defects.extend(etcd_accounts::find_change_of_authentication(self.situation));
+        self.situation.find_present_source(&self.situation.facts.common)?;
+        if !self.may_have_access_control() {
+            return None;
+        }
+        let compare = async {
+            let files = self.open_files(path).map_err(|failure| failure.message)?;
+            let present = self.copy_present_data(&files).await?;
+            let hazard = match self.target.backend {
+                BackendKind::Zookeeper => self.find_opened_nodes(&files, &present)?,
+                BackendKind::Consul => self.compare_tokens(files.backup.path(), &present.path)?,
+                BackendKind::Etcd => self.compare_users(files.backup.path(), &present.path)?,
+                BackendKind::Vault => vault::compare_access(files.backup.path(), &present.path)?,
+            };
+            Ok::<_, Box<dyn std::error::Error>>((files, hazard))
         };
+        match compare.await {
+            Ok((files, hazard)) => {
+                report.defects.extend(hazard);
+                Some(files)
+            }
+            Err(why) => {
+                report.hazards.extend(self.doubt_access(why.as_ref()));
+                None
+            }
+        }
+    }
+
+    /// For a cluster that serves, and whose data could not be compared with the backup.
+    fn doubt_access(&self, why: &dyn std::error::Error) -> Option<Hazard> {
+        self.situation.find_present_source(&self.situation.facts.common)?;
+        self.may_have_access_control().then(|| {
+            Hazard::new(
+                HazardName::OpenAccess,
+                "the backup may have weaker access control than the present data",
+                format!("the two could not be compared ({why})"),
+                Advice::by_hand("Solve that problem, and try again."),
+            )
+        })
+    }
+
+    fn may_have_access_control(&self) -> bool {
+        self.target.backend != BackendKind::Etcd
+            || etcd_accounts::has_authentication(self.situation) != Some(false)
+    }
+
+    async fn try_backup(&self, path: &Path, report: &mut TrialReport) -> Result<TrialFiles, Failure> {
+        let files = self.open_files(path)?;
         match self.target.backend {
             BackendKind::Etcd => self.try_etcd(&files, report).await?,
             BackendKind::Zookeeper => self.try_zookeeper(&files, report).await?,
@@ -131,18 +180,13 @@ impl Trial<'_> {
         Ok(files)
     }
 
-    fn find_backup(&self) -> Option<&Path> {
-        let snapshot = self.situation.etcd.backup.as_ref().map(|given| given.path.as_path());
-        snapshot.or(self.situation.files_backup.as_ref().map(|given| given.path.as_path()))
-    }
-
     /// With which the run logs in to the recovered cluster.
     fn login(&self) -> Option<&Auth> {
         self.backup_login.or(self.target.auth.as_ref())
     }
 
     fn refuse(&self, why: &str) -> Failure {
-        let path = self.find_backup().unwrap_or(Path::new("")).display();
+        let path = self.situation.find_backup_path().unwrap_or(Path::new("")).display();
         Failure::refused(format!("{path} would not serve: {why}. Nothing was stopped"))
     }
 }

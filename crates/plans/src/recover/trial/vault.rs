@@ -1,8 +1,11 @@
 //! A snapshot of Vault serves only once it is unsealed, and quorate has no keys. It is compared with the data that it replaces.
+use super::changes::judge_revoked_access;
 use super::{ClearTextDir, Trial, TrialFiles, TrialReport};
 use crate::facts::{CommonFacts, FileFacts, Role, VaultData};
 use crate::failure::Failure;
 use crate::files::FileSource;
+use crate::format::vault::read_archive_access;
+use crate::hazard::Hazard;
 use crate::offline::vault::verify_archive;
 use crate::value::format_count;
 use std::error::Error;
@@ -56,10 +59,14 @@ impl Trial<'_> {
             .copy_present_data(files)
             .await
             .map_err(|why| why.to_string())
-            .and_then(|present| read_data(&present.path));
-        let present = present.map_err(|why| {
+            .and_then(|present| Ok((read_data(&present.path)?, present.path)));
+        let (present, path) = present.map_err(|why| {
             Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped"))
         })?;
+        match compare_access(files.backup.path(), &path) {
+            Ok(hazard) => report.defects.extend(hazard),
+            Err(why) => report.hazards.extend(self.doubt_access(why.as_ref())),
+        }
         report.changes.push(format!("The cluster has {}.", describe_data(&present)));
         match compare_keys(&backup, &present) {
             KeyMatch::Same => Ok(()),
@@ -75,6 +82,18 @@ impl Trial<'_> {
                 .hint(WITH_OLD_KEYS)),
         }
     }
+}
+
+/// The values are encrypted. So an expired token looks like a revoked one, and a policy that was widened like a narrowed one.
+pub(super) fn compare_access(backup: &Path, present: &Path) -> Result<Option<Hazard>, Box<dyn Error>> {
+    let backup = read_archive_access(&FileSource::open(backup)?)?;
+    let present = read_archive_access(&FileSource::open(present)?)?;
+    let gone = backup.tokens.difference(&present.tokens).count();
+    let tokens = (gone > 0).then(|| format!("{} revoked or expired", format_count(gone, "token")));
+    let policies = backup.policies.iter().filter(|(name, sum)| present.policies.get(*name) != Some(sum));
+    let names: Vec<String> =
+        tokens.into_iter().chain(policies.map(|(name, _)| format!("policy {name}"))).collect();
+    Ok(judge_revoked_access("changed since", names.iter()))
 }
 
 #[derive(Debug, PartialEq, Eq)]

@@ -2,6 +2,7 @@
 //! a server that cannot load the data is a reason to refuse.
 
 use super::changes::name_some;
+use super::present::PresentData;
 use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, confirm_exit, limit_for, undecided};
 use super::{Trial, TrialFiles, TrialReport};
 use crate::advice::Advice;
@@ -9,19 +10,23 @@ use crate::backend::commit_probe::CommitProbe;
 use crate::backend::zookeeper::Zookeeper;
 use crate::facts::{FileFacts, TroubleKind, ZookeeperFiles, ZookeeperTree};
 use crate::failure::Failure;
+use crate::format::keys::{KeyQuery, KeyState, Selector, name_key};
 use crate::format::zookeeper::FileName;
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
-use crate::offline::zookeeper::read_zookeeper_files;
+use crate::offline::{ReadOptions, read_keys};
 use crate::snapshot::ZookeeperNodes;
 use crate::target::{Auth, Target};
 use crate::transport::Deadline;
 use crate::value::format_count;
 use crate::{private, trust};
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// The ACLs of a larger tree are compared in several passes.
+const NODES_IN_MEMORY: u64 = 500_000;
 const VERSION_DIR: &str = "version-2";
 /// `jute.maxbuffer` and its extra bytes where those of the members are unknown, so that a guess refuses no backup.
 const WIDE_RECORD_LIMITS: (u64, u64) = (256 << 20, 256 << 20);
@@ -126,13 +131,36 @@ impl Trial<'_> {
         report: &mut TrialReport,
     ) -> Result<Vec<String>, Box<dyn Error>> {
         let present = self.copy_present_data(files).await?;
-        if let (Some(present), Some(backup)) = (&read_zookeeper_files(&present.path, None)?.tree, tree) {
-            report.defects.extend(find_opened_nodes(present, backup));
-        }
+        report.defects.extend(self.find_opened_nodes(files, &present)?);
         let count = present.keys.max(tree.map_or(0, |tree| tree.nodes));
         let changes =
             self.compare_keys(&ZookeeperNodes { dir: present.path }, &ZookeeperNodes { dir }, count);
         Ok(changes?)
+    }
+
+    /// Both states are read with their logs: an ACL is in a snapshot only after up to 100,000 further transactions.
+    pub(super) fn find_opened_nodes(
+        &self,
+        files: &TrialFiles,
+        present: &PresentData,
+    ) -> Result<Option<Hazard>, Box<dyn Error>> {
+        let (backup, parts) = (find_data_dir(files)?, present.keys / NODES_IN_MEMORY + 1);
+        let mut opened = BTreeSet::new();
+        for part in 0..parts {
+            let query = KeyQuery::new(vec![Selector::Share { part, parts }]);
+            let read = |path| read_keys(path, ReadOptions { log_dir: None, now: self.situation.now }, &query);
+            opened.extend(list_opened_nodes(&read(&present.path)?.table.keys, &read(&backup)?.table.keys));
+        }
+        Ok(name_some(opened.iter()).map(|names| {
+            Hazard::new(
+                HazardName::OpenAccess,
+                "any client can read or change more nodes than now",
+                format!("the backup lacks the ACLs of {names}"),
+                Advice::by_hand(
+                    "Use a backup from after those ACLs were set. Otherwise keep clients away until you have set them again.",
+                ),
+            )
+        }))
     }
 }
 
@@ -149,26 +177,24 @@ fn list_settings(read: &ZookeeperFiles, (limit, extra): (u64, u64)) -> Vec<Strin
     settings
 }
 
-/// Top-level nodes below which an ACL protects something now, and less in the backup.
-fn find_opened_nodes(present: &ZookeeperTree, backup: &ZookeeperTree) -> Option<Hazard> {
-    let opened = backup.prefixes.iter().filter(|(name, old)| {
-        present.prefixes.get(*name).is_some_and(|now| {
-            let is_opened = |open_now: u64, open_then: u64| {
-                open_then > open_now
-                    && old.nodes.saturating_sub(open_then) < now.nodes.saturating_sub(open_now)
-            };
-            is_opened(now.readable, old.readable) || is_opened(now.writable, old.writable)
-        })
-    });
-    let names = name_some(opened.map(|(name, _)| name))?;
-    Some(Hazard::new(
-        HazardName::OpenAccess,
-        "any client can read or change more nodes than now",
-        format!("the backup lacks ACLs below {names}"),
-        Advice::by_hand(
-            "Use a backup from after those ACLs were set. Otherwise keep clients away until you have set them again.",
-        ),
-    ))
+type Nodes = BTreeMap<Vec<u8>, KeyState>;
+
+/// The nodes on which the backup gives everyone a right that they lack now.
+fn list_opened_nodes(present: &Nodes, backup: &Nodes) -> Vec<String> {
+    let find_open_rights = |state: &KeyState| {
+        state
+            .content
+            .acl
+            .iter()
+            .filter(|entry| entry.scheme == "world")
+            .fold(0, |all, entry| all | entry.rights)
+    };
+    let is_opened = |(path, old): &(&Vec<u8>, &KeyState)| {
+        // An empty ACL is one that the files do not show.
+        let now = present.get(*path).filter(|now| !now.content.acl.is_empty());
+        now.is_some_and(|now| find_open_rights(old) & !find_open_rights(now) != 0)
+    };
+    backup.iter().filter(is_opened).map(|(path, _)| name_key(path)).collect()
 }
 
 /// The directory with `version-2`. A single snapshot is copied into one.
@@ -178,7 +204,9 @@ fn find_data_dir(files: &TrialFiles) -> io::Result<PathBuf> {
         return Ok(path.parent().filter(|_| path.ends_with(VERSION_DIR)).unwrap_or(path).to_owned());
     }
     let dir = files.dir.path().join("backup");
-    copy_files(&[path.to_owned()], &dir)?;
+    if !dir.exists() {
+        copy_files(&[path.to_owned()], &dir)?;
+    }
     Ok(dir)
 }
 
@@ -205,19 +233,30 @@ fn copy_files(paths: &[PathBuf], data_dir: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::ZookeeperPrefix;
+    use crate::format::keys::{AclEntry, KeyContent};
 
     #[test]
-    fn a_lost_acl_is_a_hazard_and_an_open_node_that_comes_back_is_not() {
-        let tree = |nodes, readable| {
-            let prefix = ZookeeperPrefix { nodes, readable, ..ZookeeperPrefix::default() };
-            ZookeeperTree { prefixes: [("/app".to_owned(), prefix)].into(), ..ZookeeperTree::default() }
+    fn a_lost_acl_opens_a_node_and_an_open_node_that_comes_back_does_not() {
+        let tree = |nodes: &[(&str, &str, u8)]| -> Nodes {
+            let describe = |(path, scheme, rights): &(&str, &str, u8)| {
+                let acl = vec![AclEntry { scheme: (*scheme).to_owned(), id: String::new(), rights: *rights }];
+                (path.as_bytes().to_vec(), KeyState::new(KeyContent { acl, ..KeyContent::default() }, 1, 1))
+            };
+            nodes.iter().map(describe).collect()
         };
-        assert!(
-            find_opened_nodes(&tree(5, 0), &tree(5, 5))
-                .is_some_and(|hazard| hazard.record.evidence.contains("/app"))
-        );
-        assert_eq!(find_opened_nodes(&tree(5, 5), &tree(9, 9)), None);
-        assert_eq!(find_opened_nodes(&tree(5, 0), &tree(2, 0)), None);
+        let present = tree(&[
+            ("/closed", "digest", 31),
+            ("/read", "world", 1),
+            ("/same", "world", 1),
+            ("/wider", "world", 31),
+        ]);
+        let backup = tree(&[
+            ("/closed", "world", 1),
+            ("/gone", "world", 31),
+            ("/read", "world", 3),
+            ("/same", "world", 1),
+            ("/wider", "world", 1),
+        ]);
+        assert_eq!(list_opened_nodes(&present, &backup), ["/closed", "/read"]);
     }
 }
