@@ -76,7 +76,16 @@ impl Context {
 
     /// Those of this command line that the verb takes.
     fn list_logins(&self, verb: &str) -> impl Iterator<Item = (&'static str, String)> {
-        let given = group_arguments(&self.arguments).1;
+        let (verbs, mut given) = group_arguments(&self.arguments);
+        // There, `--key` selects a key of the cluster, unless it names the file of a private key.
+        if verbs == ["snapshot", "restore"] {
+            let has_certificate = given.iter().any(|words| name_option(words) == Some("--cert"));
+            let is_file = |words: &[String]| {
+                words.join("=").split_once('=').is_some_and(|(_, value)| Path::new(value).is_file())
+            };
+            given.retain(|words| name_option(words) != Some("--key") || has_certificate && is_file(words));
+            given.iter_mut().for_each(|words| words[0] = words[0].replacen("--client-key", "--key", 1));
+        }
         let next = find_command(verb.split(' ')).0;
         let is_taken =
             move |name: &&str| next.get_arguments().any(|argument| argument.get_long() == Some(&name[2..]));

@@ -89,7 +89,9 @@ fn a_word_for_a_cluster_and_a_directory_is_refused_with_two_commands_that_work()
         assert_eq!(spellings, ["cluster:prod", "./prod"], "{line}");
     }
     let refusal = home.run(&["snapshot", "prune", "prod", "--keep-last", "1", "--yes"]).exits(4);
-    let [of_cluster, of_directory] = &list_commands(&refusal)[..] else { panic!("{}", refusal.describe()) };
+    let [of_cluster, of_directory] = &list_commands(&refusal)[..] else {
+        unreachable!("{}", refusal.describe())
+    };
     let count = || ["kept", "prod"].map(|dir| list_days(&home, dir).len());
     assert_eq!(count(), [4, 4]);
     home.run(of_cluster).exits(0);

@@ -40,7 +40,8 @@ pub(super) fn run_to_end(
         RunMode::Resume => read_back_key_restore(session.plan, session.target, context),
         RunMode::Run | RunMode::Rollback | RunMode::Abandon => Ok(Vec::new()),
     };
-    encrypt_plain_copies(session.target, &session.plan.run_id, context)?;
+    // Its failure comes last: the operator must learn first that the run has ended.
+    let encrypted = encrypt_plain_copies(session.target, &session.plan.run_id, context);
     if let Some(path) =
         session.plan.find_present_copy().and_then(find_copy).filter(|_| session.way != RunMode::Rollback)
     {
@@ -78,7 +79,7 @@ pub(super) fn run_to_end(
         };
         context.print_page(|page| page.json(&document))?;
     }
-    require_none_deleted(&gone?).map(|()| 0)
+    require_none_deleted(&gone?).and(encrypted).map(|()| 0)
 }
 
 /// One line. After a rollback, the data is compared with what the plan saw.

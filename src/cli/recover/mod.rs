@@ -111,7 +111,7 @@ struct PlanningArgs {
     /// Do not try the backup first
     ///
     /// Without it, a backup is refused if it does not fit into the quota, does not accept your login, or makes a server in a
-    /// sandbox fail. It is then also compared with the present data. The plan records this as your statement.
+    /// sandbox fail. Its hazards are still looked for. The plan records this as your statement.
     #[arg(long, hide_short_help = true)]
     skip_trial: bool,
     #[command(flatten)]

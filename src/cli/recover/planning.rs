@@ -90,7 +90,7 @@ pub(super) fn make_plan(
         context,
     };
     let (mut plan, fetched) = choose_plan(&target, (request, &replacements), &here, &work)?;
-    plan.encrypts_copies = crate::cli::runs::has_encrypted_backups(&target, context)
+    plan.encrypts_copies |= crate::cli::runs::has_encrypted_backups(&target, context)
         || !fetched.is_empty() && args.keys.is_given(context);
     let plan = commands::complete_commands_to_add(plan, &target, context).accept_hazards(&acceptance.names);
     Ok(PlannedRecovery { plan, target, fetched, backup_login, acceptance })

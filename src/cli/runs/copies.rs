@@ -23,11 +23,11 @@ pub(in crate::cli) fn encrypt_plain_copies(
     own_run: &str,
     context: &Context,
 ) -> Result<(), Failure> {
-    let recipients = Recipients::parse(&list_recipients(target, context)).ok();
+    let recipients = Recipients::parse(&list_recipients(target, context)).unwrap_or_default();
     plain_copies::encrypt_plain_copies(
         &RunDirs::in_state_dir(context.state_dir())?,
         target,
         own_run,
-        recipients.as_ref(),
+        &recipients,
     )
 }

@@ -23,7 +23,9 @@ fn is_restored_only_on_request(backend: &str, version: &str) {
         cluster.run(&[&["recover", "plan", "--output=json", "--snapshot"], options].concat())
     };
     plan(&[&foreign]).exits(4).says(&["the backup is from", "--allow-foreign-snapshot"]);
-    let allowed = plan(&[&foreign, "--allow-foreign-snapshot"]).exits(0).json();
+    // The servers of a lab start by commands, so their `retry_join` and server lines are not known.
+    let allowed =
+        plan(&[&foreign, "--allow-foreign-snapshot", "--accept=copy-reaches-original"]).exits(0).json();
     assert!(allowed["source"].to_string().contains("That is another cluster"), "{}", allowed["source"]);
     assert_eq!(allowed["hazards"][0]["name"], "foreign-backup");
     let source = plan(&[&own]).exits(0).json()["source"].to_string();

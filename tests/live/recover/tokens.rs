@@ -240,7 +240,7 @@ fn other_consul_servers_start_with_a_backup_and_higher_tokens() {
     let new = take_token_in_killed_recovery(
         &cluster,
         "start-n2",
-        &["--snapshot", &backup, "--allow-foreign-snapshot"],
+        &["--snapshot", &backup, "--allow-foreign-snapshot", "--accept=copy-reaches-original"],
     );
     assert!(new.0 > old.0 && new.1 > old.1, "{new:?} after {old:?}");
     cluster.wait_for_quorum_state("healthy");

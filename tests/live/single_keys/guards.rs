@@ -107,8 +107,10 @@ fn a_rollback_leaves_the_keys_of_a_later_run() {
     let accounts = "user add root:word;user add reader:word;role add read;role grant-permission read --prefix read app/;user grant-role reader read;auth enable";
     accounts.split(';').for_each(|line| _ = etcdctl(line));
     scene.cluster.home.file("password", "word");
+    let as_reader = format!("{restore} --user reader --password-file password");
+    scene.run(&as_reader).exits(4).says(&["hazard no-upkeep-lock"]);
     scene
-        .run(&format!("{restore} --user reader --password-file password"))
+        .run(&format!("{as_reader} --accept=no-upkeep-lock"))
         .exits(4)
         .says(&["permission denied; nothing was changed"]);
     let last = scene

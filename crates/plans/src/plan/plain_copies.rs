@@ -2,45 +2,83 @@
 //! run has ended.
 
 use super::Plan;
-use super::journal::{self, JOURNAL_FILE, recorded_plan};
+use super::journal::{self, JOURNAL_FILE, JournalRecord, recorded_plan};
 use super::keys::KEY_FILE;
 use super::runs::RunDirs;
 use crate::failure::Failure;
 use crate::repository::{Identities, Recipients, decrypt_copy, encrypt_copy};
 use crate::target::Target;
+use jiff::Timestamp;
 use std::ffi::OsStr;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Does it for every run of the cluster that has ended, because a process can be killed before it gets here. Without recipients, the
-/// copies are removed, except those that are the way back from the run. `None`: the cluster has recipients that cannot be read here.
+/// A run that has ended.
+struct EndedRun {
+    plan: Plan,
+    ended_at: Timestamp,
+    has_finished: bool,
+    has_lost_members: bool,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum CopyFate {
+    Stays,
+    Encrypted,
+    /// Except the copy that is the way back from the run.
+    Removed,
+}
+
+/// A recovery that did not finish may have the only copy of a survivor, until a later one has finished.
+fn decide_fate(run: &EndedRun, all: &[EndedRun], has_recipients: bool) -> CopyFate {
+    let is_recovery = |run: &&EndedRun| run.plan.purpose.is_recovery();
+    let is_open = |run: &&EndedRun| {
+        let is_followed =
+            all.iter().filter(is_recovery).any(|later| later.has_finished && later.ended_at > run.ended_at);
+        is_recovery(run) && !run.has_finished && !is_followed
+    };
+    // The next plan reads such a copy by its name, and without a private key.
+    let is_needed = all.iter().filter(is_open).any(|open| open.has_lost_members);
+    match (is_open(&run), has_recipients) {
+        _ if !run.plan.encrypts_copies => CopyFate::Stays,
+        (true, true) if is_needed => CopyFate::Stays,
+        (true, false) => CopyFate::Stays,
+        (_, true) => CopyFate::Encrypted,
+        (false, false) => CopyFate::Removed,
+    }
+}
+
+fn read_ended_run(run_dir: &Path, target: &Target) -> Option<EndedRun> {
+    let lines = journal::read_journal(&run_dir.join(JOURNAL_FILE)).ok()?;
+    Some(EndedRun {
+        plan: recorded_plan(&lines).filter(|plan| plan.is_of(target))?.clone(),
+        ended_at: journal::find_end(&lines)?.time,
+        has_finished: journal::find_end(&lines)?.record == JournalRecord::Finished,
+        has_lost_members: !journal::list_lost_members(&lines).is_empty(),
+    })
+}
+
+/// Does it for every run of the cluster that has ended, because a process can be killed before it gets here.
 pub fn encrypt_plain_copies(
     run_dirs: &RunDirs,
     target: &Target,
     own_run: &str,
-    recipients: Option<&Recipients>,
+    recipients: &Recipients,
 ) -> Result<(), Failure> {
-    let mut runs = Vec::new();
-    for run in run_dirs.list_runs()? {
-        let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).unwrap_or_default();
-        let plan = recorded_plan(&lines).filter(|plan| plan.encrypts_copies && plan.is_of(target));
+    let ids = run_dirs.list_runs()?;
+    let runs: Vec<EndedRun> =
+        ids.iter().filter_map(|id| read_ended_run(&run_dirs.run_dir(id), target)).collect();
+    for run in &runs {
+        let (id, fate) = (&run.plan.run_id, decide_fate(run, &runs, !recipients.is_empty()));
         // Another process may be rolling it back.
-        let is_idle = |plan: &&Plan| {
-            journal::is_over(&lines)
-                && (run == own_run || run_dirs.find_busy_process(&run, plan, "").is_none())
-        };
-        // A run that did not finish may have the only copy of a survivor whose host is lost.
-        let is_finished =
-            journal::find_end(&lines).is_some_and(|end| end.record == journal::JournalRecord::Finished);
-        runs.extend(plan.filter(|_| recipients.is_some() || is_finished).filter(is_idle).cloned());
-    }
-    for plan in runs {
-        let dir = run_dirs.run_dir(&plan.run_id);
-        for path in list_copies(&dir)? {
-            replace_copy(&path, &plan, recipients).map_err(|error| {
+        if fate == CopyFate::Stays || id != own_run && run_dirs.find_busy_process(id, &run.plan, "").is_some()
+        {
+            continue;
+        }
+        for path in list_copies(&run_dirs.run_dir(id))? {
+            replace_copy(&path, &run.plan, recipients).map_err(|error| {
                 Failure::failed(format!(
-                    "run {} has ended, but {} stays in clear text: {error}",
-                    plan.run_id,
+                    "run {id} has ended, but {} stays in clear text: {error}",
                     path.display()
                 ))
                 .hint("remove or encrypt it")
@@ -68,8 +106,8 @@ fn list_copies(run_dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(of_upkeep.chain(list_paths(&run_dir.join("evidence"))?.into_iter().filter(is_copy)).collect())
 }
 
-fn replace_copy(path: &Path, plan: &Plan, recipients: Option<&Recipients>) -> io::Result<()> {
-    if let Some(recipients) = recipients.filter(|recipients| !recipients.is_empty()) {
+fn replace_copy(path: &Path, plan: &Plan, recipients: &Recipients) -> io::Result<()> {
+    if !recipients.is_empty() {
         encrypt_copy(path, &name_encrypted_copy(path), recipients)?;
     } else if is_way_back(path, plan) {
         return Ok(());
@@ -86,7 +124,7 @@ fn is_way_back(path: &Path, plan: &Plan) -> bool {
     }
 }
 
-fn name_encrypted_copy(path: &Path) -> PathBuf {
+pub(crate) fn name_encrypted_copy(path: &Path) -> PathBuf {
     path.with_added_extension("zst.age")
 }
 
@@ -101,5 +139,33 @@ pub fn decrypt_key_file(run_dir: &Path, identities: &Identities) -> Result<(), F
     match find_copy(&plain) {
         Some(encrypted) if encrypted != plain => decrypt_copy(&encrypted, &plain, identities),
         Some(_) | None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CopyFate::*;
+    use super::*;
+
+    /// Each run is `f` if it has finished, `r` if it was rolled back, and `l` if it has ended with a lost member.
+    fn decide_all(ends: &str, has_recipients: bool) -> Vec<CopyFate> {
+        let describe = |(end, second)| EndedRun {
+            plan: Plan { encrypts_copies: true, ..crate::plan::model::sample_plan() },
+            ended_at: Timestamp::constant(second, 0),
+            has_finished: end == 'f',
+            has_lost_members: end == 'l',
+        };
+        let runs: Vec<EndedRun> = ends.chars().zip(0..).map(describe).collect();
+        runs.iter().map(|run| decide_fate(run, &runs, has_recipients)).collect()
+    }
+
+    #[test]
+    fn a_copy_that_may_be_the_only_one_stays_until_a_recovery_has_finished() {
+        assert_eq!(decide_all("lr", true), [Stays, Stays]);
+        assert_eq!(decide_all("flr", false), [Removed, Stays, Stays]);
+        assert_eq!(decide_all("r", false), [Stays]);
+        assert_eq!(decide_all("r", true), [Encrypted]);
+        assert_eq!(decide_all("lrf", true), [Encrypted, Encrypted, Encrypted]);
+        assert_eq!(decide_all("lf", false), [Removed, Removed]);
     }
 }

@@ -68,6 +68,15 @@ impl Situation {
         self.abandoned.is_some()
     }
 
+    /// Whether the backup is that run's own, or a copy that it has made. Its hazards were settled then.
+    pub(super) fn has_backup_of_abandoned_run(&self) -> bool {
+        self.abandoned.as_ref().zip(self.find_backup_path()).is_some_and(|(run, path)| {
+            let mut given = run.plan.steps.iter().filter_map(super::successor::find_given_backup);
+            path.starts_with(self.run_dir.with_file_name(&run.plan.run_id))
+                || given.any(|given| given == path)
+        })
+    }
+
     /// Whether that run was to give this member new data.
     pub(super) fn was_in_abandoned_run(&self, name: &str) -> bool {
         let mut members = self.abandoned.iter().flat_map(|run| &run.plan.members);

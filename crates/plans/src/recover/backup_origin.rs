@@ -125,6 +125,12 @@ impl Situation {
         self.list_backup_members().iter().all(|member| !self.sites.contains_key(&member.name))
     }
 
+    /// A snapshot of `etcdctl` has no manifest, but etcd derives the id of a member from its peer URLs and the token of its cluster.
+    fn has_member_of_backup(&self) -> bool {
+        let mut saved = self.etcd.backup.iter().flat_map(|backup| backup.list_members());
+        saved.any(|saved| self.facts.common.members.iter().any(|member| member.id == saved.id))
+    }
+
     fn are_backup_members_dead(&self) -> bool {
         let saved = self.list_backup_members();
         !saved.is_empty() && saved.iter().all(|member| self.is_assumed_dead(member))
@@ -156,8 +162,9 @@ impl Situation {
             OriginMatch::Same => String::new(),
             _ if self.is_move_confirmed() => " The cluster moves to other hosts.".to_owned(),
             OriginMatch::Unknown(why) => {
-                // Without `--replace-data`, no member has data that the backup lacks. An abandoned run has settled its origin.
-                plan.open_hazards.extend((self.replaces_data && !self.replaces_run()).then(|| {
+                // Without `--replace-data`, no member has data that the backup lacks.
+                let is_known = self.has_backup_of_abandoned_run() || self.has_member_of_backup();
+                plan.open_hazards.extend((self.replaces_data && !is_known).then(|| {
                     describe_foreign(
                         format!("the backup of another cluster may replace the data of {cluster}"),
                         &why,
@@ -189,7 +196,11 @@ pub(crate) fn describe_foreign(harm: String, why: &str) -> Hazard {
 }
 
 pub(super) fn advise_on_copy() -> Advice {
-    Advice::offer("For a copy of another cluster: ", Repeat::with_switch("--allow-foreign-snapshot")).say(".")
+    Advice::offer(
+        "For a copy of another cluster, or if this one has started again without its data: ",
+        Repeat::with_switch("--allow-foreign-snapshot"),
+    )
+    .say(".")
 }
 
 /// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.

@@ -13,6 +13,7 @@ use crate::format::zookeeper::FileName;
 use crate::offline::{self, ClusterOrigin};
 use crate::plan::Plan;
 use crate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
+use crate::plan::plain_copies::name_encrypted_copy;
 use crate::profile::SnapshotFormat;
 use crate::quote;
 use crate::snapshot::{OpenError, OpenedBackup};
@@ -121,9 +122,13 @@ impl ReadBackup {
 }
 
 /// That of the run which has saved this file before it replaced the data.
-fn find_saving_plan(path: &Path) -> Option<Plan> {
+pub(super) fn find_saving_plan(path: &Path) -> Option<Plan> {
     let lines = read_journal(&path.parent()?.parent()?.join(JOURNAL_FILE)).ok()?;
-    recorded_plan(&lines).filter(|plan| plan.find_present_copy() == Some(path)).cloned()
+    recorded_plan(&lines)
+        .filter(|plan| {
+            plan.find_present_copy().is_some_and(|plain| plain == path || name_encrypted_copy(plain) == path)
+        })
+        .cloned()
 }
 
 fn refuse_unopened(error: OpenError) -> Failure {

@@ -65,7 +65,9 @@ mod tests {
             let at = find(format!("-enable-{name}"));
             assert!(find(format!("-start-{name}")) < at && !plan.steps[..at].iter().any(marks_end), "{name}");
             assert_eq!(plan.steps[at].id, format!("{:02}-enable-{name}", at + 1));
-            let Undo::By { action, .. } = &plan.steps[at].undo else { panic!("{name} is not put back") };
+            let Undo::By { action, .. } = &plan.steps[at].undo else {
+                unreachable!("{name} is not put back")
+            };
             assert!(
                 matches!(&**action, AnyOperation::SetBootStart(set) if set.setting == BootSetting::Disabled)
             );

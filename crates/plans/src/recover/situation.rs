@@ -140,6 +140,11 @@ impl Situation {
         ends.collect::<Option<Vec<u64>>>()?.into_iter().max()
     }
 
+    pub(super) fn find_backup_path(&self) -> Option<&std::path::Path> {
+        let snapshot = self.etcd.backup.as_ref().map(|given| given.path.as_path());
+        snapshot.or(self.files_backup.as_ref().map(|given| given.path.as_path()))
+    }
+
     /// By its name, its id, or the name that its cluster knows it by.
     pub(super) fn is_assumed_dead(&self, member: &Member) -> bool {
         self.assumed_dead.iter().any(|name| is_called(member, name))

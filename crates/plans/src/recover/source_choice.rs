@@ -1,6 +1,7 @@
 //! From a request to a plan. It takes several attempts where the operator confirms dead members at the prompt, where a backup has to
 //! be compacted, and where the repository turns out to be newer than every disk.
 
+use super::given_backup::find_saving_plan;
 use super::newer_backup::{describe_unused, weigh_repository};
 use super::planning::{OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution};
 use super::request::{PlanPurpose, RecoveryRequest};
@@ -122,6 +123,12 @@ impl Planner<'_> {
             Ok((mut planned, compacted)) => {
                 fetched.iter().for_each(|backup| describe_fetched(&mut planned.plan, backup));
                 planned.plan.open_hazards.extend(inexact);
+                // The data from before `--replace-data` may lack a manifest, but its run says whose it is.
+                let saving =
+                    backup.and_then(|path| find_saving_plan(&self.here.cwd.join(path).canonicalize().ok()?));
+                if saving.is_some_and(|saving| saving.is_of(target)) {
+                    planned.plan.open_hazards.retain(|hazard| hazard.name() != HazardName::ForeignBackup);
+                }
                 return Ok((planned, fetched.into_iter().chain(compacted).collect()));
             }
             Err(PlanningError::Failed(failure)) => failure,

@@ -15,7 +15,8 @@ use crate::plan::{
 use std::path::{Path, PathBuf};
 
 /// The other hazards come with a backup.
-const HAZARDS_OF_CLUSTER: [HazardName; 2] = [HazardName::ActiveOperator, HazardName::RepeatedTokens];
+const HAZARDS_OF_CLUSTER: [HazardName; 3] =
+    [HazardName::ActiveOperator, HazardName::NewerBackup, HazardName::RepeatedTokens];
 
 /// A statement ends with the name of its option. Plans before version 15 record their hazards in that form too.
 const ABOUT_CLUSTER: [&str; 1] = ["--assume-paused"];
@@ -111,6 +112,7 @@ fn was_started(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool 
 /// Applies what only the abandoned run knows.
 pub(super) fn review_successor(plan: Plan, abandoned: Option<&AbandonedRun>) -> Result<Plan, Refusal> {
     let Some(AbandonedRun { plan: old, lines, .. }) = abandoned else { return Ok(plan) };
+    let plan = Plan { encrypts_copies: old.encrypts_copies, ..plan };
     let copies = plan.steps.iter().filter(|step| step.phase < Phase::Start && find_copy(step).is_some());
     let mut sources = copies.filter_map(|step| {
         old.members
@@ -153,7 +155,7 @@ fn inherit(plan: &Plan, options: Repeat, names: &[&'static str]) -> Repeat {
     names.iter().filter(is_stated).fold(options, |options, name| options.and_switch(name))
 }
 
-fn find_given_backup(step: &Step) -> Option<&PathBuf> {
+pub(super) fn find_given_backup(step: &Step) -> Option<&PathBuf> {
     let takes_backup = ["-take-snapshot", "-copy-backup"].iter().any(|slug| step.id.ends_with(slug));
     match &step.action {
         AnyOperation::ExtractBackup(extract) => Some(&extract.from),

@@ -70,7 +70,7 @@ mod tests {
             let command = Some("systemctl enable a".to_owned());
             let manual = ManualStart { why: "the unit a is disabled".into(), command, setting: None };
             let Outcome::Judged { problems, .. } = judge(Observed::Known(BootStart::Manual(manual))) else {
-                panic!("no finding");
+                unreachable!("no finding");
             };
             assert!(format!("{problems:?}").contains("Run `systemctl enable a` on h2."), "{problems:?}");
             let unread = judge(Observed::unknown("h2 cannot be reached"));

@@ -1,6 +1,6 @@
 //! The server of a removed member. Left alone, it exits and is started again without end, or it joins again by itself.
 
-use crate::facts::{Facts, Member};
+use crate::facts::{BackendKind, Facts, Member};
 use crate::host::Hosts;
 use crate::maintain::observe::{find_sites, inspect_machine};
 use crate::plan::refusal::Refusal;
@@ -27,6 +27,8 @@ pub enum RemovedServerError {
     Refused(Box<Refusal>),
     #[error("the server on {host} has the id {owner}")]
     OtherMember { host: String, owner: String },
+    #[error("the member does not answer, and the server on {host} may belong to another cluster")]
+    Unproven { host: String },
 }
 
 impl From<Refusal> for RemovedServerError {
@@ -55,15 +57,36 @@ pub async fn find_removed_server(
     }
     // A server that has lost its data can run with a new id under the same name, while its old id is removed.
     let twin = facts.common.members.iter().find(|other| other.name == member.name && other.id != member.id);
+    let has_identity = machine.identity.is_some();
     let owner = machine.identity.or_else(|| Some(twin?.id.clone()));
     let site = machine.site;
     if let Some(owner) = owner.filter(|owner| *owner != member.id) {
         return Err(RemovedServerError::OtherMember { host: site.host, owner });
     }
+    if !member.reachable && !is_proven(member, &site, has_identity) {
+        return Err(RemovedServerError::Unproven { host: site.host });
+    }
     check_service(member, &site)?;
     check_data_dir(member, &site)?;
     check_service_is_own(target, member, &site)?;
     Ok(Some(RemovedServer { member: member.into(), site }))
+}
+
+/// The host of a member that does not answer may have got another job.
+fn is_proven(member: &Member, site: &Site, has_identity: bool) -> bool {
+    let is_stopped = site.running.known() == Some(&false);
+    match site.backend {
+        // Every ensemble has the ids 1, 2 and 3.
+        BackendKind::Zookeeper => {
+            match site.zookeeper.config.known().and_then(|config| config.read_member_list()) {
+                Some(list) => {
+                    list.servers.get(&member.id).is_some_and(|line| member.peer_urls.contains(&line.quorum))
+                }
+                None => is_stopped,
+            }
+        }
+        BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => has_identity || is_stopped,
+    }
 }
 
 impl RemovedServer {
@@ -96,5 +119,38 @@ impl RemovedServer {
             step.undo = Undo::Impossible("the member is removed".into());
         });
         steps.retire_server(&member.name, site);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::Observed;
+    use crate::site::ServerConfig;
+
+    #[test]
+    fn a_running_server_of_another_ensemble_is_not_that_of_the_member() {
+        let member = Member { id: "3".into(), peer_urls: vec!["10.0.0.3:2888".into()], ..Member::default() };
+        let mut site = crate::recover::testing::sample_situation().sites.remove("n1").expect("a site");
+        site.running = Observed::Known(true);
+        assert!(is_proven(&member, &site, true) && !is_proven(&member, &site, false));
+        site.backend = BackendKind::Zookeeper;
+        assert!(!is_proven(&member, &site, true), "its settings are not known");
+        for (port, is_own) in [(2888, true), (2889, false)] {
+            let text = format!("server.3=10.0.0.3:{port}:3888\n");
+            let owner = crate::plan::Ownership { uid: 0, gid: 0, mode: 0o600 };
+            site.zookeeper.config = Observed::Known(ServerConfig {
+                path: "zoo.cfg".into(),
+                is_replaceable: true,
+                text,
+                dynamic: None,
+                properties: [].into(),
+                sasl: None,
+                dir_owner: owner,
+                has_next: false,
+                owner,
+            });
+            assert_eq!(is_proven(&member, &site, true), is_own);
+        }
     }
 }

@@ -387,7 +387,7 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
 
 fn assert_needs_stopped_jobs(situation: Situation, why: &str) {
     let plan = plan_recovery(&situation).expect("a plan");
-    let [hazard] = &plan.open_hazards[..] else { panic!("{:?}", plan.open_hazards) };
+    let [hazard] = &plan.open_hazards[..] else { unreachable!("{:?}", plan.open_hazards) };
     assert!(
         hazard.name() == HazardName::RepeatedTokens && hazard.record.evidence.contains(why),
         "{hazard:?}"

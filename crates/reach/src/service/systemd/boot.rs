@@ -124,7 +124,9 @@ mod tests {
             assert_eq!(judge(state, dir), BootStart::Hidden, "{state}");
         }
         for state in ["disabled", "linked", "enabled-runtime"] {
-            let BootStart::Manual(manual) = judge(state, "/etc") else { panic!("{state} does not start") };
+            let BootStart::Manual(manual) = judge(state, "/etc") else {
+                unreachable!("{state} does not start")
+            };
             assert_eq!(manual.command.as_deref(), Some("systemctl enable etcd"));
             assert_eq!(manual.setting, Some(BootSetting::Disabled));
         }

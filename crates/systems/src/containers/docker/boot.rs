@@ -62,7 +62,7 @@ mod tests {
             assert_eq!(judge(&json!({ "Name": name }), &json!({})), BootStart::Automatic);
         }
         let on_failure = json!({ "Name": "on-failure", "MaximumRetryCount": 3 });
-        let BootStart::Manual(manual) = judge(&on_failure, &json!({})) else { panic!("it stays down") };
+        let BootStart::Manual(manual) = judge(&on_failure, &json!({})) else { unreachable!("it stays down") };
         assert_eq!(manual.command.as_deref(), Some("docker update --restart=unless-stopped e1"));
         assert_eq!(manual.setting.as_ref().map(name_policy), Some("on-failure:3"));
         assert_eq!(judge(&json!({}), &json!({ "com.docker.swarm.service.id": "1" })), BootStart::Hidden);
