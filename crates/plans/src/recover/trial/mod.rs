@@ -165,8 +165,10 @@ impl Trial<'_> {
     }
 
     fn may_have_access_control(&self) -> bool {
-        self.target.backend != BackendKind::Etcd
-            || etcd_accounts::has_authentication(self.situation) != Some(false)
+        match self.target.backend {
+            BackendKind::Etcd => etcd_accounts::has_authentication(self.situation) != Some(false),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => true,
+        }
     }
 
     async fn try_backup(&self, path: &Path, report: &mut TrialReport) -> Result<TrialFiles, Failure> {

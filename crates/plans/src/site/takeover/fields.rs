@@ -22,7 +22,7 @@ const KINDS: [(FieldKind, &str); 7] = [
         FieldKind::Text,
         "alone_id backend before cluster_id danger except files id impossible instance key kind log_store machine member \
          member_id member_list members name new_cluster_id node_id not-needed over phase place run seen sha256 skipped stamp \
-         standing text token unit what why line addresses urls",
+         restart-policy standing text token unit what why line addresses urls",
     ),
     (FieldKind::Host, "host hosts"),
     (
