@@ -2,7 +2,7 @@
 
 use super::helpers::{Running, config_with, with};
 use super::interrupt::runs_until;
-use super::oracle::{Ctl, files, take_disks};
+use super::oracle::{Ctl, data_dir, files, take_disks};
 use super::present_data::{put, start};
 use super::reseed::Store;
 use crate::cluster::Cluster;
@@ -195,6 +195,11 @@ fn no_plain_copy_of_an_encrypted_backup_stays(backend: &str, version: &str) {
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n1"]);
     take_disks(&cluster, &[0]);
+    if backend == "zookeeper" {
+        // No other server can tell its number.
+        let dir = data_dir(&cluster, 0);
+        std::fs::create_dir(&dir).and_then(|()| std::fs::write(dir.join("myid"), "1\n")).expect("written");
+    }
     restore(cluster.config(), &backups, &[]);
     assert_eq!(assert_no_plain_copy(&cluster), kept);
 }
