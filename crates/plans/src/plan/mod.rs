@@ -36,6 +36,7 @@ pub mod executor;
 mod hand_over;
 mod identity;
 pub mod journal;
+mod journal_progress;
 mod journal_storage;
 pub mod journal_version;
 pub mod keys;

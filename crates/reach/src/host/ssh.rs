@@ -7,6 +7,7 @@
 mod caller;
 mod connection;
 mod copies;
+mod options;
 mod reply;
 mod script;
 mod shell;
@@ -17,6 +18,7 @@ mod transport;
 mod tunnel;
 
 pub use caller::note_sudo_caller;
+pub use options::SshOptions;
 pub use sudo::SudoRefusal;
 pub use tunnel::{add_tunnels, open_tunnel};
 
@@ -41,35 +43,6 @@ use transport::RemoteCommand;
 
 /// Maximum output of a script: names in a directory, processes.
 const REPLY_LIMIT: usize = 64 << 20;
-
-#[derive(Debug, Clone)]
-pub struct SshOptions {
-    pub program: PathBuf,
-    /// `ssh -F`: a configuration instead of the user's.
-    pub config: Option<PathBuf>,
-    /// Whether all commands share one connection, which saves a handshake for each. It closes when the host is dropped.
-    pub share: bool,
-    /// For work that a slow host must not end: a login and each query get at least this time, whatever their deadline is, and
-    /// the time that the login took is added to every deadline. It needs `share`.
-    pub host_timeout: Option<Duration>,
-    /// Whether commands run as root, through sudo.
-    pub sudo: bool,
-    /// Whether a shell on this machine takes the place of ssh.
-    pub is_local: bool,
-}
-
-impl Default for SshOptions {
-    fn default() -> Self {
-        SshOptions {
-            program: PathBuf::from("ssh"),
-            config: None,
-            share: true,
-            host_timeout: None,
-            sudo: false,
-            is_local: false,
-        }
-    }
-}
 
 #[derive(Debug)]
 pub struct SshHost {
