@@ -182,7 +182,7 @@ impl Context {
     }
 
     /// Writes data to stdout in one go. A reader that went away is not an error.
-    /// Control characters are escaped, whoever has forgotten that.
+    /// Control characters are escaped here, so that no renderer can miss one.
     pub fn print(&self, text: &[u8]) -> io::Result<()> {
         self.print_raw(&self.escape_output(text))
     }

@@ -81,8 +81,8 @@ fn a_recovery_enables_its_unit_and_a_rollback_disables_it_as_root() {
     let advice = ["stays down after a reboot", "systemctl enable etcd"];
 
     // A unit that cannot be enabled does not stop the script, and a second run of it makes up for the step.
-    machines.run("m1", &format!("quorate recover plan {dead} -o script >/root/recover.sh")).exits(0);
-    let script = "export CONFIRM=$(sed -n 's/^old_id=//p' /root/recover.sh | tr -d \\'); sh /root/recover.sh";
+    machines.run("m1", &format!("quorate recover plan {dead} -o script >/tmp/recover.sh")).exits(0);
+    let script = "export CONFIRM=$(sed -n 's/^old_id=//p' /tmp/recover.sh | tr -d \\'); sh /tmp/recover.sh";
     machines.run("m1", &format!("{prevent_enabling} && {script}")).exits(0).says(&advice);
     assert!(!is_enabled());
     machines.run("m1", &format!("umount {links} && {script}")).exits(0);
