@@ -38,7 +38,6 @@ use std::ffi::{OsStr, OsString};
 use std::fs::File;
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use transport::RemoteCommand;
 
 /// Maximum output of a script: names in a directory, processes.

@@ -3,6 +3,7 @@
 use super::*;
 use std::io::{Read, Seek};
 use std::os::unix::fs::{FileExt, MetadataExt};
+use std::time::Duration;
 use tempfile::TempDir;
 
 const RUNS_HERE: &str = r#"for line; do :; done; exec sh -c "$line""#;
