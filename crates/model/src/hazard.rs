@@ -38,6 +38,8 @@ hazard_names! {
     EmptyVolumes = "empty-volumes",
     /// The backup is of another cluster.
     ForeignBackup = "foreign-backup",
+    /// The disk that a recovery uses may be of another cluster.
+    ForeignDisk = "foreign-disk",
     /// The backup was salvaged with a loss.
     IncompleteBackup = "incomplete-backup",
     /// The repository lacks the moment that was asked for.
@@ -46,6 +48,8 @@ hazard_names! {
     LockedOutClients = "locked-out-clients",
     /// A backup that is not used may have newer data.
     NewerBackup = "newer-backup",
+    /// A disk that is not used has newer data than the source.
+    NewerDisk = "newer-disk",
     /// Another operator could change the cluster at the same time.
     NoUpkeepLock = "no-upkeep-lock",
     /// The restored data protects less than the present data.
@@ -58,12 +62,16 @@ hazard_names! {
     RepeatedJobs = "repeated-jobs",
     /// Fencing tokens could be given twice.
     RepeatedTokens = "repeated-tokens",
+    /// A restored Vault revokes credentials whose leases were renewed after the backup.
+    RevokedLeases = "revoked-leases",
     /// An application would act on metadata that is older than its own data.
     RunningApplication = "running-application",
     /// Objects of Kubernetes are written without the checks of their owners, volumes and keys.
     UncheckedObjects = "unchecked-objects",
     /// Restored keys stay without their owners or ACLs.
     UnfinishedKeys = "unfinished-keys",
+    /// Servers that quorate does not know of may have newer data, or serve as a second cluster.
+    UnknownMembers = "unknown-members",
     /// A cluster that serves is stopped for a backup that may not serve.
     UnprovenBackup = "unproven-backup",
     /// A cluster that serves is stopped, and its servers may not start again.
