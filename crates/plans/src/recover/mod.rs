@@ -37,6 +37,7 @@ mod lasting;
 mod lone_voter;
 mod lost_members;
 mod observe;
+mod other_disks;
 mod planner;
 mod newer_backup;
 pub mod request;

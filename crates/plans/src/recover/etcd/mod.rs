@@ -10,7 +10,6 @@ mod unapplied;
 mod several_clusters;
 mod survivor;
 mod steps;
-mod other_disks;
 mod other_runs;
 mod damaged_disks;
 mod summary;

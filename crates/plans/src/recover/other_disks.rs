@@ -1,9 +1,10 @@
 //! A host that was used for another cluster can still have its files. Logs of different clusters cannot be compared, so where no
 //! member answers, only the operator can say which data is wanted.
 
-use super::{Refusal, RefusalRule, Situation};
+use super::situation::Situation;
 use crate::advice::{ASSUME_DEAD, Advice, HostCommand, Repeat};
 use crate::facts::EtcdFiles;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quote::shell_join;
 use crate::recover::disks::DiskContent;
 use crate::site::Site;
