@@ -15,8 +15,8 @@ use clap::{Args, Command, Subcommand};
 use std::path::Path;
 use std::sync::LazyLock;
 
-/// A run stores no login, so the commands that continue or end it need those of this command line.
-const LOGIN_OPTIONS: [&str; 15] = [
+/// A run stores no login, so the commands that continue, end or replace it need those of this command line.
+const LOGIN_OPTIONS: [&str; 18] = [
     "--user",
     "--password-file",
     "--token-file",
@@ -28,6 +28,9 @@ const LOGIN_OPTIONS: [&str; 15] = [
     "--cert",
     "--key",
     "--server-name",
+    "--keystore-password-file",
+    "--truststore-password-file",
+    "--insecure-skip-tls-verify",
     "--backup-user",
     "--backup-password-file",
     "--backup-token-file",
@@ -64,14 +67,17 @@ impl Context {
             if let Some(target) = target.filter(|_| command.operands().is_empty()) {
                 line = suggest_command(&line["quorate ".len()..], target, &[]);
             }
-            let verb = format!("quorate {} ", command.verb());
-            let is_named =
-                |name: &str| line.contains(&format!("{name}=")) || line.split(' ').any(|word| word == name);
-            let logins = self.list_logins(command.verb()).filter(|(name, _)| !is_named(name));
-            let logins: String = logins.map(|(_, option)| quote::shell_join(&[option]) + " ").collect();
-            line = line.replacen(&verb, &format!("{verb}{logins}"), 1);
         }
-        complete_command(&line, target, self.options.config.as_deref())
+        let line = complete_command(&line, target, self.options.config.as_deref());
+        if !command.verb().starts_with("recover ") {
+            return line;
+        }
+        let verb = format!("quorate {}", command.verb());
+        let is_named =
+            |name: &str| line.contains(&format!("{name}=")) || line.split(' ').any(|word| word == name);
+        let logins = self.list_logins(command.verb()).filter(|(name, _)| !is_named(name));
+        let logins: String = logins.map(|(_, option)| format!(" {}", quote::shell_join(&[option]))).collect();
+        line.replacen(&verb, &format!("{verb}{logins}"), 1)
     }
 
     /// Those of this command line that the verb takes.
@@ -320,6 +326,16 @@ mod tests {
         assert_eq!(
             end("resume"),
             "`quorate recover resume --token-file=t --backup-token-file=old --run=r1 prod`"
+        );
+    }
+
+    #[test]
+    fn the_plan_that_replaces_a_run_keeps_its_logins() {
+        let given = "recover resume prod --keytab k --server-principal zk/_HOST --truststore-password-file p";
+        let advice = Advice::offer("", Repeat::with("--assume-dead", ["n2"]));
+        assert_eq!(
+            render(given, &advice),
+            "`quorate recover run --keytab=k --server-principal=zk/_HOST --truststore-password-file=p prod --assume-dead=n2`"
         );
     }
 
