@@ -18,11 +18,13 @@ pub struct LaunchCommand {
     pub unread: UnreadParts,
 }
 
-/// What of a command is missing, because this user may not read it.
+/// What of a command is missing, because this user may not read it or quorate does not follow it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct UnreadParts {
     pub variables: Option<Denied>,
     pub directory: bool,
+    /// Its unit gives it a root directory or mounts of its own, so its paths are not those of the host.
+    pub has_own_files: bool,
 }
 
 /// What only root, or another user, may read.
@@ -46,6 +48,7 @@ impl LaunchCommand {
             unread: UnreadParts {
                 variables: process.env.is_none().then_some(Denied::Variables),
                 directory: process.cwd.is_none(),
+                has_own_files: false,
             },
         }
     }
@@ -109,7 +112,7 @@ pub struct UnitLaunch {
 }
 
 /// Properties that [`UnitLaunch::parse`] reads.
-pub const UNIT_PROPERTIES: &str = "--property=ExecStart,Environment,EnvironmentFiles,WorkingDirectory";
+pub const UNIT_PROPERTIES: &str = "--property=ExecStart,Environment,EnvironmentFiles,WorkingDirectory,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths";
 
 impl UnitLaunch {
     pub fn parse(shown: &str) -> UnitLaunch {
@@ -131,7 +134,7 @@ impl UnitLaunch {
                     })
                     .collect(),
                 cwd: cwd.unwrap_or("/").into(),
-                unread: UnreadParts::default(),
+                unread: UnreadParts { has_own_files: has_own_files(shown), ..UnreadParts::default() },
             },
             variable_files: files.filter(|path| !path.is_empty()).map(PathBuf::from).collect(),
         }
@@ -145,6 +148,17 @@ impl UnitLaunch {
         self.command.expand_variables();
         self.command
     }
+}
+
+fn has_own_files(shown: &str) -> bool {
+    let mut roots = properties(shown, "RootDirectory").chain(properties(shown, "RootImage"));
+    // `/srv/certs:/etc/certs:rbind`, with a `-` before a source that may be missing.
+    let binds = properties(shown, "BindPaths").chain(properties(shown, "BindReadOnlyPaths"));
+    let is_moved = |bind: &str| {
+        let mut paths = bind.trim_start_matches('-').split(':');
+        paths.next().zip(paths.next()).is_some_and(|(source, place)| source != place)
+    };
+    roots.any(|root| !matches!(root, "" | "/")) || binds.flat_map(str::split_whitespace).any(is_moved)
 }
 
 fn properties<'a>(shown: &'a str, name: &'a str) -> impl Iterator<Item = &'a str> {
@@ -174,6 +188,19 @@ mod tests {
 
     fn sample_launch(argv: &str) -> LaunchCommand {
         LaunchCommand { argv: argv.split(' ').map(str::to_owned).collect(), ..LaunchCommand::default() }
+    }
+
+    #[test]
+    fn a_unit_can_have_other_files_than_its_host() {
+        for (shown, expected) in [
+            ("RootDirectory=\nRootImage=\nBindPaths=\n", false),
+            ("BindReadOnlyPaths=/etc/ssl:/etc/ssl:rbind -/etc/a:/etc/a:rbind\n", false),
+            ("RootDirectory=/srv/etcd\n", true),
+            ("RootImage=/srv/etcd.raw\n", true),
+            ("BindPaths=/var/a:/var/a:rbind /srv/certs:/etc/certs:rbind\n", true),
+        ] {
+            assert_eq!(UnitLaunch::parse(shown).command.unread.has_own_files, expected, "{shown}");
+        }
     }
 
     #[test]

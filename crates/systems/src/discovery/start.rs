@@ -201,6 +201,12 @@ async fn find_command(
             vec![(command, PathMap::default())]
         }
         other => match other.kind().read_launch(host, deadline).await? {
+            Launch::Command(command) if command.unread.has_own_files => {
+                return Err(format!(
+                    "{} gives the server other files than its host has",
+                    name_service(service)
+                ));
+            }
             Launch::Command(command) => vec![(command, PathMap::default())],
             Launch::Containers(_, all) => all.into_iter().map(|one| (one.command, one.paths)).collect(),
         },

@@ -318,7 +318,11 @@ mod tests {
         let describe = async |line: &str| {
             let command = LaunchCommand {
                 argv: line.split(' ').map(str::to_owned).collect(),
-                unread: UnreadParts { variables: Some(Denied::Variables), directory: true },
+                unread: UnreadParts {
+                    variables: Some(Denied::Variables),
+                    directory: true,
+                    has_own_files: false,
+                },
                 ..LaunchCommand::default()
             };
             let server = LaunchedServer { command, ..LaunchedServer::sample(BackendKind::Etcd) };
