@@ -150,7 +150,8 @@ digest_is_right() {
 
 revision_of() { # $1 database or snapshot
     answer=$("$ETCDUTL" snapshot status "$1" -w fields 2>/dev/null) || return
-    field Revision
+    # The tool reports 0 for a database without keys, and its server 1.
+    field Revision | sed 's/^0$/1/'
 }
 
 snapshot() { # $1 path, $2 lowest revision that will do
