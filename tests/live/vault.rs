@@ -21,6 +21,8 @@ cases!(passes {} matrix {
     two_survivors("test_recover.Recover.test_takes_the_best_of_two_sealed_survivors"),
     left_out("test_recover.Recover.test_leaves_out_servers_without_a_host"),
     backup("test_recover.Recover.test_restores_a_backup"),
+    revoked_token("test_recover.Recover.test_a_revoked_token_does_not_return_unnamed"),
+    renewed_lease("test_recover.Recover.test_a_renewed_lease_and_a_deleted_user_do_not_go_back_unnamed"),
     auto_unseal("test_recover.Recover.test_with_auto_unseal"),
     histories("test_recover.Histories"),
     operations_as_root("test_operate.Operate"),

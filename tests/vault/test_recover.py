@@ -159,6 +159,21 @@ class Recover(VaultTest):
         for more in ((), ("--skip-trial",)):
             self.quorate(*plan, *more, codes=[4], says=["hazard open-access", "1 token revoked", "policy app"])
 
+    def test_a_renewed_lease_and_a_deleted_user_do_not_go_back_unnamed(self):
+        self.start_cluster()
+        self.administer("sys/auth/userpass", {"type": "userpass"})
+        self.administer("auth/userpass/users/app", {"password": "first"})
+        token = self.administer("auth/token/create", {"policies": ["default"], "ttl": "1h"})["auth"]["client_token"]
+        self.quorate("snapshot", "save", "--to", "a.snap")
+        plan = ("recover", "plan", "--snapshot", "a.snap", "--replace-data")
+        self.write()
+        self.quorate(*plan)
+        self.administer("auth/token/renew", {"token": token, "increment": "24h"})
+        self.quorate(*plan, codes=[4], says=["hazard revoked-leases", "1 lease"])
+        self.quorate(*plan, "--accept", "revoked-leases")
+        self.assertEqual(self.find_active().send("DELETE", "auth/userpass/users/app", None, self.root)[0], 204)
+        self.quorate(*plan, "--accept", "revoked-leases", codes=[4], says=["hazard open-access", "1 record of auth methods"])
+
     def test_restores_a_backup(self):
         self.start_cluster()
         self.restore_twice()

@@ -12,7 +12,7 @@ const SEAL_CONFIG: &str = "core/seal-config";
 const ROOT_KEY: &str = "core/hsm/barrier-unseal-keys";
 /// It is made when a cluster first serves, and never written again.
 const WRAPPING_KEY: &str = "core/wrapping/jwtkey";
-const LEASES: &str = "sys/expire/id/";
+pub(super) const LEASES: &str = "sys/expire/id/";
 const MAX_SEAL_NAME_BYTES: usize = 32;
 
 /// What an active server writes without a client: its lock and address, the certificate of Raft, counters, and the keyring with

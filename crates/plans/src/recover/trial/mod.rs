@@ -131,17 +131,19 @@ impl Trial<'_> {
         let compare = async {
             let files = self.open_files(path).map_err(|failure| failure.message)?;
             let present = self.copy_present_data(&files).await?;
-            let hazard = match self.target.backend {
-                BackendKind::Zookeeper => self.find_opened_nodes(&files, &present)?,
-                BackendKind::Consul => self.compare_tokens(files.backup.path(), &present.path)?,
-                BackendKind::Etcd => self.compare_users(files.backup.path(), &present.path)?,
+            let hazards = match self.target.backend {
+                BackendKind::Zookeeper => Vec::from_iter(self.find_opened_nodes(&files, &present)?),
+                BackendKind::Consul => {
+                    Vec::from_iter(self.compare_tokens(files.backup.path(), &present.path)?)
+                }
+                BackendKind::Etcd => Vec::from_iter(self.compare_users(files.backup.path(), &present.path)?),
                 BackendKind::Vault => vault::compare_access(files.backup.path(), &present.path)?,
             };
-            Ok::<_, Box<dyn std::error::Error>>((files, hazard))
+            Ok::<_, Box<dyn std::error::Error>>((files, hazards))
         };
         match compare.await {
-            Ok((files, hazard)) => {
-                report.defects.extend(hazard);
+            Ok((files, hazards)) => {
+                report.defects.extend(hazards);
                 Some(files)
             }
             Err(why) => {

@@ -1,11 +1,12 @@
 //! A snapshot of Vault serves only once it is unsealed, and quorate has no keys. It is compared with the data that it replaces.
 use super::changes::judge_revoked_access;
 use super::{ClearTextDir, Trial, TrialFiles, TrialReport};
+use crate::advice::Advice;
 use crate::facts::{CommonFacts, FileFacts, Role, VaultData};
 use crate::failure::Failure;
 use crate::files::FileSource;
-use crate::format::vault::read_archive_access;
-use crate::hazard::Hazard;
+use crate::format::vault::{StoredAccess, read_archive_access};
+use crate::hazard::{Hazard, HazardName};
 use crate::offline::vault::verify_archive;
 use crate::value::format_count;
 use std::error::Error;
@@ -64,7 +65,7 @@ impl Trial<'_> {
             Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped"))
         })?;
         match compare_access(files.backup.path(), &path) {
-            Ok(hazard) => report.defects.extend(hazard),
+            Ok(hazards) => report.defects.extend(hazards),
             Err(why) => report.hazards.extend(self.doubt_access(why.as_ref())),
         }
         report.changes.push(format!("The cluster has {}.", describe_data(&present)));
@@ -84,16 +85,39 @@ impl Trial<'_> {
     }
 }
 
-/// The values are encrypted. So an expired token looks like a revoked one, and a policy that was widened like a narrowed one.
-pub(super) fn compare_access(backup: &Path, present: &Path) -> Result<Option<Hazard>, Box<dyn Error>> {
+pub(super) fn compare_access(backup: &Path, present: &Path) -> Result<Vec<Hazard>, Box<dyn Error>> {
     let backup = read_archive_access(&FileSource::open(backup)?)?;
     let present = read_archive_access(&FileSource::open(present)?)?;
+    Ok(find_revoked_access(&backup, &present)
+        .into_iter()
+        .chain(find_renewed_leases(&backup, &present))
+        .collect())
+}
+
+/// The values are encrypted. So an expired token looks like a revoked one, and a policy that was widened like a narrowed one.
+fn find_revoked_access(backup: &StoredAccess, present: &StoredAccess) -> Option<Hazard> {
     let gone = backup.tokens.difference(&present.tokens).count();
     let tokens = (gone > 0).then(|| format!("{} revoked or expired", format_count(gone, "token")));
+    let changed = backup.logins.iter().filter(|(path, sum)| present.logins.get(*path) != Some(sum)).count();
+    let logins = (changed > 0).then(|| format!("{} of auth methods", format_count(changed, "record")));
     let policies = backup.policies.iter().filter(|(name, sum)| present.policies.get(*name) != Some(sum));
     let names: Vec<String> =
-        tokens.into_iter().chain(policies.map(|(name, _)| format!("policy {name}"))).collect();
-    Ok(judge_revoked_access("changed since", names.iter()))
+        tokens.into_iter().chain(logins).chain(policies.map(|(name, _)| format!("policy {name}"))).collect();
+    judge_revoked_access("changed since", names.iter())
+}
+
+/// The restored Vault ends a lease at the time that the backup has for it, although its holder has been promised a later one.
+fn find_renewed_leases(backup: &StoredAccess, present: &StoredAccess) -> Option<Hazard> {
+    let is_renewed = |(path, sum): &(&u64, &u32)| present.leases.get(*path).is_some_and(|now| now != *sum);
+    let renewed = backup.leases.iter().filter(is_renewed).count();
+    (renewed > 0).then(|| {
+        Hazard::new(
+            HazardName::RevokedLeases,
+            "Vault revokes tokens and credentials that clients still use",
+            format!("the backup has an earlier end for {} that clients have renewed", format_count(renewed, "lease")),
+            Advice::by_hand("Use a newer backup. Otherwise restart those clients after the run, so that they get new credentials."),
+        )
+    })
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -121,4 +145,39 @@ fn read_data(path: &Path) -> Result<VaultData, String> {
 
 fn describe_data(data: &VaultData) -> String {
     format!("{} stored entries and {}", data.entries.total.count, format_count(data.leases, "lease"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_lease_that_is_renewed_and_still_there_is_a_hazard() {
+        let with = |leases: &[(u64, u32)]| StoredAccess {
+            leases: leases.iter().copied().collect(),
+            ..Default::default()
+        };
+        for (case, present, expected) in [
+            ("unchanged", &[(1, 7)][..], false),
+            ("ended, and another one is new", &[(2, 9)], false),
+            ("renewed", &[(1, 8)], true),
+        ] {
+            assert_eq!(find_renewed_leases(&with(&[(1, 7)]), &with(present)).is_some(), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn a_deleted_or_changed_login_is_revoked_access() {
+        let with = |logins: &[(u64, u32)]| StoredAccess {
+            logins: logins.iter().copied().collect(),
+            ..Default::default()
+        };
+        for (case, present, expected) in [
+            ("a further user", &[(1, 7), (2, 9)][..], false),
+            ("deleted", &[], true),
+            ("a new password", &[(1, 8)], true),
+        ] {
+            assert_eq!(find_revoked_access(&with(&[(1, 7)]), &with(present)).is_some(), expected, "{case}");
+        }
+    }
 }
