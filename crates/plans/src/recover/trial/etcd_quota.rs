@@ -33,6 +33,15 @@ fn is_tight(bytes: u64, quota: u64) -> bool {
     !fits(bytes, quota / 5 * 4)
 }
 
+/// A database that a member serves without an alarm shows that the quota is at least as large.
+fn may_exceed_unknown_quota(situation: &Situation, bytes: u64) -> bool {
+    let members = situation.facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
+    let serving =
+        members.filter_map(|member| member.status.known()).filter(|status| status.errors.is_empty());
+    let proven = serving.map(|status| status.db_size).min().unwrap_or_default();
+    bytes > proven && matches!(Quota::from_setting(0.0), Quota::Bytes(default) if is_tight(bytes, default))
+}
+
 impl Trial<'_> {
     /// Returns what is proven, as a phrase. `path` is that of the unpacked file.
     pub(super) fn check_quota(
@@ -48,7 +57,16 @@ impl Trial<'_> {
             Some(Quota::Disabled) => return Ok("the members have no quota".to_owned()),
             None => {
                 let size = format_bytes(bytes);
-                report.notes.push(format!("The quota of the members is not known. It must be above {size}."));
+                if may_exceed_unknown_quota(self.situation, bytes) {
+                    report.doubt_backup(
+                        format!("it has {size}, which is too much for etcd's default quota, and the members' quota is not known"),
+                        "Make sure that --quota-backend-bytes of every member is larger.",
+                    );
+                } else {
+                    report
+                        .notes
+                        .push(format!("The quota of the members is not known. It must be above {size}."));
+                }
                 return Ok("it is undamaged".to_owned());
             }
         };
@@ -126,5 +144,24 @@ impl Trial<'_> {
         }
         let given = self.situation.find_backup_path().unwrap_or(path).display().to_string();
         Ok(CompactedBackup { copy: OpenedBackup::open(&to)?.keep_with(dir, &given), files })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::{NativeFacts, Observed};
+    use crate::recover::testing::sample_situation;
+
+    #[test]
+    fn a_large_backup_is_doubted_unless_a_member_serves_as_much() {
+        const GIB: u64 = 1 << 30;
+        for (served, backup, expected) in [(0, GIB, false), (0, 3 * GIB, true), (4 * GIB, 3 * GIB, false)] {
+            let mut situation = sample_situation();
+            let NativeFacts::Etcd(etcd) = &mut situation.facts.native else { unreachable!("it is etcd") };
+            let Observed::Known(status) = &mut etcd.members[0].status else { unreachable!("n1 answers") };
+            (status.db_size, status.errors) = (served, Vec::new());
+            assert_eq!(may_exceed_unknown_quota(&situation, backup), expected, "{served} {backup}");
+        }
     }
 }
