@@ -17,6 +17,7 @@
 
 mod boot_hold;
 mod boot_setting;
+mod dead_joiners;
 mod error;
 mod lost_members;
 mod gate;
@@ -200,6 +201,7 @@ impl<'a> Executor<'a> {
         let plan = self.plan;
         self.start_held_again(consent).await?;
         self.start_after_reboot(consent).await?;
+        self.start_dead_joiners(consent).await?;
         self.remove_lost_members(consent).await?;
         let mut warnings = Vec::new();
         for step in &plan.steps {
