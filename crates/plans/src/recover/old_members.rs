@@ -73,7 +73,7 @@ pub async fn find_old_members(
     target: Target,
     options: &ObserveOptions,
 ) -> Result<Vec<OldMember>, OpenError> {
-    match target.backend {
+    let mut found = match target.backend {
         BackendKind::Etcd => {
             let mut found = find_by_cluster_id(plan, &Etcd::open(target.clone())?).await;
             for (old, member) in
@@ -81,10 +81,23 @@ pub async fn find_old_members(
             {
                 old.cure = describe_cure(member, &target);
             }
-            Ok(found)
+            found
         }
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
-            find_by_member_list(plan, target, options).await
+            find_by_member_list(plan, target, options).await?
+        }
+    };
+    doubt_unaddressed(plan, &mut found);
+    Ok(found)
+}
+
+/// A run that was taken over keeps only the addresses that this machine knows. Silence at no address proves nothing.
+fn doubt_unaddressed(plan: &Plan, found: &mut [OldMember]) {
+    let left_out = plan.members.iter().filter(|member| member.becomes == MemberOutcome::LeftOut);
+    for member in left_out.filter(|member| member.urls.is_empty()) {
+        if let Some(old) = found.iter_mut().find(|old| old.name == member.name) {
+            let says = "this machine knows no address of it. Make sure that its host is off.";
+            *old = OldMember::new(member, OldMemberState::Unseen, Some(says.to_owned()));
         }
     }
 }
@@ -177,5 +190,23 @@ async fn probe_address(url: &str, plan: &Plan, etcd: &Etcd) -> (OldMemberState, 
 impl MemberPlan {
     fn begins_new_list(&self) -> bool {
         matches!(self.becomes, MemberOutcome::Alone | MemberOutcome::Seed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::recover::testing::SampleLayout;
+
+    #[test]
+    fn a_member_without_a_known_address_is_not_called_gone() {
+        let mut plan = SampleLayout::Whole.plan();
+        plan.members[1].becomes = MemberOutcome::LeftOut;
+        (plan.members[2].becomes, plan.members[2].urls) = (MemberOutcome::LeftOut, Vec::new());
+        let mut found: Vec<OldMember> =
+            plan.members.iter().map(|member| OldMember::new(member, OldMemberState::Gone, None)).collect();
+        doubt_unaddressed(&plan, &mut found);
+        let states: Vec<OldMemberState> = found.iter().map(|old| old.found).collect();
+        assert_eq!(states, [OldMemberState::Gone, OldMemberState::Gone, OldMemberState::Unseen]);
     }
 }
