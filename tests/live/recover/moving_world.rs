@@ -112,16 +112,55 @@ fn the_newer_disk_of_a_stopped_zookeeper_server_is_used() {
     world.assert_no_write_is_lost();
 }
 
-fn the_newer_disk_of_a_stopped_consul_server_is_named(backend: &'static str) {
-    let plan = leave_newer_disk(backend).recover("plan").exits(0).json();
-    assert!(
-        plan["loss"]["entries"].to_string().contains("The disk of n2 goes further, to term"),
-        "{}",
-        plan["loss"]
-    );
+fn the_newer_disk_of_a_stopped_consul_server_is_used(backend: &'static str) {
+    let mut world = leave_newer_disk(backend);
+    let plan = world.recover("run").exits(0).stdout;
+    assert!(plan.contains("The data is that of n2"), "{plan}");
+    world.assert_no_write_is_lost();
 }
 
-cases!(the_newer_disk_of_a_stopped_consul_server_is_named { bolt_db("consul"), wal("consul_wal") });
+cases!(the_newer_disk_of_a_stopped_consul_server_is_used { bolt_db("consul"), wal("consul_wal") });
+
+#[test]
+fn a_newer_disk_that_is_damaged_is_a_hazard_and_can_be_rescued() {
+    let mut world = leave_newer_disk("etcd");
+    let dir = data_dir(&world.cluster, 1);
+    let mut database = std::fs::read(dir.join("member/snap/db")).expect("readable");
+    database[..2 * 4096].fill(0);
+    std::fs::write(dir.join("member/snap/db"), database).expect("written");
+    world.recover("run").exits(4).says(&["hazard newer-disk", "quorate snapshot salvage", "--replace-data"]);
+    let rescued = world.cluster.home.path("rescued.db").display().to_string();
+    world.cluster.home.run(&["snapshot", "salvage", &dir.display().to_string(), &rescued]).exits(0);
+    world.options.extend([&*format!("--snapshot={rescued}").leak(), "--replace-data"]);
+    world.recover("run").exits(0);
+    world.assert_no_write_is_lost();
+}
+
+fn a_disk_of_another_cluster_is_neither_started_nor_used(backend: &'static str) {
+    let mut world = World::healthy_with_prefix(backend, "w-own");
+    let other = World::healthy(backend);
+    let client = Store::open(other.cluster.endpoints()[0]);
+    (0..40).for_each(|number| wait("a write succeeds", || client.put(&format!("other{number}"))));
+    other.cluster.lab("kill", &["n1", "n2", "n3"]);
+    world.lose(&[1, 2]);
+    std::fs::rename(data_dir(&other.cluster, 1), data_dir(&world.cluster, 1)).expect("renamed");
+    world.recover("run").exits(4).says(&["the disks are of different clusters", "--assume-dead=n2"]);
+    world.options.push("--assume-dead=n2");
+    world.recover("run").exits(0);
+    world.assert_no_write_is_lost();
+}
+
+cases!(a_disk_of_another_cluster_is_neither_started_nor_used { zookeeper("zookeeper"), consul("consul") });
+
+fn a_resume_starts_a_joiner_that_has_ended(backend: &'static str) {
+    let mut world = World::stuck(backend);
+    world.run_until(if backend == "etcd" { "promote-n2: done" } else { "verify-online: done" });
+    world.cluster.lab("kill", &["n2"]);
+    world.recover("resume").exits(0);
+    world.assert_no_write_is_lost();
+}
+
+cases!(a_resume_starts_a_joiner_that_has_ended { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
 
 fn one_old_consul_server_does_not_outvote_the_recovered_cluster(backend: &'static str) {
     let mut world = World::healthy(backend);

@@ -22,12 +22,18 @@ pub(super) struct World {
     pub(super) config: String,
     /// Options of every new plan.
     pub(super) options: Vec<&'static str>,
+    /// Of the keys that it writes. It begins with `w`.
+    prefix: &'static str,
     acknowledged: Vec<String>,
 }
 
 impl World {
     /// Besides the systems, `backend` can be `consul_wal`, or `consul_mixed`: there n3 has BoltDB.
     pub(super) fn healthy(backend: &'static str) -> World {
+        World::healthy_with_prefix(backend, "w")
+    }
+
+    pub(super) fn healthy_with_prefix(backend: &'static str, prefix: &'static str) -> World {
         let cluster = match backend {
             "etcd" => Cluster::etcd(versions::etcd(), 3),
             "zookeeper" => Cluster::zookeeper(versions::zookeeper(), 3, &LONG_SESSIONS),
@@ -39,8 +45,14 @@ impl World {
         }
         let backend = backend.split('_').next().unwrap_or(backend);
         cluster.wait_for_quorum_state("healthy");
-        let mut world =
-            World { config: String::new(), cluster, backend, options: Vec::new(), acknowledged: Vec::new() };
+        let mut world = World {
+            config: String::new(),
+            cluster,
+            backend,
+            options: Vec::new(),
+            prefix,
+            acknowledged: Vec::new(),
+        };
         let text = std::fs::read_to_string(world.cluster.config()).expect("readable");
         let text =
             with_command(&text, "n2", "start", &format!("[ ! -e {} ] && {{}}", world.broken().display()));
@@ -106,7 +118,7 @@ impl World {
 
     pub(super) fn write_through(&mut self, member: usize) {
         let keys: Vec<String> =
-            (0..5).map(|number| format!("w{}", self.acknowledged.len() + number)).collect();
+            (0..5).map(|number| format!("{}{}", self.prefix, self.acknowledged.len() + number)).collect();
         if self.backend == "etcd" {
             let client = Ctl::new(&self.cluster, member);
             keys.iter()

@@ -58,6 +58,12 @@ pub fn needs_quorum(backend: BackendKind, probe: &str) -> bool {
     }
 }
 
+/// Whether a command only asks ZooKeeper if its process is alive, by itself or as the script of a known image.
+pub fn is_known_without_quorum(command: &str) -> bool {
+    let script = command.split_whitespace().find_map(find_image_script);
+    split_words(script.unwrap_or(command)).contains(&"ruok")
+}
+
 pub fn removes_member(backend: BackendKind, hook: &str) -> bool {
     let hook = normalise(hook);
     let words = split_words(&hook);

@@ -137,6 +137,35 @@ pub fn judge_ancestry(
     }
 }
 
+impl SharedPast {
+    /// Of two disks, each with the writes in its log after its state.
+    pub fn compare_disks(one: (&Landmarks, &KeyWrites), other: (&Landmarks, &KeyWrites)) -> SharedPast {
+        let ((earlier, earlier_log), (later, later_log)) =
+            if one.0.position <= other.0.position { (one, other) } else { (other, one) };
+        let mut past = SharedPast::compare(earlier, later);
+        later.marks.iter().for_each(|mark| past.find_in_log(mark, earlier_log));
+        for (own, other) in [(earlier_log, later_log), (later_log, earlier_log)] {
+            for write in own.writes.iter().filter(|(position, ..)| other.covers(*position)) {
+                if other.writes.contains(write) {
+                    past.agreed += 1;
+                } else {
+                    past.contradicted += 1;
+                }
+            }
+        }
+        past
+    }
+
+    /// Logs of one cluster can differ in their uncommitted ends, but then they agree before those.
+    pub fn proves_other_cluster(&self) -> bool {
+        self.contradicted > 0 && self.agreed == 0 && !self.is_certain
+    }
+
+    pub fn proves_one_history(&self) -> bool {
+        self.contradicted == 0 && (self.agreed > 0 || self.is_certain)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -221,6 +250,33 @@ mod tests {
             restored.position += 2 * RECOVERY_JUMP;
             assert_eq!(judge(&old, &restored), Ancestry::Ancestor);
             assert_eq!(judge(&old.with_keys("added", 1, "v"), &restored), Ancestry::Unknown);
+        }
+    }
+
+    #[test]
+    fn disks_are_related_by_their_states_and_their_logs() {
+        let own = fill("k", 20, "v");
+        for (case, other, is_one_history, is_other_cluster) in [
+            ("the same", own.clone(), true, false),
+            ("further", own.clone().with_keys("late", 30, "v"), true, false),
+            ("another uncommitted end", fill("k", 18, "v").with_keys("lost", 5, "v"), false, false),
+            ("empty", ModelStore::default(), false, false),
+            ("other names", fill("test", 50, "v"), false, true),
+            ("other values", fill("k", 10, "w"), false, true),
+        ] {
+            let as_state = |store: &ModelStore| (store.to_landmarks(), KeyWrites::default());
+            let as_log = |store: &ModelStore| (ModelStore::default().to_landmarks(), list_writes(store));
+            for (one, two) in [(as_state(&own), as_state(&other)), (as_log(&own), as_log(&other))] {
+                for (one, two) in [(&one, &two), (&two, &one)] {
+                    let past = SharedPast::compare_disks((&one.0, &one.1), (&two.0, &two.1));
+                    let found = (past.proves_one_history(), past.proves_other_cluster());
+                    assert_eq!(found, (is_one_history, is_other_cluster), "{case}");
+                }
+            }
+            let (state, log) = (as_state(&other), as_log(&own));
+            let mixed = SharedPast::compare_disks((&state.0, &state.1), (&log.0, &log.1));
+            // A key of the state that the log creates at the same position counts as agreement, whatever its value.
+            assert_eq!(mixed.proves_other_cluster(), case == "other names", "{case}");
         }
     }
 

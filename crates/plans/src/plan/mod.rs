@@ -239,9 +239,9 @@ impl Plan {
                 && target.endpoints.iter().any(is_member)
     }
 
-    /// The clusters of one compose project have the same name.
+    /// Clusters of different systems can have one name: in two config files, or in one compose project.
     pub fn has_name_of(&self, target: &crate::target::Target) -> bool {
-        self.cluster == target.name && (target.containers.is_none() || self.backend == target.backend.name())
+        self.cluster == target.name && self.backend == target.backend.name()
     }
 
     /// The step with this id.

@@ -106,6 +106,13 @@ pub fn open_run(
         other => journal_failure(other),
     })?;
     let plan = journal.plan().cloned().ok_or_else(|| journal_failure(JournalError::Empty))?;
+    if plan.cluster == target.name && !plan.has_name_of(target) {
+        let message = format!(
+            "run {run} belongs to a cluster of {}, which is called {} too",
+            plan.backend, plan.cluster
+        );
+        return Err(Failure::refused(message).hint("give the config file of that cluster with --config"));
+    }
     if !plan.is_of(target) {
         let run_option = quote::shell_join(&[format!("--run={run}")]);
         let command = quote::command_line(&format!("quorate recover {verb} {run_option}"), &[&plan.cluster]);

@@ -6,6 +6,7 @@ use super::situation::Situation;
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberOutcome, Plan};
+use crate::target::Target;
 use jiff::{SignedDuration, Timestamp};
 use std::path::Path;
 
@@ -40,7 +41,7 @@ impl AbandonedRun {
     /// A journal that cannot be read refuses every plan elsewhere.
     pub(super) fn read(
         run_dirs: &RunDirs,
-        cluster: &str,
+        target: &Target,
         dead: &[String],
         now: Timestamp,
     ) -> Option<AbandonedRun> {
@@ -52,7 +53,7 @@ impl AbandonedRun {
                 let has_begun = |step: &crate::plan::Step| {
                     journal::step_progress(lines, &step.id) != journal::StepProgress::NotStarted
                 };
-                plan.cluster == cluster && plan.purpose.is_recovery() && plan.steps.iter().any(has_begun)
+                plan.has_name_of(target) && plan.purpose.is_recovery() && plan.steps.iter().any(has_begun)
             })
         };
         let mut journals: Vec<_> = runs.iter().filter_map(read).filter(is_own).collect();

@@ -7,6 +7,7 @@ use crate::advice::Advice;
 use crate::facts::{EtcdFiles, KeyWrites, Landmarks, Member};
 use crate::offline::{Ancestry, judge_ancestry};
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::site::UnusableData;
 
 fn advise_on_lineage() -> Advice {
     advise_to_omit_backup("To continue with the data of the members, leave out --snapshot: ")
@@ -33,23 +34,30 @@ impl<'a> MemberData<'a> {
 }
 
 impl Situation {
-    /// Of a server of ZooKeeper or Consul.
+    /// Of a server of ZooKeeper, Consul or Vault.
     pub(super) fn find_member_data(&self, member: &Member) -> MemberData<'_> {
-        let of_raft = self.sites.get(&member.name).and_then(|site| site.raft.landmarks.as_ref());
-        let landmarks = match (self.zookeeper.server_files.get(&member.name), of_raft) {
+        MemberData {
+            name: member.label(),
+            landmarks: self.find_landmarks(&member.name).map_err(|why| why.to_string()),
+        }
+    }
+
+    /// The sample of the keys on its disk, and the writes in its log after that.
+    pub(super) fn find_landmarks(&self, name: &str) -> Result<(&Landmarks, KeyWrites), UnusableData> {
+        let of_raft = self.sites.get(name).and_then(|site| site.raft.landmarks.as_ref());
+        match (self.zookeeper.server_files.get(name), of_raft) {
             (Some(files), _) => match files.known() {
                 Some(files) if files.find_harmful_damage().is_some() => {
-                    Err("its files are damaged".to_owned())
+                    Err(UnusableData::Damaged("its files are damaged".to_owned()))
                 }
                 Some(files) => Ok((&files.landmarks, KeyWrites::default())),
-                None => Err(files.reason().unwrap_or_default().to_owned()),
+                None => Err(UnusableData::Unread(files.reason().unwrap_or_default().to_owned())),
             },
             (None, Some(read)) => {
-                read.as_ref().map(|(state, log)| (state, log.clone())).map_err(ToString::to_string)
+                read.as_ref().map(|(state, log)| (state, log.clone())).map_err(Clone::clone)
             }
-            (None, None) => Err(self.explain_no_site(&member.name)),
-        };
-        MemberData { name: member.label(), landmarks }
+            (None, None) => Err(UnusableData::Unread(self.explain_no_site(name))),
+        }
     }
 
     pub(super) fn find_backup_landmarks(&self) -> Option<&Landmarks> {

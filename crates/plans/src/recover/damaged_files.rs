@@ -27,6 +27,11 @@ impl Situation {
         .and(self.offer_salvage("If not, rescue what this one has: ", site, use_salvaged_file(site)))
     }
 
+    /// For a disk with more than the others, whose data the rescued snapshot then replaces.
+    pub(super) fn advise_to_use_disk(&self, site: &Site) -> Advice {
+        self.offer_salvage("Rescue what it has: ", site, use_salvaged_file(site).and_switch("--replace-data"))
+    }
+
     /// For a server that answers. Files that a server writes to can look damaged, so only the operator gives them up.
     pub(super) fn refuse_damaged_survivor(&self, member: &Member, site: &Site, why: &str) -> Refusal {
         let is_intact = |(name, site): (&String, &Site)| self.judge_disk(name, site) == DiskContent::Intact;
@@ -41,10 +46,7 @@ impl Situation {
                 site.service_command(ServiceVerb::Stop),
             )
             .say(". Then make the plan again."),
-            (false, _) => {
-                let repeat = use_salvaged_file(site).and_switch("--replace-data");
-                self.offer_salvage("Rescue what it has: ", site, repeat)
-            }
+            (false, _) => self.advise_to_use_disk(site),
         };
         Refusal::new(
             RefusalRule::NoSurvivor,

@@ -2,11 +2,12 @@
 
 use super::reseed::plan_recovery;
 use super::situation::Situation;
-use super::testing::zookeeper_situation;
+use super::testing::{consul_situation, zookeeper_situation};
 use crate::advice::NextStep;
 use crate::facts::{Observed, StatefulSet, StoredDamage, Workload, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::service::ServiceVerb;
+use crate::site::UnusableData;
 
 fn damage_survivor(situation: &mut Situation) {
     let damages = vec![StoredDamage { at: "log.1".into(), what: "a checksum is wrong".into() }];
@@ -34,6 +35,16 @@ fn a_survivor_that_runs_on_damaged_files_is_salvaged_or_stopped() {
     let refusal = situation.refuse_damaged_survivor(&situation.facts.common.members[0], &site, "");
     let stop = NextStep::OnHost(site.service_command(ServiceVerb::Stop));
     assert_eq!(refusal.instead.steps().collect::<Vec<_>>(), [&stop]);
+}
+
+#[test]
+fn a_consul_server_that_runs_on_a_damaged_log_is_not_the_source() {
+    let mut situation = consul_situation(false);
+    let damage = UnusableData::Damaged("raft.db: page 7 is zeroed".into());
+    situation.sites.get_mut("n1").expect("a site").raft.landmarks = Some(Err(damage));
+    let refusal = plan_recovery(&situation).expect_err("refused");
+    assert_eq!(refusal.why, "the files of n1 are damaged: raft.db: page 7 is zeroed");
+    assert!(refusal.instead.to_string().contains("snapshot salvage"), "{refusal}");
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! - `request.rs`: the options. `source_choice.rs` weighs disks against backups. `planning.rs` observes, and `planner.rs` plans.
 //! - `destination/`: the cluster that is declared. `lost_members.rs`: the proof that old members are off.
 //! - `reseed/shape.rs` chooses between the old places and a rebuilt cluster. `reseed/vault/` starts one voter, which the others join.
+//! - `other_disks.rs`: disks of another cluster. `newer_disks.rs`, `newer_backup.rs`: copies that go further than the source.
 //! - `position_guards.rs` ties each step to the data that the plan saw. `containers/` puts a hold around either plan.
 //! - `present_data.rs`: a backup in the place of newer data. `trial/` proves that a backup serves, and says what it changes.
 //! - `narrowed_run.rs`, `successor.rs`: a run that has lost a host, and the plan after it. `shared_runs.rs`: runs of other machines.
@@ -40,6 +41,7 @@ mod observe;
 mod other_disks;
 mod planner;
 mod newer_backup;
+mod newer_disks;
 pub mod request;
 pub mod source_choice;
 pub mod planning;

@@ -63,7 +63,7 @@ pub(super) async fn observe_situation(
     };
     if target.backend.profile().recovery.forgets_members_at_restart
         && facts.common.unconfirmed_membership_reason().is_some()
-        && let Some(members) = gather::read_raft_members(hosts, &sites).await
+        && let Some(members) = gather::read_raft_members(hosts, &mut sites).await
     {
         backend.remember_members(members, &ask);
         facts = backend.observe(&ask).await;
@@ -159,7 +159,7 @@ pub(super) async fn complete_situation(
         facts,
         assumed_dead: operator.dead.to_vec(),
         replacements: operator.replacements.to_vec(),
-        abandoned: AbandonedRun::read(run_dirs, &target.name, operator.dead, now),
+        abandoned: AbandonedRun::read(run_dirs, target, operator.dead, now),
         given_up: Vec::new(),
         ends_quorum: false,
         alone: operator.alone,

@@ -1,44 +1,69 @@
-//! A host that was used for another cluster can still have its files. Logs of different clusters cannot be compared, so where no
-//! member answers, only the operator can say which data is wanted.
+//! A host that was used for another cluster can still have its files. Logs of different clusters cannot be compared, and a longer
+//! foreign log wins an election. So only the operator can say which data is wanted.
 
+use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{ASSUME_DEAD, Advice, HostCommand, Repeat};
-use crate::facts::EtcdFiles;
+use crate::facts::{BackendKind, EtcdFiles, KeyWrites, Landmarks};
+use crate::offline::SharedPast;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::quorum::assess_quorum;
 use crate::quote::shell_join;
-use crate::recover::disks::DiskContent;
+use crate::service::ServiceVerb;
 use crate::site::Site;
 use std::cmp::Reverse;
 use std::path::PathBuf;
 
+/// What shows whose data a disk has.
+enum DiskEvidence<'a> {
+    Etcd(&'a EtcdFiles),
+    /// A sample of its keys, and the writes in its log after that.
+    Keys(&'a Landmarks, KeyWrites),
+}
+
 /// Disks of one cluster, and of those that were recovered from it.
+#[derive(Default)]
 struct RelatedDisks<'a> {
     names: Vec<&'a String>,
-    files: Vec<&'a EtcdFiles>,
+    evidence: Vec<DiskEvidence<'a>>,
 }
 
 fn read_cluster_id(files: &EtcdFiles) -> Option<&String> {
     files.identity.as_ref().map(|own| &own.cluster)
 }
 
-fn are_related(one: &EtcdFiles, other: &EtcdFiles) -> bool {
-    let has_member = |name: &String| other.membership.members.iter().any(|member| member.name == *name);
-    read_cluster_id(one) == read_cluster_id(other)
-        || one.membership.members.iter().any(|member| has_member(&member.name))
+impl DiskEvidence<'_> {
+    fn may_be_related(&self, other: &DiskEvidence<'_>) -> bool {
+        match (self, other) {
+            (DiskEvidence::Etcd(one), DiskEvidence::Etcd(other)) => {
+                let has_member =
+                    |name: &String| other.membership.members.iter().any(|member| member.name == *name);
+                read_cluster_id(one) == read_cluster_id(other)
+                    || one.membership.members.iter().any(|member| has_member(&member.name))
+            }
+            (DiskEvidence::Keys(one, log), DiskEvidence::Keys(other, other_log)) => {
+                !SharedPast::compare_disks((one, log), (other, other_log)).proves_other_cluster()
+            }
+            (DiskEvidence::Etcd(_), DiskEvidence::Keys(..))
+            | (DiskEvidence::Keys(..), DiskEvidence::Etcd(_)) => false,
+        }
+    }
 }
 
-/// The directory `member` can be renamed also where the data directory is a mount point.
+/// The state directory can be renamed also where the data directory is a mount point.
 fn offer_to_rename(site: &Site) -> HostCommand {
-    let dirs = std::iter::once(site.data_dir.join("member")).chain(site.wal_dir.clone());
-    let rename = |dir: PathBuf| {
+    let state = site.data_dir.join(site.backend.profile().files.state_dir);
+    let database = site.vault.database_bytes.and(site.database_path());
+    let rename = |path: PathBuf| {
         shell_join(&[
             "mv".into(),
             "-nT".into(),
-            dir.display().to_string(),
-            format!("{}.other-cluster", dir.display()),
+            path.display().to_string(),
+            format!("{}.other-cluster", path.display()),
         ])
     };
-    site.command_on_host(dirs.map(rename).collect::<Vec<_>>().join(" && "))
+    let paths = std::iter::once(state).chain(site.wal_dir.clone()).chain(database);
+    site.command_on_host(paths.map(rename).collect::<Vec<_>>().join(" && "))
 }
 
 impl RelatedDisks<'_> {
@@ -46,91 +71,143 @@ impl RelatedDisks<'_> {
         self.names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", ")
     }
 
+    fn list_etcd_files(&self) -> impl Iterator<Item = &EtcdFiles> {
+        self.evidence.iter().filter_map(|evidence| match evidence {
+            DiskEvidence::Etcd(files) => Some(*files),
+            DiskEvidence::Keys(..) => None,
+        })
+    }
+
     fn describe(&self) -> String {
-        let members: Vec<&str> =
-            self.files[0].membership.members.iter().map(|member| member.name.as_str()).collect();
+        let Some(files) = self.list_etcd_files().next() else {
+            return format!("one on {}", self.join_names());
+        };
+        let members: Vec<&str> = files.membership.members.iter().map(|member| member.name.as_str()).collect();
         format!("{} of a cluster with the members {}", self.join_names(), members.join(", "))
     }
 }
 
 impl Situation {
-    /// The likeliest first: the one that quorate remembers, else the largest.
+    fn find_disk_evidence<'a>(&'a self, name: &str, site: &'a Site) -> Option<DiskEvidence<'a>> {
+        match (site.backend, self.judge_disk(name, site)) {
+            (_, DiskContent::Empty) => None,
+            (BackendKind::Etcd, _) => site
+                .etcd_files()
+                .filter(|files| files.identity.is_some() && !files.membership.members.is_empty())
+                .map(DiskEvidence::Etcd),
+            (BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault, _) => {
+                self.find_landmarks(name).ok().map(|(state, log)| DiskEvidence::Keys(state, log))
+            }
+        }
+    }
+
+    fn is_answering(&self, name: &String) -> bool {
+        self.facts.common.reachable_members().any(|member| member.name == *name)
+    }
+
+    /// The likeliest first: the one that answers, else the one that quorate remembers, else the largest.
     fn group_disks(&self) -> Vec<RelatedDisks<'_>> {
         let mut groups: Vec<RelatedDisks<'_>> = Vec::new();
-        for (name, site) in
-            self.sites.iter().filter(|(name, site)| self.judge_disk(name, site) != DiskContent::Empty)
-        {
-            let files = site
-                .etcd_files()
-                .filter(|files| files.identity.is_some() && !files.membership.members.is_empty());
-            let Some(files) = files else { continue };
-            let mut own = RelatedDisks { names: Vec::new(), files: Vec::new() };
-            for group in
-                groups.extract_if(.., |group| group.files.iter().any(|other| are_related(files, other)))
+        for (name, site) in &self.sites {
+            let Some(evidence) = self.find_disk_evidence(name, site) else { continue };
+            let mut own = RelatedDisks::default();
+            for group in groups
+                .extract_if(.., |group| group.evidence.iter().any(|other| evidence.may_be_related(other)))
             {
                 own.names.extend(group.names);
-                own.files.extend(group.files);
+                own.evidence.extend(group.evidence);
             }
             own.names.push(name);
-            own.files.push(files);
+            own.evidence.push(evidence);
             groups.push(own);
         }
-        let is_remembered = |files: &&EtcdFiles| {
+        let is_remembered = |files: &EtcdFiles| {
             read_cluster_id(files).is_some_and(|id| self.facts.common.cluster_ids.contains(id))
         };
         groups.sort_by_key(|group| {
-            Reverse((group.files.iter().any(is_remembered), group.files[0].membership.members.len()))
+            let listed = group.list_etcd_files().next().map(|files| files.membership.members.len());
+            Reverse((
+                group.names.iter().any(|name| self.is_answering(name)),
+                group.list_etcd_files().any(is_remembered),
+                listed.unwrap_or(group.names.len()),
+            ))
         });
         groups
     }
 
+    /// Whether the servers that answer show which disks count. `restarted_empty.rs` doubts those that have begun again.
+    fn is_decided_by_answers(&self) -> bool {
+        let common = &self.facts.common;
+        match common.backend {
+            // A member refuses the peers of another cluster by their id.
+            BackendKind::Etcd => common.reachable_members().next().is_some(),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+                assess_quorum(common).state.is_serving() || !self.zookeeper.other_histories.is_empty()
+            }
+        }
+    }
+
     /// The members whose disks are of another cluster, and whom the operator has named.
-    pub(in crate::recover) fn list_other_disks(&self) -> Result<Vec<String>, Refusal> {
+    pub(super) fn list_other_disks(&self) -> Result<Vec<String>, Refusal> {
         let groups = self.group_disks();
-        if groups.len() < 2 || self.facts.common.reachable_members().next().is_some() {
+        if groups.len() < 2 || self.is_decided_by_answers() {
             return Ok(Vec::new());
         }
-        let is_named =
-            |group: &&RelatedDisks<'_>| group.names.iter().all(|name| self.assumed_dead.contains(name));
+        let is_named = |group: &&RelatedDisks<'_>| {
+            group.names.iter().all(|name| self.assumed_dead.contains(name) && !self.is_answering(name))
+        };
         let (named, left): (Vec<_>, Vec<_>) = groups.iter().partition(is_named);
-        if left.len() == 1 || left.is_empty() && self.etcd.backup.is_some() {
+        if left.len() == 1 || left.is_empty() && self.find_backup_path().is_some() {
             return Ok(named.iter().flat_map(|group| group.names.iter().copied().cloned()).collect());
         }
-        let offer = |wanted: &RelatedDisks<'_>| {
+        let offers = groups.iter().map(|wanted| {
+            let all = groups.iter().flat_map(|group| group.names.iter().copied());
+            let others: Vec<&String> = all.filter(|name| !wanted.names.contains(name)).collect();
             // The wanted members cannot start either, so the names no longer say which data is meant.
             if left.is_empty() {
-                let others = self.sites.iter().filter(|(name, _)| {
-                    groups.iter().any(|group| group.names.contains(name)) && !wanted.names.contains(name)
-                });
-                let advice =
-                    Advice::from(format!("To continue with the data of {}, run ", wanted.join_names()));
-                let advice =
-                    others.fold(advice, |advice, (_, site)| advice.then(offer_to_rename(site)).say(", "));
-                return advice.say("and then ").then(Repeat::default()).say(".");
+                self.offer_renames(wanted, &others)
+            } else {
+                self.offer_names(wanted, &others)
             }
-            let others =
-                groups.iter().flat_map(|group| &group.names).filter(|name| !wanted.names.contains(name));
-            let stated = self.assumed_dead.iter().filter(|name| !wanted.names.contains(name));
-            let dead: std::collections::BTreeSet<&String> = stated.chain(others.copied()).collect();
-            let words =
-                format!("To continue with the data of {}, and set the others aside: ", wanted.join_names());
-            Advice::offer(words, Repeat::with(ASSUME_DEAD, dead)).say(".")
-        };
+        });
         let found: Vec<String> = groups.iter().map(RelatedDisks::describe).collect();
         Err(Refusal::new(
             RefusalRule::Undecided,
             format!("the disks are of different clusters: {}", found.join("; ")),
-            groups.iter().map(offer).fold(Advice::default(), Advice::and),
+            offers.fold(Advice::default(), Advice::and),
         ))
+    }
+
+    fn offer_renames(&self, wanted: &RelatedDisks<'_>, others: &[&String]) -> Advice {
+        let start = Advice::from(format!("To continue with the data of {}, run ", wanted.join_names()));
+        let renames = others.iter().map(|name| offer_to_rename(&self.sites[*name]));
+        let advice = renames.fold(start, |advice, rename| advice.then(rename).say(", "));
+        advice.say("and then ").then(Repeat::default()).say(".")
+    }
+
+    fn offer_names(&self, wanted: &RelatedDisks<'_>, others: &[&String]) -> Advice {
+        let stated = self.assumed_dead.iter().filter(|name| !wanted.names.contains(name));
+        let dead: std::collections::BTreeSet<&String> = stated.chain(others.iter().copied()).collect();
+        let start = Advice::from(format!(
+            "To continue with the data of {}, and set the others aside: ",
+            wanted.join_names()
+        ));
+        let running = others.iter().filter(|name| self.is_answering(name));
+        let stops = running.map(|name| self.sites[*name].service_command(ServiceVerb::Stop));
+        let advice = stops.fold(start, |advice, stop| advice.then(stop).say(", and then "));
+        advice.then(Repeat::with(ASSUME_DEAD, dead)).say(".")
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::facts::{EtcdFiles, EtcdIdentity, EtcdMembership, Observed};
+    use crate::facts::{EtcdFiles, EtcdIdentity, EtcdMembership, KeyWrites, Observed};
+    use crate::format::landmarks::testing::ModelStore;
     use crate::offline::EtcdStoredMember;
+    use crate::plan::Position;
+    use crate::recover::plan_recovery;
     use crate::recover::situation::Situation;
-    use crate::recover::testing::sample_situation;
+    use crate::recover::testing::{consul_situation, give_disk, sample_situation, zookeeper_situation};
 
     /// n1 has the files of the cluster, and n2 those of one with these members.
     fn build_situation(members_of_n2: &[&str]) -> Situation {
@@ -173,6 +250,42 @@ mod tests {
             instead.contains("of n1, run `mv -nT /data/n2/member /data/n2/member.other-cluster` on"),
             "{instead}"
         );
+    }
+
+    /// n1 runs with keys of the prefix `app`. n2 is stopped, and has more keys with this prefix.
+    fn add_stopped_disk(mut situation: Situation, prefix: &str) -> Situation {
+        for (name, prefix, count) in [("n1", "app", 30), ("n2", prefix, 300)] {
+            let landmarks = ModelStore::default().with_keys(prefix, count, "v").to_landmarks();
+            give_disk(&mut situation, name, Position { term: 5, index: landmarks.position });
+            if let Some(mut files) =
+                situation.zookeeper.server_files.get("n1").and_then(Observed::known).cloned()
+            {
+                files.landmarks = landmarks.clone();
+                situation.zookeeper.server_files.insert(name.into(), Observed::Known(files));
+            }
+            situation.sites.get_mut(name).expect("a site").raft.landmarks =
+                Some(Ok((landmarks, KeyWrites::default())));
+        }
+        situation
+    }
+
+    #[test]
+    fn a_foreign_disk_beside_a_survivor_is_neither_started_nor_used() {
+        for situation in [zookeeper_situation(), consul_situation(false)] {
+            let own = plan_recovery(&add_stopped_disk(situation.clone(), "app")).expect_err("it can start");
+            assert_eq!(own.why, "n2 is stopped, but its data is intact");
+
+            let mut situation = add_stopped_disk(situation, "test");
+            let refusal = plan_recovery(&situation).expect_err("the operator has to choose");
+            assert_eq!(refusal.why, "the disks are of different clusters: one on n1; one on n2");
+            let instead = refusal.instead.to_string();
+            let first = "To continue with the data of n1, and set the others aside: `quorate recover run --assume-dead=n2`";
+            assert!(instead.starts_with(first) && instead.contains("systemctl stop"), "{instead}");
+            situation.assumed_dead = vec!["n2".into()];
+            let plan = plan_recovery(&situation).expect("a plan");
+            assert!(plan.source.is_some_and(|source| source.starts_with("The data is that of n1")));
+            assert!(plan.open_hazards.iter().all(|hazard| hazard.name().as_str() != "newer-disk"));
+        }
     }
 
     #[test]

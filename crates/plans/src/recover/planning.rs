@@ -1,6 +1,7 @@
 //! A plan made of what is seen now.
 
 use super::destination::FORMER;
+use super::disks::DiskContent;
 use super::given_backup::ReadBackup;
 use super::observe::observe_situation;
 use super::situation::{Replacement, Situation};
@@ -172,11 +173,18 @@ async fn check_former_addresses(plan: &Plan, has_backup: bool, target: &Target) 
     ))
 }
 
-/// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.
+/// A server that was killed a moment ago may still be ending, and one that was started may be about to answer. Files can look
+/// damaged while their server records an election.
 fn may_change_soon(refusal: &Refusal, situation: &Situation) -> bool {
     let is_silent = situation.facts.common.members.iter().all(|member| !member.reachable)
         && situation.sites.values().any(|site| site.running.known() == Some(&true));
-    refusal.rule == RefusalRule::RunsSilent || refusal.rule == RefusalRule::Undecided && is_silent
+    let runs_on_damage = situation.sites.iter().any(|(name, site)| {
+        site.running.known() == Some(&true)
+            && matches!(situation.judge_disk(name, site), DiskContent::Damaged(_))
+    });
+    refusal.rule == RefusalRule::RunsSilent
+        || refusal.rule == RefusalRule::Undecided && is_silent
+        || refusal.rule == RefusalRule::NoSurvivor && runs_on_damage
 }
 
 /// The run has to speak to each server that it starts. One that runs now shows whether it can, with data or without.

@@ -3,7 +3,7 @@
 use super::situation::Situation;
 use crate::facts::Member;
 use crate::format::vault::DATABASE_FILE;
-use crate::plan::{AnyOperation, DataLoss, Position, Resource, SeenCopy, Step, Unmoved};
+use crate::plan::{AnyOperation, Resource, SeenCopy, Step, Unmoved};
 
 impl Situation {
     /// Requires that the copies of these members have not moved: before the first step, and before each step that stops or starts
@@ -48,31 +48,6 @@ impl Situation {
             has_seeded |= matches!(step.action, AnyOperation::SeedServer(_) | AnyOperation::MakeServerDir(_));
             watched = others;
         }
-    }
-
-    /// Adds the stopped members whose disks may have more than the data that is used, which ends at `used`.
-    pub(super) fn name_newer_copies(&self, mut loss: DataLoss, used: Option<Position>) -> DataLoss {
-        let (DataLoss::AtRisk { entries, .. }, Some(used)) = (&mut loss, used) else { return loss };
-        let backend = self.facts.common.backend;
-        let is_stopped =
-            |name: &String| self.sites.get(name).is_some_and(|site| site.running.known() == Some(&false));
-        for (name, copy) in self.copies.iter().filter(|(name, _)| is_stopped(name)) {
-            let dir = copy.at.dir.display();
-            match copy.position {
-                _ if self.zookeeper.other_histories.contains(name) => entries.push(format!(
-                    "The disk of {name} has the data from before the other servers started empty, and is not used. `quorate inspect {dir}` on {} shows what it has.",
-                    copy.at.host
-                )),
-                Some(position) if position > used => entries.push(format!(
-                    "The disk of {name} goes further, to {}, and is not used. `quorate inspect {dir}` on {} shows what it has.",
-                    position.describe(backend),
-                    copy.at.host
-                )),
-                Some(_) => {}
-                None => entries.push(format!("The log of {name} in {dir} cannot be read, and may go further.")),
-            }
-        }
-        loss
     }
 }
 

@@ -3,7 +3,7 @@
 pub(super) mod scenario;
 mod situation;
 
-pub(super) use situation::zookeeper_situation;
+pub(super) use situation::{consul_situation, give_disk, zookeeper_situation};
 pub(crate) use situation::{list_peer_urls, sample_situation};
 
 use super::etcd;

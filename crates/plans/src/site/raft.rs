@@ -1,5 +1,6 @@
 //! What the place of a server has if it uses HashiCorp's Raft library, as Consul and Vault do.
 
+use crate::backend::membership::ListedMembers;
 use crate::facts::{ConsulLogStore, KeyWrites, Landmarks};
 use std::ffi::OsString;
 
@@ -9,6 +10,8 @@ pub struct RaftSite {
     pub files: Vec<OsString>,
     /// Of its state, with the writes in its log. Read only after a loss of the quorum.
     pub landmarks: Option<Result<(Landmarks, KeyWrites), UnusableData>>,
+    /// The members in its files. Read only if no server reports them.
+    pub stored_members: ListedMembers,
 }
 
 impl RaftSite {

@@ -55,13 +55,23 @@ pub fn read_log_keys(
     store: &LogStore<'_>,
     after: u64,
     applications: &mut ApplicationKeys,
-) -> Result<KeyWrites, String> {
+) -> Result<KeyWrites, UnreadLog> {
     let mut found = KeyWrites { after, ..KeyWrites::default() };
-    let log = read_sound_log(store, after, &mut |entry| add_entry(&mut found, applications, entry))?;
+    let log = read_sound_log(store, after, &mut |entry| add_entry(&mut found, applications, entry))
+        .map_err(UnreadLog::Damaged)?;
     if !log.holes.iter().all(|(_, to)| *to <= after) || log.first > Some(after.saturating_add(1)) {
-        return Err(format!("its log does not have all entries after index {after}"));
+        return Err(UnreadLog::Incomplete { after });
     }
     Ok(KeyWrites { until: log.last.unwrap_or(after), ..found })
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum UnreadLog {
+    #[error("{0}")]
+    Damaged(String),
+    /// As after a snapshot that was taken while the files were read.
+    #[error("its log does not have all entries after index {after}")]
+    Incomplete { after: u64 },
 }
 
 fn add_entry(found: &mut KeyWrites, applications: &mut ApplicationKeys, entry: &StoredEntry) {

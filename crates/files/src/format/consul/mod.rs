@@ -35,7 +35,7 @@ pub use archive::{
     read_snapshot_files,
 };
 pub use key_replay::{KeyReplay, classify_lifetime, load_archive};
-pub use landmarks::read_log_keys;
+pub use landmarks::{UnreadLog, read_log_keys};
 pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
 pub use log_changes::{ConsulChange, ConsulEntry, play_back_entries, scan_recent_entries};
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};

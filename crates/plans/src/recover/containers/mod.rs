@@ -120,7 +120,8 @@ pub(super) async fn observe_containers(
     if target.backend.profile().recovery.forgets_members_at_restart
         && facts.common.unconfirmed_membership_reason().is_some()
     {
-        facts = observe_stored_members(&target, &hosts, &sites, &ask, scratch.path()).await?.unwrap_or(facts);
+        facts =
+            observe_stored_members(&target, &hosts, &mut sites, &ask, scratch.path()).await?.unwrap_or(facts);
     }
     given_up::adjust_facts(&mut facts, &given_up, &sites);
 
@@ -218,7 +219,7 @@ fn choose_timeout(target: &Target, given_up: &[GivenUp]) -> Duration {
 async fn observe_stored_members(
     target: &Target,
     hosts: &Hosts,
-    sites: &BTreeMap<String, Site>,
+    sites: &mut BTreeMap<String, Site>,
     ask: &ObserveOptions,
     scratch: &Path,
 ) -> Result<Option<Facts>, Failure> {

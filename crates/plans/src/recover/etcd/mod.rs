@@ -59,8 +59,9 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let mut steps = steps::build_steps(&chosen);
     situation.guard_positions(&mut steps, chosen.list_watched_members(), None);
     chosen.destination.require_old_addresses_closed(situation, &mut steps);
-    let loss = situation.name_newer_copies(chosen.expected_loss()?, chosen.find_source_position());
-    let mut plan = situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, loss, steps);
+    let mut plan =
+        situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, chosen.expected_loss()?, steps);
+    situation.weigh_unused_disks(&mut plan, chosen.find_source_position());
     plan.source = Some(chosen.describe_source());
     plan.rollback_limit = Some("It can be rolled back until a client writes to the new cluster.".into());
     let kept = chosen.kept_entries();

@@ -56,6 +56,7 @@ pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a 
         return Ok(None);
     }
     let facts = find_facts(chosen)?;
+    super::consul_guards::check_survivors_are_sound(chosen)?;
     let all: Vec<&Member> = chosen.survivors.iter().chain(&chosen.disks).copied().collect();
     let find_end = |member: &Member| {
         read_report(facts, member).map(|(end, _)| end).or(chosen.situation.find_data_end(member))

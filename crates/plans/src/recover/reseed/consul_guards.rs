@@ -5,8 +5,8 @@ use super::alone::StoppedSurvivor;
 use crate::facts::{ConsulFacts, ConsulSnapshot, FileFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::shell::{function_call, path_text};
-use crate::site::Site;
 use crate::site::joining::{check_can_join, refuse_start};
+use crate::site::{Site, UnusableData};
 
 pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
     check_bootstrap(chosen, facts)?;
@@ -35,6 +35,18 @@ pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> R
     } else {
         Ok(())
     }
+}
+
+/// A leader sends the entries of its log from its files, and a restart reads them.
+pub(super) fn check_survivors_are_sound(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
+    for member in &chosen.survivors {
+        if let Some(site) = chosen.situation.sites.get(&member.name)
+            && let Some(Err(UnusableData::Damaged(why))) = &site.raft.landmarks
+        {
+            return Err(chosen.situation.refuse_damaged_survivor(member, site, why));
+        }
+    }
+    Ok(())
 }
 
 /// Refuses a server that makes a cluster of its own when it starts without data: it would lead the survivor with an empty

@@ -77,11 +77,11 @@ impl ReseedChoice<'_> {
 #[cfg(test)]
 mod tests {
     use super::super::plan_recovery;
-    use super::super::tests::consul_situation;
     use crate::discovery::ConsulSetup;
     use crate::facts::ConsulLogStore::{BoltDb, Wal};
     use crate::facts::Observed;
     use crate::plan::AnyOperation;
+    use crate::recover::testing::consul_situation;
 
     #[test]
     fn a_server_gets_a_wal_only_if_it_opens_one() {

@@ -13,6 +13,8 @@ mod consul_copies;
 mod consul_guards;
 mod consul_restart;
 mod consul_store;
+#[cfg(test)]
+mod hazard_tests;
 mod listed_ids;
 mod liveness;
 mod original;
@@ -22,6 +24,7 @@ mod steps;
 mod system;
 #[cfg(test)]
 mod tests;
+mod unknown_members;
 mod vault;
 mod zookeeper;
 mod zookeeper_lists;
@@ -82,8 +85,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let mut steps = steps::build_steps(&chosen, data);
     chosen.destination.require_old_addresses_closed(situation, &mut steps);
     let loss = chosen.expected_loss(data.source(), data.position(), data.backup().is_some());
-    let loss = situation.name_newer_copies(loss, data.find_original_end());
     let mut plan = situation.new_plan(id, id, loss, steps);
+    situation.weigh_unused_disks(&mut plan, data.find_original_end());
     plan.source = Some(data.describe_source());
     plan.rollback_limit = Some(chosen.describe_rollback(data).into());
     let members = chosen.list_all_members().map(|member| chosen.member_plan(member)).collect();
@@ -93,7 +96,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     situation.describe_replacement(&mut plan, chosen.common, data.position());
     situation.confirm_backup_origin(&mut plan)?;
     plan.open_hazards.extend(chosen.find_token_risk(data).map(Into::into));
-    plan.open_hazards.extend(chosen.list_hazards_of_copy(&plan.steps));
+    chosen.add_hazards(&mut plan);
     Ok(plan.with_hash())
 }
 
@@ -132,6 +135,13 @@ struct ReseedChoice<'a> {
 }
 
 impl ReseedChoice<'_> {
+    /// Those that all three systems can have.
+    fn add_hazards(&self, plan: &mut Plan) {
+        plan.open_hazards.extend(self.list_hazards_of_copy(&plan.steps));
+        plan.open_hazards.extend(self.find_unknown_members());
+        liveness::judge_unread_probes(self.situation, plan);
+    }
+
     /// How many joiners are needed before there is a quorum.
     fn first_joiners(&self) -> usize {
         self.needed.saturating_sub(self.survivors.len())
@@ -236,7 +246,6 @@ impl ReseedChoice<'_> {
         });
         notes.extend(self.describe_restart());
         notes.extend(self.describe_unknown_stores());
-        notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         notes.extend(self.destination.describe());
         notes.extend(describe_unusable_hosts(self.situation));

@@ -3,16 +3,15 @@
 use super::plan_recovery;
 use crate::discovery::ConsulSetup;
 use crate::facts::{
-    BackendKind, ConsulFacts, ConsulFiles, ConsulMember, ConsulSnapshot, FileFacts, GossipServer, Member,
-    NativeFacts, Observed, RaftStats, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperLogFile, ZookeeperReplay,
-    ZookeeperSnapshotFile,
+    ConsulFacts, ConsulFiles, ConsulMember, ConsulSnapshot, FileFacts, Member, NativeFacts, Observed,
+    RaftStats, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperLogFile, ZookeeperReplay, ZookeeperSnapshotFile,
 };
 use crate::hazard::HazardName;
 use crate::host::launch::manifest::parse_manifest;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
 use crate::recover::situation::{GivenBackup, Situation};
-use crate::recover::testing::{sample_situation, zookeeper_situation};
+use crate::recover::testing::{consul_situation, zookeeper_situation};
 use crate::site::{ConsulSite, ServerConfig, Site};
 use crate::target::Secret;
 
@@ -101,26 +100,6 @@ fn members_that_may_still_have_data_are_not_overwritten() {
         situation.sites.retain(|name, _| name == "n1");
     });
     assert!(nowhere.why.contains("the zoo.cfg of n1 is not known"), "{nowhere}");
-}
-
-pub(super) fn consul_situation(bootstrap: bool) -> Situation {
-    let mut situation = sample_situation();
-    situation.facts.common.backend = BackendKind::Consul;
-    for (name, site) in &mut situation.sites {
-        (site.backend, site.part) = (BackendKind::Consul, "raft".into());
-        if name != "n1" {
-            site.disk = Observed::Known(None);
-        }
-    }
-    let id = |number: u32| format!("{number:08}-0000-0000-0000-000000000000");
-    for (number, member) in (1..).zip(&mut situation.facts.common.members) {
-        member.id = id(number);
-    }
-    let server = GossipServer { id: id(2), name: "n2".into(), bootstrap, ..GossipServer::default() };
-    let native = ConsulMember { id: id(1), gossip: Observed::Known(vec![server]), ..ConsulMember::default() };
-    situation.facts.native =
-        NativeFacts::Consul(ConsulFacts { members: vec![native], ..ConsulFacts::default() });
-    situation
 }
 
 #[test]

@@ -390,11 +390,14 @@ impl ReseedSteps<'_> {
                 mode: 0o644,
                 owner: self.chosen.owner_at(site),
             };
+            let given_up = self.given_up_path(&path);
             self.steps.add(&format!("identify-{name}"), Phase::Restore, &site.host, write, |step| {
                 step.what = format!("Write {}", path.display());
                 step.why = "The server reads its own id from this file.".into();
                 step.pre = vec![path_absent(&site.host, &path)];
                 step.effect = vec![path_exists(&site.host, &path)];
+                // With an id and no data, two servers would elect each other at their next start.
+                step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
             });
         }
         match site.wal_dir.clone() {

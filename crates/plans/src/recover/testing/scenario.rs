@@ -5,6 +5,7 @@ use crate::facts::{
     BackendKind, ConsulFacts, ConsulMember, GossipServer, Member, NativeFacts, Observed, RaftStats,
     VaultFacts, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
 };
+use crate::hazard::HazardName;
 use crate::plan::dice::Dice;
 use crate::plan::model::replication::{Entry, Replica, ZOO_CFG};
 use crate::plan::model::{ModelState, OLD_CLUSTER};
@@ -66,7 +67,8 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
             reseed::plan_recovery(&situation)
         }
     };
-    let planned = planned.map(|plan| plan.accept_hazards(&[crate::hazard::HazardName::RepeatedTokens]));
+    let planned =
+        planned.map(|plan| plan.accept_hazards(&[HazardName::RepeatedTokens, HazardName::NewerDisk]));
     let mut state = SampleLayout::Whole.stuck_cluster();
     (state.backend, state.voters, state.part) = (backend, members.len(), part.to_owned());
     state.paths = [(ZOO_CFG.into(), OLD_CLUSTER.to_owned())].into();

@@ -1,14 +1,14 @@
 //! The stuck cluster that tests of plans begin with.
 
 use crate::facts::{
-    BackendKind, CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, FACTS_FORMAT, Facts, Member,
-    MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule, ZookeeperEpochFiles,
-    ZookeeperFiles, ZookeeperReplay,
+    BackendKind, CommonFacts, ConsulFacts, ConsulMember, EtcdFacts, EtcdMember, EtcdStatus, FACTS_FORMAT,
+    Facts, GossipServer, Member, MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule,
+    ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
 };
 use crate::host::HostSpec;
 use crate::offline::{EtcdFiles, FileDamage};
 use crate::plan::model::OLD_CLUSTER;
-use crate::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
+use crate::plan::{LOCAL_HOST, Ownership, Position, ProcessSpec, SeenCopy, ServiceSpec};
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::recover::situation::{ConsulSituation, EtcdSituation, Situation};
 use crate::service::{ServiceManager, ServiceState};
@@ -131,6 +131,36 @@ pub(in crate::recover) fn zookeeper_situation() -> Situation {
     };
     situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
     situation
+}
+
+pub(in crate::recover) fn consul_situation(bootstrap: bool) -> Situation {
+    let mut situation = sample_situation();
+    situation.facts.common.backend = BackendKind::Consul;
+    for (name, site) in &mut situation.sites {
+        (site.backend, site.part) = (BackendKind::Consul, "raft".into());
+        if name != "n1" {
+            site.disk = Observed::Known(None);
+        }
+    }
+    let id = |number: u32| format!("{number:08}-0000-0000-0000-000000000000");
+    for (number, member) in (1..).zip(&mut situation.facts.common.members) {
+        member.id = id(number);
+    }
+    let server = GossipServer { id: id(2), name: "n2".into(), bootstrap, ..GossipServer::default() };
+    let native = ConsulMember { id: id(1), gossip: Observed::Known(vec![server]), ..ConsulMember::default() };
+    situation.facts.native =
+        NativeFacts::Consul(ConsulFacts { members: vec![native], ..ConsulFacts::default() });
+    situation
+}
+
+/// Gives the member a disk like that of n1, whose log ends there.
+pub(in crate::recover) fn give_disk(situation: &mut Situation, name: &str, end: Position) {
+    let disk = situation.sites["n1"].disk.clone();
+    let site = situation.sites.get_mut(name).expect("a site");
+    site.disk = disk;
+    let copy =
+        SeenCopy { member: name.into(), at: site.copy_dirs(), position: Some(end), stamp: "any".into() };
+    situation.copies.insert(name.into(), copy);
 }
 
 pub(crate) fn list_peer_urls(backend: BackendKind, host: &str) -> Vec<String> {

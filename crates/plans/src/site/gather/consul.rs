@@ -4,8 +4,8 @@ use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_versio
 use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks};
 use crate::files::FileSource;
 use crate::format::consul::{
-    LAST_SEEN_FILE, META_FILE, STATE_FILE, SnapshotMeta, parse_last_seen, parse_meta, read_log_keys,
-    read_log_servers, read_snapshot_files,
+    LAST_SEEN_FILE, META_FILE, STATE_FILE, SnapshotMeta, UnreadLog, parse_last_seen, parse_meta,
+    read_log_keys, read_log_servers, read_snapshot_files,
 };
 use crate::format::landmarks::LandmarkSampler;
 use crate::host::Host;
@@ -138,6 +138,10 @@ async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks,
         &files.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?,
         state.position,
         &mut state.applications,
-    )?;
-    Ok((state, log))
+    );
+    match log {
+        Ok(log) => Ok((state, log)),
+        Err(UnreadLog::Damaged(why)) => Err(UnusableData::Damaged(why)),
+        Err(why @ UnreadLog::Incomplete { .. }) => Err(UnusableData::Unread(why.to_string())),
+    }
 }

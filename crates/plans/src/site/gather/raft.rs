@@ -24,17 +24,19 @@ pub(super) async fn inspect_raft(
 }
 
 /// The members in the files of the running servers, else of the stopped ones, if all of them have the same. With access control, a
-/// server that was restarted without a leader knows no token, and reports nothing.
-pub async fn read_raft_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
+/// server that was restarted without a leader knows no token, and reports nothing. Each site keeps the list that was read.
+pub async fn read_raft_members(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) -> Option<ListedMembers> {
     let mut lists = Vec::new();
-    for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
-        lists.extend(read_stored_members(hosts, site).await);
-    }
-    // An empty server takes no part until it has joined.
-    lists.retain(|list| !list.is_empty());
-    if lists.is_empty() {
-        for site in sites.values().filter(|site| site.may_have_log()) {
-            lists.extend(read_stored_members(hosts, site).await.filter(|list| !list.is_empty()));
+    for runs in [true, false] {
+        let is_wanted =
+            |site: &&mut Site| site.may_have_log() && (site.running.known() == Some(&true)) == runs;
+        for site in sites.values_mut().filter(is_wanted) {
+            site.raft.stored_members = read_stored_members(hosts, site).await.unwrap_or_default();
+            // An empty server takes no part until it has joined.
+            lists.extend(Some(site.raft.stored_members.clone()).filter(|list| !list.is_empty()));
+        }
+        if !lists.is_empty() {
+            break;
         }
     }
     lists.dedup_by(|one, other| one.keys().eq(other.keys()));

@@ -3,10 +3,10 @@
 mod seed;
 mod steps;
 
+use super::ReseedChoice;
 use super::alone::StoppedSurvivor;
 use super::rollback::UNTIL_WRITE;
-use super::{ReseedChoice, liveness};
-use crate::facts::{Member, MembershipSource, StoredSeal};
+use crate::facts::{Member, StoredSeal};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{MemberOutcome, MemberPlan, Plan};
 use crate::quorum::have_quorum;
@@ -59,11 +59,12 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
         statements: describe_assumed_dead(situation, &chosen.assumed),
         notes: list_notes(&chosen, &seed, &members),
         members,
-        ..situation.new_plan(id, id, situation.name_newer_copies(loss, Some(seed.end)), steps)
+        ..situation.new_plan(id, id, loss, steps)
     };
+    situation.weigh_unused_disks(&mut plan, Some(seed.end));
     situation.describe_replacement(&mut plan, common, &position);
     situation.confirm_backup_origin(&mut plan)?;
-    plan.open_hazards.extend(chosen.list_hazards_of_copy(&plan.steps));
+    chosen.add_hazards(&mut plan);
     Ok(plan.with_hash())
 }
 
@@ -166,12 +167,7 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
     notes.extend(seed.is_address_assumed.then(|| {
         format!("The `cluster_addr` of {name} was not found. The run stops unless it is {}.", seed.address)
     }));
-    if matches!(chosen.common.membership.known(), Some(MembershipSource::Declared | MembershipSource::Given))
-    {
-        notes.push("The servers show no common member list. Make sure that the cluster has no server but those of this plan.".to_owned());
-    }
     notes.extend(chosen.destination.describe());
-    notes.extend(liveness::describe_liveness_probes(chosen.situation));
     notes.extend(describe_unusable_hosts(chosen.situation));
     if !chosen.situation.is_copy()
         && have_quorum(chosen.common, chosen.left_out.iter().copied().filter(|member| member.voter))

@@ -1,0 +1,133 @@
+//! Disks of stopped members that may have more than the survivors. One that a recovery cannot use is a hazard.
+
+use super::disks::DiskContent;
+use super::lost_members::advise_to_omit_backup;
+use super::situation::Situation;
+use crate::advice::Advice;
+use crate::facts::Member;
+use crate::hazard::{Hazard, HazardName};
+use crate::offline::SharedPast;
+use crate::plan::{DataLoss, Plan, Position};
+use crate::site::Site;
+
+impl Situation {
+    /// `--assume-dead` says that a server cannot start, and not that its disk is worthless. Whether that disk goes further than
+    /// those of all `survivors`, in their history. In containers, the option does give up the volume.
+    pub(super) fn continues_survivors(&self, named: &Member, survivors: &[&Member]) -> bool {
+        let is_usable = self.sites.get(&named.name).is_some_and(|site| !site.is_container());
+        let (Ok((state, log)), Some(end)) =
+            (self.find_landmarks(&named.name), self.find_position(&named.name))
+        else {
+            return false;
+        };
+        let is_behind = |member: &&Member| self.find_position(&member.name).is_some_and(|own| own < end);
+        let is_related = |member: &&Member| {
+            self.find_landmarks(&member.name).is_ok_and(|(own, own_log)| {
+                SharedPast::compare_disks((own, &own_log), (state, &log)).proves_one_history()
+            })
+        };
+        is_usable
+            && !self.replaces_run()
+            && self.files_backup.is_none()
+            && survivors.iter().all(is_behind)
+            && survivors.iter().any(is_related)
+    }
+
+    /// `used`: where the data of the plan ends. A stopped member whose disk is proven to go further is a hazard.
+    pub(super) fn weigh_unused_disks(&self, plan: &mut Plan, used: Option<Position>) {
+        let (Some(DataLoss::AtRisk { entries, .. }), Some(used)) = (&mut plan.loss, used) else { return };
+        let backend = self.facts.common.backend;
+        for (name, copy) in &self.copies {
+            let Some(site) = self.sites.get(name).filter(|site| site.running.known() == Some(&false)) else {
+                continue;
+            };
+            let dir = copy.at.dir.display();
+            let inspect = format!("`quorate inspect {dir}` on {} shows what it has.", copy.at.host);
+            match copy.position {
+                _ if self.zookeeper.other_histories.contains(name) => entries.push(format!(
+                    "The disk of {name} has the data from before the other servers started empty, and is not used. {inspect}"
+                )),
+                Some(position) if position > used => {
+                    let end = position.describe(backend);
+                    entries.push(format!("The disk of {name} goes further, to {end}, and is not used. {inspect}"));
+                    plan.open_hazards.extend(self.find_way_to_disk(name, site, &plan.cluster_id).map(|safe_way| {
+                        Hazard::new(
+                            HazardName::NewerDisk,
+                            format!("writes that only {name} has are lost"),
+                            format!("its disk goes up to {end}, and the source up to {}", used.describe(backend)),
+                            safe_way,
+                        )
+                    }));
+                }
+                Some(_) => {}
+                None => entries.push(format!("The log of {name} in {dir} cannot be read, and may go further.")),
+            }
+        }
+    }
+
+    /// `None` if nothing more of this cluster can be had from the disk.
+    fn find_way_to_disk(&self, name: &str, site: &Site, cluster_id: &str) -> Option<Advice> {
+        let owner = site.etcd_files().and_then(|files| files.identity.as_ref());
+        if owner.is_some_and(|owner| owner.cluster != cluster_id) {
+            return None;
+        }
+        match (self.judge_disk(name, site), self.find_backup_path()) {
+            // The backup may be what a salvage has made of it.
+            (DiskContent::Empty, _) | (DiskContent::Damaged(_), Some(_)) => None,
+            (DiskContent::Intact | DiskContent::Unread(_), Some(_))
+                if self.facts.common.reachable_members().next().is_none() =>
+            {
+                Some(advise_to_omit_backup("Recover from the disks: "))
+            }
+            (DiskContent::Intact | DiskContent::Unread(_) | DiskContent::Damaged(_), _) => {
+                Some(self.advise_to_use_disk(site))
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::{KeyWrites, NativeFacts, Observed, RaftStats};
+    use crate::format::landmarks::testing::ModelStore;
+    use crate::recover::plan_recovery;
+    use crate::recover::testing::{consul_situation, give_disk};
+
+    /// The log of n1 ends at index 20. n2 is confirmed as dead, and its log ends at `index`.
+    fn build_situation(index: u64) -> Situation {
+        let mut situation = consul_situation(false);
+        situation.consul.can_repeat_tokens = Some(false);
+        if let NativeFacts::Consul(consul) = &mut situation.facts.native {
+            let raft = RaftStats { last_log_term: 2, last_log_index: 20, ..RaftStats::default() };
+            consul.members[0].raft = Observed::Known(raft);
+        }
+        give_disk(&mut situation, "n1", Position { term: 2, index: 20 });
+        give_disk(&mut situation, "n2", Position { term: 2, index });
+        situation.assumed_dead = vec!["n2".into()];
+        situation
+    }
+
+    #[test]
+    fn a_disk_that_goes_further_and_may_be_of_another_history_is_a_hazard() {
+        for (index, is_hazard) in [(19, false), (20, false), (21, true)] {
+            let hazards = plan_recovery(&build_situation(index)).expect("a plan").open_hazards;
+            let names: Vec<HazardName> = hazards.iter().map(Hazard::name).collect();
+            assert_eq!(names, Vec::from_iter(is_hazard.then_some(HazardName::NewerDisk)), "{index}");
+            assert!(hazards.iter().all(|one| one.safe_way.to_string().contains("snapshot salvage /data/n2")));
+        }
+    }
+
+    #[test]
+    fn a_disk_that_continues_the_survivor_is_the_source() {
+        let mut situation = build_situation(21);
+        for (name, count) in [("n1", 20), ("n2", 21)] {
+            let landmarks = ModelStore::default().with_keys("k", count, "v").to_landmarks();
+            situation.sites.get_mut(name).expect("a site").raft.landmarks =
+                Some(Ok((landmarks, KeyWrites::default())));
+        }
+        let plan = plan_recovery(&situation).expect("a plan");
+        assert_eq!(plan.source.as_deref(), Some("The data is that of n2, up to index 21."));
+        assert_eq!(plan.open_hazards, []);
+    }
+}

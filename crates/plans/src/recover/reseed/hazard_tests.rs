@@ -1,0 +1,58 @@
+//! Dangers that a plan for ZooKeeper, Consul or Vault avoids, or names as a hazard.
+
+use super::plan_recovery;
+use crate::facts::{ListedMember, MembershipSource, Observed};
+use crate::hazard::{Hazard, HazardName};
+use crate::host::launch::manifest::parse_manifest;
+use crate::plan::{AnyOperation, Undo};
+use crate::recover::situation::Situation;
+use crate::recover::testing::{consul_situation, zookeeper_situation};
+
+fn list_hazards(situation: &Situation) -> Vec<HazardName> {
+    plan_recovery(situation).expect("a plan").open_hazards.iter().map(Hazard::name).collect()
+}
+
+#[test]
+fn a_rollback_takes_back_the_myid_of_an_empty_server() {
+    let mut situation = zookeeper_situation();
+    situation.sites.get_mut("n2").expect("a site").identity = Observed::Known(None);
+    let plan = plan_recovery(&situation).expect("a plan");
+    let step = plan.steps.iter().find(|step| step.id.ends_with("identify-n2")).expect("it gets a myid");
+    let Undo::By { action, .. } = &step.undo else { unreachable!("{:?}", step.undo) };
+    assert!(matches!(&**action, AnyOperation::Rename(rename) if rename.from.ends_with("n2/myid")));
+}
+
+#[test]
+fn voters_that_only_a_disk_lists_are_a_hazard() {
+    for (listed, expected) in [(3, None), (5, Some(HazardName::UnknownMembers))] {
+        let mut situation = consul_situation(false);
+        situation.consul.can_repeat_tokens = Some(false);
+        situation.facts.common.membership = Observed::Known(MembershipSource::Declared);
+        let members = (1..=listed).map(|number| {
+            let peer_urls = vec![format!("n{number}:8300")];
+            let member =
+                ListedMember { name: String::new(), voter: true, peer_urls, client_urls: Vec::new() };
+            (format!("id-{number}"), member)
+        });
+        situation.sites.get_mut("n1").expect("a site").raft.stored_members = members.collect();
+        assert_eq!(list_hazards(&situation), Vec::from_iter(expected), "{listed}");
+    }
+}
+
+#[test]
+fn an_unread_liveness_probe_is_a_hazard_if_the_data_is_replaced() {
+    for (command, expected) in [
+        ("[/live.sh]", Some(HazardName::UnprovenStart)),
+        ("[sh, -c, 'echo ruok | nc localhost 2181']", None),
+        ("[/opt/bitnami/scripts/zookeeper/healthcheck.sh]", None),
+    ] {
+        let mut situation = zookeeper_situation();
+        let mut plan = plan_recovery(&situation).expect("a plan");
+        let text = format!("spec: {{containers: [{{livenessProbe: {{exec: {{command: {command}}}}}}}]}}");
+        let probe = parse_manifest(&text).expect("a manifest").remove(0).liveness_probe.expect("a probe");
+        situation.sites.get_mut("n2").expect("a site").liveness_probe = Some(("/zk.yaml".into(), probe));
+        situation.replaces_data = true;
+        super::liveness::judge_unread_probes(&situation, &mut plan);
+        assert_eq!(plan.open_hazards.first().map(Hazard::name), expected, "{command}");
+    }
+}
