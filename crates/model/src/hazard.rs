@@ -30,6 +30,8 @@ macro_rules! hazard_names {
 hazard_names! {
     /// An operator, Argo CD or Flux may undo the changes of the run.
     ActiveOperator = "active-operator",
+    /// The cluster answers no client while its only voter is busy.
+    ClientOutage = "client-outage",
     /// The copy of a cluster may join its original, or send clients there.
     CopyReachesOriginal = "copy-reaches-original",
     /// The copy of a Vault revokes the leases of its original.
@@ -66,7 +68,9 @@ hazard_names! {
     RevokedLeases = "revoked-leases",
     /// An application would act on metadata that is older than its own data.
     RunningApplication = "running-application",
-    /// Objects of Kubernetes are written without the checks of their owners, volumes and keys.
+    /// A voter that only has to be unsealed loses its seat.
+    SealedMember = "sealed-member",
+    /// Kubernetes may delete restored objects again, or fail to list them.
     UncheckedObjects = "unchecked-objects",
     /// Restored keys stay without their owners or ACLs.
     UnfinishedKeys = "unfinished-keys",
@@ -74,8 +78,12 @@ hazard_names! {
     UnknownMembers = "unknown-members",
     /// A cluster that serves is stopped for a backup that may not serve.
     UnprovenBackup = "unproven-backup",
+    /// A new server may have the id of a voter, and take its seat.
+    UnprovenId = "unproven-id",
     /// A cluster that serves is stopped, and its servers may not start again.
     UnprovenStart = "unproven-start",
+    /// A member gets a peer URL at which its server does not listen.
+    UnreachableMember = "unreachable-member",
     /// The API servers of Kubernetes may lack the key of restored objects.
     UnreadableSecrets = "unreadable-secrets",
 }

@@ -152,3 +152,13 @@ fn a_lost_member_stops_the_run_and_a_new_run_takes_its_place() {
     );
     clients.verify();
 }
+
+#[test]
+fn a_large_only_voter_is_neither_defragmented_nor_restarted_by_default() {
+    let cluster = Cluster::etcd(versions::etcd(), 1);
+    fill(&cluster, "/live/", 420, 420);
+    let defrag = ["defrag", "--min-free=0", "--skip=version-known-bug", "--yes"];
+    cluster.run(&defrag).exits(4).says(&["hazard client-outage"]);
+    cluster.run(&[&defrag[..], &["--accept=client-outage"]].concat()).exits(0);
+    cluster.run(&["restart", "--yes"]).exits(4).says(&["this is the only voter"]);
+}

@@ -1,6 +1,8 @@
 //! Giving the free pages of etcd's database files back, and the way out of NOSPACE.
 
 mod guards;
+#[cfg(test)]
+mod tests;
 
 pub use guards::{DefragGuard, has_nospace_alarm};
 
@@ -128,7 +130,9 @@ impl<'a> Defrag<'a> {
             false => MemberOutcome::Unchanged,
         };
         let statements = state_skipped(self.options.skipped.iter().map(|guard| guard.name()));
-        Ok(Plan { notes, statements, ..self.upkeep.new_plan(Purpose::Defrag, steps, outcome) }.with_hash())
+        let open_hazards = self.find_outage().into_iter().collect();
+        Ok(Plan { notes, statements, open_hazards, ..self.upkeep.new_plan(Purpose::Defrag, steps, outcome) }
+            .with_hash())
     }
 
     fn list_chosen(&self) -> Vec<MemberRef> {

@@ -1,7 +1,9 @@
 //! When a defragmentation would do harm, or would not help.
 
 use super::Defrag;
+use crate::advice::Advice;
 use crate::facts::{EtcdDatabase, EtcdPrefix, Facts, Quota, parse_alarm};
+use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::value::{format_bytes, format_count, version_numbers};
 use std::cmp::Reverse;
@@ -39,6 +41,9 @@ const MAX_LIVE_PERCENT: u64 = 95;
 
 /// Bytes that a row takes beside its key and value: its revision, its element in the page, and the numbers of its record.
 const ROW_OVERHEAD: u64 = 48;
+
+/// The pause grows with the data that is copied. From this size on, it can last seconds, as the timeouts and leases of clients do.
+const LONG_PAUSE_BYTES: u64 = 100 << 20;
 
 const LISTED_PREFIXES: usize = 5;
 
@@ -119,6 +124,20 @@ impl Defrag<'_> {
 
     pub(super) fn check_members(&self) -> Result<(), Refusal> {
         Refusal::join([self.check_addresses(), self.check_versions(), self.check_learners()])
+    }
+
+    /// Under NOSPACE no write succeeds anyway, and the defragmentation ends that outage.
+    pub(super) fn find_outage(&self) -> Option<Hazard> {
+        let [(member, _)] = self.chosen[..] else { return None };
+        let is_alone = self.upkeep.facts.common.voters().count() == 1;
+        (is_alone && !self.is_rescue && self.in_use() >= LONG_PAUSE_BYTES).then(|| {
+            Hazard::new(
+                HazardName::ClientOutage,
+                "the cluster answers no client during the defragmentation, and leases can expire",
+                format!("{} is the only voter, and has {} of data to copy", member.label(), format_bytes(self.in_use())),
+                Advice::by_hand("Stop the clients, or choose a time at which they can wait. With more voters, the others serve meanwhile."),
+            )
+        })
     }
 
     fn check_addresses(&self) -> Result<(), Refusal> {
