@@ -80,3 +80,29 @@ fn the_objects_of_an_uninstalled_release_come_back() {
         .map(|name| scene.client.get(format!("/registry/secrets/shop/{name}")).is_some());
     assert_eq!(is_back, [false, true, true]);
 }
+
+#[test]
+fn shared_objects_and_versions_that_no_object_has_are_hazards() {
+    let owned = |uid: &str, other: &str| json!({ "uid": uid, "ownerReferences": [{ "uid": "db" }, { "uid": other }] });
+    let mut objects = list_secrets(&["db", "web", "remade"]);
+    objects.push(("configmaps/shop/shared".into(), owned("shared", "web")));
+    objects.push(("configmaps/shop/half".into(), owned("half", "remade")));
+    let scene = start_with_shop(&objects);
+    let claim = |version: &str| json!({ "apiVersion": format!("resource.k8s.io/{version}") }).to_string();
+    scene.client.put("/registry/resourceclaims/shop/gpu", claim("v1beta1"));
+    scene.save("backup");
+    scene.client.delete_tree("/registry");
+    scene.client.put("/registry/secrets/shop/remade", json!({ "metadata": { "uid": "new" } }).to_string());
+    scene.client.put("/registry/resourceclaims/a/gpu", claim("v1"));
+    let restore =
+        |more: &str| scene.run(&format!("snapshot restore backup --kubernetes-namespace shop --yes{more}"));
+    restore("").exits(4).says(&["may delete shared as soon", "resourceclaims in resource.k8s.io/v1beta1"]);
+    scene.client.put("/registry/resourceclaims/z/gpu", claim("v1beta1"));
+    assert!(!restore("").exits(4).stderr.contains("v1beta1"));
+    restore(" --accept=unchecked-objects").exits(0);
+    scene.save("after");
+    let half = scene.run("snapshot get after --key /registry/configmaps/shop/half -o json").exits(0).json();
+    let value: Value =
+        serde_json::from_str(half["keys"][0]["value"].as_str().expect("a value")).expect("JSON");
+    assert_eq!(value["metadata"]["ownerReferences"], json!([{ "uid": "db" }]));
+}

@@ -57,9 +57,20 @@ pub fn decode_object<T: Message + Default + DeserializeOwned>(value: &[u8]) -> O
     }
 }
 
+/// Such as `apps/v1`. `None` if it is encrypted, or in another encoding.
+pub fn read_api_version(value: &[u8]) -> Option<String> {
+    let type_meta: TypeMeta = match value.strip_prefix(b"k8s\0") {
+        Some(envelope) => Envelope::decode(envelope).ok()?.type_meta,
+        None => serde_json::from_slice(value).ok()?,
+    };
+    Some(type_meta.api_version).filter(|version| !version.is_empty())
+}
+
 /// runtime.Unknown
 #[derive(Message)]
 struct Envelope {
+    #[prost(message, required, tag = "1")]
+    type_meta: TypeMeta,
     #[prost(bytes = "vec", tag = "2")]
     raw: Vec<u8>,
 }
@@ -80,6 +91,11 @@ macro_rules! objects {
 }
 
 objects! {
+    struct TypeMeta {
+        #[prost(string, tag = "1")]
+        api_version: String,
+    }
+
     pub struct AnyObject {
         #[prost(message, required, tag = "1")]
         pub metadata: Metadata,

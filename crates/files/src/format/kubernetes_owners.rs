@@ -1,6 +1,8 @@
 //! Takes `metadata.ownerReferences` out of a stored object of Kubernetes, and puts them back. All other fields keep their bytes, also
 //! those that quorate does not know.
 
+use super::kubernetes_objects::Reference;
+use prost::Message;
 use prost::encoding::{WireType, decode_key, decode_varint, encode_key, encode_varint};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
@@ -21,6 +23,25 @@ pub fn replace_owners(object: &[u8], owners: &[u8]) -> Option<(Vec<u8>, Vec<u8>)
         }
         None => replace_in_json(object, owners),
     }
+}
+
+/// The object without its references to these UIDs. `None` if it cannot be read, or has no owner.
+pub fn remove_owners(object: &[u8], uids: &[&str]) -> Option<Vec<u8>> {
+    let (bare, owners) = replace_owners(object, &[])?;
+    let stays = |owner: Option<Reference>| owner.is_none_or(|owner| !uids.contains(&owner.uid.as_str()));
+    let kept: Vec<u8> = if object.starts_with(MAGIC) {
+        let fields = split_fields(&owners)?.into_iter();
+        fields
+            .filter(|field| stays(Reference::decode(field.content).ok()))
+            .flat_map(|field| field.whole)
+            .copied()
+            .collect()
+    } else {
+        let mut all: Vec<&RawValue> = serde_json::from_slice(&owners).ok()?;
+        all.retain(|owner| stays(serde_json::from_str(owner.get()).ok()));
+        serde_json::to_vec(&all).ok()?
+    };
+    Some(replace_owners(&bare, &kept)?.0)
 }
 
 fn replace_in_message(message: &[u8], path: &[u32], owners: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
@@ -97,7 +118,7 @@ fn replace_in_json(object: &[u8], owners: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::kubernetes_objects::{AnyObject, decode_object};
+    use crate::format::kubernetes_objects::{AnyObject, decode_object, read_api_version};
 
     fn field(tag: u8, content: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -110,15 +131,20 @@ mod tests {
         let owners = [field(13, &field(4, b"one")), field(13, &field(4, &[b'x'; 200]))].concat();
         let metadata = [field(5, b"own"), vec![7 << 3, 0x81, 0x01], owners, field(14, b"finalizer")].concat();
         let raw = [field(1, &metadata), field(2, b"spec")].concat();
-        let protobuf = [MAGIC, &field(1, b"type"), &field(2, &raw), &field(3, b"")].concat();
+        let protobuf = [MAGIC, &field(1, &field(1, b"apps/v1")), &field(2, &raw), &field(3, b"")].concat();
         let json = br#"{"metadata":{"ownerReferences":[{"uid":"one"},{"uid":"two"}],"uid":"own"},"spec":{"n":1.50000000000000000001}}"#;
         for object in [&protobuf[..], json] {
             let (bare, owners) = replace_owners(object, &[]).expect("an object");
             let metadata = decode_object::<AnyObject>(&bare).expect("an object").metadata;
             assert_eq!((metadata.uid.as_str(), metadata.owner_references.len()), ("own", 0));
             assert_eq!(replace_owners(&bare, &owners), Some((object.to_vec(), Vec::new())));
+            let reduced = remove_owners(object, &["one"]).expect("an object");
+            let left = decode_object::<AnyObject>(&reduced).expect("an object").metadata.owner_references;
+            assert!(matches!(&left[..], [other] if other.uid != "one"), "{left:?}");
+            assert_eq!(replace_owners(&reduced, &[]).map(|(rest, _)| rest).as_ref(), Some(&bare));
             assert_eq!(replace_owners(&object[..object.len() - 3], &[]), None);
         }
+        assert_eq!(read_api_version(&protobuf).as_deref(), Some("apps/v1"));
         assert_eq!(replace_owners(b"k8s:enc:aescbc:v1:key:data", &[]), None);
     }
 }

@@ -1,6 +1,9 @@
 //! What follows from writing the chosen objects: hazards, and notes for the plan.
 
-use super::{CLAIMS, PLAIN_TEXT, SERVICES, Surroundings, list_created, name_encoding, read_metadata};
+use super::{
+    CLAIMS, PLAIN_TEXT, SERVICES, Surroundings, is_prerelease, list_created, name_encoding,
+    read_builtin_version, read_metadata,
+};
 use crate::advice::Advice;
 use crate::format::kubernetes_objects::{Claim, Job, ObjectKey, Service, decode_object};
 use crate::hazard::{Hazard, HazardName};
@@ -40,6 +43,48 @@ pub(super) fn find_unreadable_objects(
         join_some(unproven)?,
         Advice::by_hand(
             "Make sure that the EncryptionConfiguration of every API server has the old provider too.",
+        ),
+    ))
+}
+
+/// An object of the cluster proves that its API servers know a version. A cluster that still stores a prerelease may be older than
+/// the backup, and lack the stable version.
+pub(super) fn find_unknown_versions(keys: &[ChosenKey], found: &Surroundings) -> Option<Hazard> {
+    let describe = |(object, value): (ObjectKey<'_>, &[u8])| {
+        let version = read_builtin_version(object, value)?;
+        let seen = || found.versions.get(object.resource).into_iter().flatten();
+        let is_in_doubt = is_prerelease(&version) || seen().any(|other| is_prerelease(other));
+        (is_in_doubt && seen().all(|other| *other != version))
+            .then(|| format!("{} in {version}", object.resource))
+    };
+    let unproven = join_some(list_created(keys).filter_map(describe).collect())?;
+    Some(Hazard::new(
+        HazardName::UncheckedObjects,
+        "an API server that does not know the version of one object fails to list its resource in all namespaces",
+        format!("the backup has {unproven}, which no object of the cluster uses"),
+        Advice::by_hand(
+            "Make sure that `kubectl api-versions` lists that version. Otherwise restore the backup on a separate control plane of \
+             its own release, and copy the objects with kubectl.",
+        ),
+    ))
+}
+
+/// The garbage collector does not look up an owner that it remembers as deleted, and a restored owner has its old UID.
+pub(super) fn find_shared_objects(keys: &[ChosenKey]) -> Option<Hazard> {
+    let objects: Vec<_> =
+        list_created(keys).filter_map(|(object, value)| Some((object.name, read_metadata(value)?))).collect();
+    let restored: BTreeSet<&str> = objects.iter().map(|(_, own)| own.uid.as_str()).collect();
+    let shared = objects.iter().filter(|(_, own)| {
+        let owners = &own.owner_references;
+        owners.len() > 1 && owners.iter().any(|owner| restored.contains(owner.uid.as_str()))
+    });
+    let names = join_some(shared.map(|(name, _)| (*name).to_owned()).collect())?;
+    Some(Hazard::new(
+        HazardName::UncheckedObjects,
+        format!("Kubernetes may delete {names} as soon as one of several owners is deleted"),
+        "its garbage collector remembers the restored owners as deleted",
+        Advice::by_hand(
+            "Restart every kube-controller-manager, which clears that memory. Then accept the hazard.",
         ),
     ))
 }
@@ -106,13 +151,8 @@ pub(super) fn list_notes(keys: &[ChosenKey]) -> Vec<String> {
     let list_all = |applies: fn(&[u8]) -> bool| {
         list_created(keys).filter(move |(_, value)| applies(value)).map(|(object, _)| object)
     };
-    let shared = list_all(|value| read_metadata(value).is_some_and(|own| own.owner_references.len() > 1));
     let encrypted = list_all(|value| name_encoding(value) != PLAIN_TEXT);
     let notes = [
-        name_some(
-            "Restart kube-controller-manager afterwards. It remembers deleted owners, and would delete these objects together with any one of theirs",
-            shared.map(|object| object.name.to_owned()).collect(),
-        ),
         name_some(
             "Only the names of encryption keys are compared. If a key was replaced under its old name, put the old one back first, or the API servers can no longer list",
             encrypted.map(|object| object.resource.to_owned()).collect(),

@@ -18,8 +18,9 @@ use crate::failure::Failure;
 use crate::format::kubernetes::{ValueEncoding, detect_encoding};
 use crate::format::kubernetes_objects::{
     AnyObject, Claim, Metadata, NAMESPACES, ObjectKey, Service, Volume, build_object_key, decode_object,
+    read_api_version,
 };
-use crate::format::kubernetes_owners::replace_owners;
+use crate::format::kubernetes_owners::{remove_owners, replace_owners};
 use crate::hazard::Hazard;
 use crate::plan::keys::PlannedKey;
 use consequences::name_some;
@@ -62,6 +63,8 @@ pub(super) struct Surroundings {
     has_unread_service: bool,
     /// By resource: encodings that its objects have, each with the last revision at which it was written.
     encodings: BTreeMap<String, BTreeMap<String, i64>>,
+    /// By resource: API versions in which its objects are stored.
+    versions: BTreeMap<String, BTreeSet<String>>,
 }
 
 fn list_created(keys: &[ChosenKey]) -> impl Iterator<Item = (ObjectKey<'_>, &[u8])> {
@@ -85,6 +88,17 @@ fn find_volume_key(claim: &[u8]) -> Option<Vec<u8>> {
 fn find_definition_key(resource: &str) -> Option<Vec<u8>> {
     let (group, plural) = resource.split_once('/').filter(|(group, _)| group.contains('.'))?;
     Some(build_object_key("apiextensions.k8s.io/customresourcedefinitions", &format!("{plural}.{group}")))
+}
+
+/// Kubernetes removes alpha and beta versions, and has never removed a stable one.
+fn is_prerelease(version: &str) -> bool {
+    version.rsplit('/').next().is_some_and(|version| version.contains("alpha") || version.contains("beta"))
+}
+
+/// `None` also for a custom resource, whose definition lists its versions.
+fn read_builtin_version(object: ObjectKey<'_>, value: &[u8]) -> Option<String> {
+    let version = read_api_version(value)?;
+    find_definition_key(object.resource).is_none().then_some(version)
 }
 
 fn read_metadata(value: &[u8]) -> Option<Metadata> {
@@ -118,6 +132,8 @@ pub(super) fn apply_rules(
     notes.extend(consequences::describe_other_volumes(keys));
     let hazards = [
         consequences::find_unreadable_objects(keys, found, options),
+        consequences::find_unknown_versions(keys, found),
+        consequences::find_shared_objects(keys),
         consequences::find_repeated_jobs(keys),
         consequences::find_empty_volumes(keys),
     ];
@@ -288,7 +304,8 @@ fn explain_lost_definition(object: &[u8], definition: Option<&Vec<u8>>) -> Optio
 }
 
 /// Puts each object, except the history of a workload, before its owners, whose controllers would otherwise make it again, a claim with an empty volume. The garbage
-/// collector deletes an object whose owners are all missing, so that is not written.
+/// collector deletes an object whose owners are all missing, so that is not written. An object that keeps an owner loses its references to the
+/// missing ones: they would make the collector judge it at once, while it remembers the restored owners as deleted.
 fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Option<String> {
     let by_uid: HashMap<&str, usize> =
         metadata.iter().enumerate().filter_map(|(at, own)| Some((own.as_ref()?.uid.as_str(), at))).collect();
@@ -319,13 +336,19 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
                 .filter(|(_, place)| place.is_none())
                 .map(|(owner, _)| format!("{} {}", owner.kind, owner.name)),
         );
-        if list_owners(at)
-            .all(|(owner, place)| place.is_some_and(|place| !is_alive(&keys[place], &owner.uid)))
-        {
+        let gone: Vec<&str> = list_owners(at)
+            .filter(|(owner, place)| place.is_some_and(|place| !is_alive(&keys[place], &owner.uid)))
+            .map(|(owner, _)| owner.uid.as_str())
+            .collect();
+        if gone.len() == list_owners(at).count() {
             keys[at].exclude(
                 KeyAction::Lost,
                 format!("its owner, the {} {}, is not restored", first.kind, first.name),
             );
+        } else if !gone.is_empty()
+            && let Some(value) = remove_owners(&keys[at].saved.content.value, &gone)
+        {
+            keys[at].saved.content.value = value;
         }
     }
     order.sort_by_cached_key(|at| {

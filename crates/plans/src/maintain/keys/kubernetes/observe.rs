@@ -2,10 +2,13 @@
 
 use super::{
     CLAIMS, SERVICES, Surroundings, find_definition_key, find_volume_key, list_created, name_encoding,
+    read_builtin_version,
 };
 use crate::failure::Failure;
 use crate::format::keys::KeyState;
-use crate::format::kubernetes_objects::{ObjectKey, Service, build_object_key, decode_object};
+use crate::format::kubernetes_objects::{
+    ObjectKey, Service, build_object_key, decode_object, read_api_version,
+};
 use crate::maintain::keys::observe::read_keys;
 use crate::maintain::keys::{ChosenKey, LiveCluster};
 use crate::transport::Deadline;
@@ -22,6 +25,7 @@ pub(in crate::maintain::keys) async fn observe_surroundings(
 ) -> Result<Surroundings, Failure> {
     let mut needed: BTreeSet<Vec<u8>> = BTreeSet::new();
     let mut encodings: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    let mut versions: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for (object, value) in list_created(keys) {
         needed.extend(if object.resource == CLAIMS {
             find_volume_key(value)
@@ -29,6 +33,7 @@ pub(in crate::maintain::keys) async fn observe_surroundings(
             find_definition_key(object.resource)
         });
         encodings.entry(object.resource).or_default().insert(name_encoding(value));
+        versions.entry(object.resource).or_default().extend(read_builtin_version(object, value));
     }
     let observe = cluster.with_store(async |store| {
         let mut found = Surroundings::default();
@@ -39,12 +44,15 @@ pub(in crate::maintain::keys) async fn observe_surroundings(
             .collect();
         for (resource, wanted) in encodings {
             let seen = found.encodings.entry(resource.to_owned()).or_default();
+            let seen_versions = found.versions.entry(resource.to_owned()).or_default();
             let mut visit = |key: &[u8], state: &KeyState| {
                 let value = &state.content.value;
                 let written = seen.entry(name_encoding(value)).or_default();
                 *written = state.modified.max(*written);
+                seen_versions.extend(read_api_version(value));
                 if resource != SERVICES {
-                    return if wanted.iter().all(|own| seen.contains_key(own)) {
+                    let has_versions = versions[resource].is_subset(seen_versions);
+                    return if has_versions && wanted.iter().all(|own| seen.contains_key(own)) {
                         ControlFlow::Break(())
                     } else {
                         ControlFlow::Continue(())

@@ -209,3 +209,57 @@ fn what_is_not_safe_is_refused() {
         assert!(decided.starts_with(expected), "{decided}");
     }
 }
+
+/// The keys in the order of their writes, and the evidence of the hazards `unchecked-objects`.
+fn list_doubts(mut keys: Vec<ChosenKey>, found: &Surroundings) -> (Vec<ChosenKey>, String) {
+    keys.push(missing("namespaces/shop", None, json!({})));
+    keys.sort_by(|one, other| one.key.cmp(&other.key));
+    let options = KeyOptions { overwrite: false, rate: 0, may_be_foreign: false, skipped: Vec::new() };
+    let mut hazards = apply_rules(&mut keys, found, &options).expect("no refusal").hazards;
+    hazards.retain(|hazard| hazard.name() == crate::hazard::HazardName::UncheckedObjects);
+    (keys, hazards.iter().map(|hazard| hazard.record.to_string()).collect())
+}
+
+#[test]
+fn an_object_keeps_only_its_living_owners_and_several_are_a_hazard() {
+    for (owners, kept, is_hazard) in [
+        (["web", "remade"], &["web"][..], false),
+        (["web", "api"], &["web", "api"], true),
+        (["web", "stays"], &["web", "stays"], true),
+        (["stays", "unseen"], &["stays", "unseen"], false),
+    ] {
+        let references = owners.map(|uid| json!({ "uid": uid }));
+        let saved = to_state(&json!({ "metadata": { "uid": "shared", "ownerReferences": references } }));
+        let keys = vec![
+            ChosenKey { saved, ..missing("configmaps/shop/shared", None, json!({})) },
+            missing("deployments/shop/web", None, json!({})),
+            missing("deployments/shop/api", None, json!({})),
+            existing("deployments/shop/remade", json!({ "uid": "another" })),
+            existing("deployments/shop/stays", json!({ "uid": "stays" })),
+        ];
+        let (keys, doubts) = list_doubts(keys, &Surroundings::default());
+        let (_, value) =
+            list_created(&keys).find(|(object, _)| object.name == "shared").expect("it is written");
+        let left = read_metadata(value).expect("an object").owner_references;
+        assert_eq!(Vec::from_iter(left.iter().map(|owner| owner.uid.as_str())), kept);
+        assert_eq!(doubts.contains("may delete shared"), is_hazard, "{owners:?}: {doubts}");
+    }
+}
+
+#[test]
+fn a_version_that_the_api_servers_may_not_know_is_a_hazard() {
+    for (saved, live, is_hazard) in [
+        ("v1alpha2", &[][..], true),
+        ("v1alpha2", &["v1"], true),
+        ("v1", &["v1beta1"], true),
+        ("v1beta1", &["v1", "v1beta1"], false),
+        ("v1", &["v2"], false),
+        ("v1", &[], false),
+    ] {
+        let name = |version: &&str| format!("resource.k8s.io/{version}");
+        let versions = [("resourceclaims".to_owned(), live.iter().map(name).collect())].into();
+        let claim = missing("resourceclaims/shop/gpu", None, json!({ "apiVersion": name(&saved) }));
+        let (_, doubts) = list_doubts(vec![claim], &Surroundings { versions, ..Surroundings::default() });
+        assert_eq!(doubts.contains("resourceclaims in resource.k8s.io/"), is_hazard, "{saved} {live:?}");
+    }
+}
