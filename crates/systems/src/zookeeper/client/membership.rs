@@ -126,8 +126,8 @@ impl Membership for Zookeeper {
             return Some(ChangeObstacle { why, instead: "Use `clickhouse keeper-client`.".to_owned() });
         }
         let leader = facts.common.members.iter().find(|member| member.role == Role::Leader);
-        let leader = leader.map_or_else(|| "the leader".to_owned(), |member| member.label());
         if let ProposedChange::MoveLeader = change {
+            let leader = leader.map_or_else(|| "the leader".to_owned(), Member::label);
             let instead = format!(
                 "Restart {leader}: the others elect a new leader. First: `quorate check --before-restart {leader}`."
             );
@@ -146,7 +146,7 @@ impl Membership for Zookeeper {
         let is_off = servers.iter().any(|server| is_reconfig_off(&server.settings));
         is_off.then(|| ChangeObstacle {
             why: DISABLED.to_owned(),
-            instead: self.describe_manual_change(facts, change, &leader),
+            instead: self.describe_manual_change(facts, change, leader),
         })
     }
 
@@ -249,11 +249,24 @@ impl Zookeeper {
     }
 
     /// Which lines to write, and in which order to restart.
-    fn describe_manual_change(&self, facts: &Facts, change: ProposedChange<'_>, leader: &str) -> String {
+    fn describe_manual_change(
+        &self,
+        facts: &Facts,
+        change: ProposedChange<'_>,
+        leader: Option<&Member>,
+    ) -> String {
         let others = self.restore_lines(&facts.common.listed_members());
         let id = others.next_id();
+        // A leader that is stopped or restarted first is not among the others, and they elect a new one.
+        let last = match (leader, change) {
+            (Some(leader), ProposedChange::Remove(id) | ProposedChange::Update(id)) if leader.id == id => {
+                "their new leader".to_owned()
+            }
+            (Some(leader), _) => format!("{} (the leader)", leader.label()),
+            (None, _) => "the leader".to_owned(),
+        };
         let restart = format!(
-            "Then restart the others one at a time, {leader} (the leader) last; before each: `quorate check --before-restart MEMBER`."
+            "Then restart the others one at a time, {last} last; before each: `quorate check --before-restart MEMBER`."
         );
         match change {
             ProposedChange::Add(member) => {
