@@ -23,6 +23,31 @@ pub struct StartFacts {
     /// Where a script hides the settings, this is about the files that its running process was given.
     #[serde(skip_serializing_if = "StartTls::is_hidden")]
     pub tls: StartTls,
+    #[serde(skip_serializing_if = "StartMounts::is_complete")]
+    pub mounts: StartMounts,
+}
+
+/// Whether the disks that a host declares for the directories of a server are mounted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StartMounts {
+    /// Also if it declares none. The platform mounts the volumes of a container.
+    #[default]
+    Complete,
+    Missing {
+        mount_point: String,
+        /// `/etc/fstab`, or the file of a mount unit.
+        declared_in: String,
+    },
+    Unread {
+        why: String,
+    },
+}
+
+impl StartMounts {
+    pub fn is_complete(&self) -> bool {
+        *self == StartMounts::Complete
+    }
 }
 
 /// Whether a server can use the TLS files that it reads at its start.
@@ -106,7 +131,10 @@ pub struct StartSettings {
     /// Why they allow no start, whatever its data is. If possible, in the words of its own program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejection: Option<String>,
-    /// What they name and a start would not find: a program or a service. A clause.
+    /// The id that Consul or Vault takes instead of that in its file `node-id`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node_id: Option<String>,
+    /// What they name and a start would not find: a program, a file or a service. A clause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lack: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -9,9 +9,11 @@ pub mod zookeeper;
 pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
 use crate::facts::{
-    BackendKind, CommonFacts, Member, Observed, StartFacts, StartObstacle, StartSettings, StartTls, TlsDefect,
+    BackendKind, CommonFacts, Member, Observed, StartFacts, StartMounts, StartObstacle, StartSettings,
+    StartTls, TlsDefect,
 };
 use crate::quorum::assess_quorum;
+use crate::quote::shell_join;
 
 /// A member that is about to start.
 #[derive(Debug, Clone, Copy)]
@@ -68,6 +70,8 @@ pub enum StartFault {
     Fenced,
     /// It may lose its data to a cluster of empty members.
     LosesData,
+    /// Its new data would be below a mount point, and hidden as soon as the disk is mounted.
+    Unmounted,
     /// A run of quorate keeps it stopped.
     Held,
     ServiceBlocked,
@@ -162,6 +166,7 @@ pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Star
         judge_history(starter),
         settings.and_then(|settings| judge_member_list(settings, scene)),
         judge_peers_file(starter, scene),
+        judge_mounts(starter),
         starter.obstacle.map(|(service, obstacle)| judge_service(service, obstacle)),
         judge_tls_files(starter.facts),
         settings.and_then(|settings| judge_settings(starter, settings)),
@@ -231,6 +236,31 @@ fn judge_peers_file(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Sta
     })
 }
 
+/// A server that goes on with the data that it has below the mount point loses nothing by this start.
+fn judge_mounts(starter: &Starter<'_>) -> Option<StartProblem> {
+    let StartMounts::Missing { mount_point, declared_in } = &starter.facts.mounts else { return None };
+    let has_no_data = starter.facts.has_data.known() == Some(&false);
+    if !has_no_data && starter.data != ExpectedData::Replaced {
+        return None;
+    }
+    let why = format!(
+        "the disk that {declared_in} has for {mount_point} is not mounted, and would hide its new data after a reboot"
+    );
+    let mount = match declared_in.strip_suffix(".mount").and_then(|path| path.rsplit('/').next()) {
+        Some(unit) => shell_join(&["systemctl".into(), "start".into(), format!("{unit}.mount")]),
+        None => shell_join(&["mount".into(), mount_point.clone()]),
+    };
+    let instead = if has_no_data {
+        format!("Mount it: `{mount}`. If that disk is no longer used, remove it from {declared_in}.")
+    } else {
+        format!(
+            "Its present data is not on that disk either. Remove the disk from {declared_in}. Or stop the server, move its data \
+             away, run `{mount}`, and move the data back."
+        )
+    };
+    Some(problem(StartFault::Unmounted, why, instead))
+}
+
 fn judge_service(service: &str, obstacle: &StartObstacle) -> StartProblem {
     match obstacle {
         StartObstacle::Held => problem(
@@ -275,7 +305,7 @@ pub fn explain_unproven_start(facts: &StartFacts, member: &Member) -> Option<Str
 }
 
 /// The peer URLs do not count: those of Vault are always `https`, with keys that are in no file.
-fn uses_tls(member: &Member) -> bool {
+pub fn uses_tls(member: &Member) -> bool {
     let mut urls = member.endpoint.iter().chain(&member.client_urls);
     urls.any(|url| url.starts_with("https://") || url.starts_with("zk+tls://"))
         || member

@@ -117,3 +117,33 @@ fn a_start_is_unproven_only_if_tls_files_are_in_doubt() {
         assert_eq!(judge(&facts, ExpectedData::Replaced, BackendKind::Etcd), [None; 3]);
     }
 }
+
+#[test]
+fn no_new_data_is_written_below_a_disk_that_is_not_mounted() {
+    let unmounted = |declared_in: &str, has_data| StartFacts {
+        mounts: StartMounts::Missing { mount_point: "/data".into(), declared_in: declared_in.into() },
+        has_data: Observed::Known(has_data),
+        ..sound()
+    };
+    for backend in BackendKind::ALL {
+        for (has_data, data, expected) in [
+            (false, ExpectedData::Replaced, Some(Unmounted)),
+            (false, ExpectedData::Any, Some(Unmounted)),
+            (false, ExpectedData::Own, Some(Unmounted)),
+            (true, ExpectedData::Replaced, Some(Unmounted)),
+            (true, ExpectedData::Own, None),
+        ] {
+            assert_eq!(judge(&unmounted("/etc/fstab", has_data), data, backend), [expected; 3], "{data:?}");
+        }
+    }
+    for (file, command) in
+        [("/etc/fstab", "`mount /data`"), ("/etc/systemd/system/data.mount", "`systemctl start data.mount`")]
+    {
+        let facts = unmounted(file, false);
+        let found = judge_start(
+            &Starter::new("n1", &facts, ExpectedData::Any),
+            &StartScene::worst(BackendKind::Etcd),
+        );
+        assert!(found.is_some_and(|problem| problem.instead.contains(command)), "{file}");
+    }
+}

@@ -156,7 +156,7 @@ async fn inspect_site(
             backend,
             service: Some(by),
             data_dir,
-            wal_dir: member.wal_dir.as_deref(),
+            wal_dir: member.wal_dir.as_deref().or(site.wal_dir.as_deref()),
             seen_settings: Some(&site.service.trace.path),
             processes: Some(&processes),
             validation: Validation::Wanted(

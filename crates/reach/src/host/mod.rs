@@ -14,6 +14,7 @@ pub mod cgroup;
 mod child;
 mod coreutils;
 pub mod container;
+pub mod declared_mounts;
 pub mod descendants;
 pub mod image;
 pub mod launch;

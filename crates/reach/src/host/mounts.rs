@@ -51,7 +51,7 @@ fn parse_mount(line: &[u8]) -> Option<Mount> {
 }
 
 /// The kernel writes blank, tab, newline and backslash as three octal digits.
-fn unescape_octal(field: &[u8]) -> Vec<u8> {
+pub(super) fn unescape_octal(field: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(field.len());
     let mut rest = field;
     while let Some((first, after)) = rest.split_first() {

@@ -261,6 +261,7 @@ pub(super) async fn read_start_settings(
         tls_needs.extend(TlsNeed::pair(cert, key).into_iter().chain(ca.map(TlsNeed::Authorities)));
     }
     let settings = StartSettings {
+        node_id: server.command.flag("node-id").map(str::to_owned).or_else(|| settings.text("node_id")),
         lack: None,
         place: server.name_start(),
         serves_alone: server.command.has_switch("dev"),

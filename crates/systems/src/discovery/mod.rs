@@ -23,7 +23,7 @@ pub(crate) mod rancher;
 mod running;
 mod settings_error;
 pub mod serving_hosts;
-mod needs;
+pub(crate) mod needs;
 pub(crate) mod tls_needs;
 pub mod start;
 pub(crate) mod units;

@@ -1,4 +1,4 @@
-//! Whether the start of a server would find its program. A doubt is no lack: it must not stop a recovery.
+//! Whether the start of a server would find its program and its files. A doubt is no lack: it must not stop a recovery.
 
 use super::launched::LaunchedServer;
 use crate::host::{Host, HostError};
@@ -12,7 +12,12 @@ pub(super) fn is_runtime_path(path: &Path) -> bool {
     RUNTIME_DIRS.iter().any(|dir| path.starts_with(dir))
 }
 
-async fn is_missing(server: &LaunchedServer, path: &str, host: &dyn Host, deadline: Deadline) -> bool {
+pub(crate) async fn is_missing(
+    server: &LaunchedServer,
+    path: &str,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> bool {
     // A helper has only the volumes with data.
     let is_in_sight = path.starts_with('/') && host.volumes().is_none() && !is_runtime_path(Path::new(path));
     let Some(path) = server.on_host(path).ok().filter(|_| is_in_sight) else { return false };

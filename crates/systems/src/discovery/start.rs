@@ -4,8 +4,9 @@
 use super::find_server_command;
 use super::launched::LaunchedServer;
 use super::tls_needs::{TlsInspector, TlsNeed};
-use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings, StartTls};
+use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartMounts, StartSettings, StartTls};
 use crate::host::cgroup::ProcessOrigin;
+use crate::host::declared_mounts::find_unmounted_disk;
 use crate::host::launch::{LaunchCommand, UnitLaunch};
 use crate::host::path_map::PathMap;
 use crate::host::{FileKind, Host, HostError};
@@ -28,7 +29,7 @@ pub struct StartPlace<'a> {
     pub backend: BackendKind,
     pub service: Option<&'a ServiceManager>,
     pub data_dir: &'a Path,
-    /// As it is declared.
+    /// As it is declared, or was found.
     pub wal_dir: Option<&'a Path>,
     /// The file of settings that its process was seen with. It counts if the service does not show the server's command.
     pub seen_settings: Option<&'a Path>,
@@ -77,11 +78,11 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
     let has = |names: Result<Vec<String>, String>, is_data: fn(&str) -> bool| {
         names.map(|names| names.iter().any(|name| is_data(name)))
     };
+    let log_dir = read.as_ref().ok().and_then(|read| read.log_dir.as_deref()).or(place.wal_dir);
     let mut has_peers_file = false;
     let has_data = match place.backend.profile().files.log {
         // etcd decides by its log. Where the place of that is unknown, the database stands for it.
-        LogFormat::Wal => match read.as_ref().ok().and_then(|read| read.log_dir.as_deref()).or(place.wal_dir)
-        {
+        LogFormat::Wal => match log_dir {
             Some(log) => has(list(log).await, |name| name.ends_with(".wal")),
             None => has(list(&data_dir.join("member/snap")).await, |name| name == "db"),
         },
@@ -94,13 +95,40 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
             has(names, |name| name == "raft.db" || name == "wal")
         }
     };
+    let mounts = inspect_mounts(place, log_dir, host, deadline).await;
     StartFacts {
+        mounts,
         data_dir: data_dir.display().to_string(),
         has_data: Observed::from_result(has_data),
         has_peers_file,
         settings: Observed::from_result(read.map(|read| read.settings)),
         tls,
         ..StartFacts::default()
+    }
+}
+
+/// Only the TLS files of [`read_start`]. The server's program is not run.
+pub async fn read_start_tls(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> StartTls {
+    let read = read_settings(StartPlace { validation: Validation::Skipped, ..place }, host, deadline).await;
+    inspect_tls(read.as_ref().ok(), place, host, deadline).await
+}
+
+async fn inspect_mounts(
+    place: StartPlace<'_>,
+    log_dir: Option<&Path>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> StartMounts {
+    let state_dir = place.data_dir.join(place.backend.profile().files.state_dir);
+    let dirs: Vec<PathBuf> =
+        [place.data_dir, &state_dir].into_iter().chain(log_dir).map(Path::to_owned).collect();
+    match find_unmounted_disk(host, &dirs, deadline).await {
+        Ok(None) => StartMounts::Complete,
+        Ok(Some(disk)) => StartMounts::Missing {
+            mount_point: disk.point.display().to_string(),
+            declared_in: disk.file.display().to_string(),
+        },
+        Err(error) => StartMounts::Unread { why: error.to_string() },
     }
 }
 
@@ -297,143 +325,4 @@ pub(crate) async fn read_pem_files(
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::facts::TlsDefect;
-    use crate::host::local::LocalHost;
-    use std::time::Duration;
-
-    /// `DIR` stands for a directory that has these files.
-    async fn read(backend: BackendKind, start: &str, files: &[(&str, &str)]) -> StartFacts {
-        let dir = tempfile::tempdir().expect("a directory");
-        let fill = |text: &str| text.replace("DIR", &dir.path().display().to_string());
-        for (name, text) in files {
-            let path = dir.path().join(name);
-            std::fs::create_dir_all(path.parent().expect("a parent")).expect("made");
-            std::fs::write(path, fill(text)).expect("written");
-        }
-        let lines = serde_json::json!({ "commands": { "start": fill(start), "stop": "", "status": "" } });
-        let service = serde_json::from_value(lines).expect("a service");
-        let place = StartPlace {
-            backend,
-            service: Some(&service),
-            data_dir: dir.path(),
-            wal_dir: None,
-            seen_settings: None,
-            processes: None,
-            validation: Validation::Wanted(None),
-        };
-        read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await
-    }
-
-    /// Whether it has data, serves alone, and bootstraps alone.
-    fn summarize(facts: &StartFacts) -> Option<[bool; 3]> {
-        let settings = facts.settings.known()?;
-        Some([*facts.has_data.known()?, settings.serves_alone, settings.bootstraps_alone])
-    }
-
-    #[tokio::test]
-    async fn etcd_is_read_from_flags_variables_and_its_file() {
-        let files = [
-            ("member/wal/0-0.wal", ""),
-            ("member/snap/db", ""),
-            ("etcd.yaml", "force-new-cluster: true\n"),
-            ("env", "export ETCD_FORCE_NEW_CLUSTER=true\nOPTIONS=--initial-cluster-state=existing\n"),
-        ];
-        for (start, expected) in [
-            ("etcd --initial-cluster a=http://a:1,b=http://b:1", Some([true, false, false])),
-            ("nohup etcd --initial-cluster a=http://a:1,a=http://a:2 >log &", Some([true, false, true])),
-            ("etcd --initial-cluster-state existing --wal-dir DIR/other", Some([false, false, false])),
-            ("etcd --force-new-cluster --name a", Some([true, true, true])),
-            ("etcd --force-new-cluster=false", Some([true, false, true])),
-            ("ETCD_FORCE_NEW_CLUSTER=1 etcd", Some([true, true, true])),
-            ("etcd --config-file DIR/etcd.yaml", Some([true, true, true])),
-            ("set -a; . DIR/env; setsid etcd $OPTIONS", Some([true, true, false])),
-            (". env; etcd", None),
-            ("etcd $OPTIONS", None),
-            ("./start.sh", None),
-        ] {
-            assert_eq!(summarize(&read(BackendKind::Etcd, start, &files).await), expected, "{start}");
-        }
-        let dir = tempfile::tempdir().expect("a directory");
-        let (file, service) =
-            (dir.path().join("etcd.yaml"), ServiceManager::static_pod(dir.path().join("none.yaml")));
-        std::fs::write(&file, "force-new-cluster: true\n").expect("written");
-        let (data_dir, seen_settings) = (dir.path(), Some(file.as_path()));
-        let place = StartPlace {
-            backend: BackendKind::Etcd,
-            service: Some(&service),
-            data_dir,
-            wal_dir: None,
-            seen_settings,
-            processes: None,
-            validation: Validation::Skipped,
-        };
-        let by_process = read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await;
-        assert_eq!(summarize(&by_process), Some([false, true, true]));
-
-        let missing =
-            read(BackendKind::Etcd, "etcd --peer-cert-file DIR/c --peer-trusted-ca-file DIR/ca", &[]).await;
-        let files = missing.settings.known().and_then(|settings| settings.peer_files.as_ref());
-        assert!(
-            files.and_then(|files| files.unfit.as_ref()).is_some_and(|why| why.ends_with("does not exist"))
-        );
-    }
-
-    #[tokio::test]
-    async fn zookeeper_is_read_as_its_server_reads_it() {
-        let read = async |lines: &str| {
-            let config =
-                format!("tickTime=2000\ninitLimit=5\nsyncLimit=2\nclientPort=2181\ndataDir=DIR\n{lines}");
-            let files = [("zoo.cfg", config.as_str()), ("myid", "1\n"), ("version-2/snapshot.0", "")];
-            read(BackendKind::Zookeeper, "zkServer.sh start DIR/zoo.cfg", &files).await
-        };
-        let refusal =
-            |facts: &StartFacts| facts.settings.known().and_then(|settings| settings.refusal.clone());
-        let whole = read("server.1=a:1:2\nserver.2=b:1:2\n").await;
-        assert_eq!((summarize(&whole), refusal(&whole)), (Some([true, false, false]), None));
-        for lines in ["", "server.1=a:1:2\n"] {
-            assert_eq!(summarize(&read(lines).await), Some([true, true, false]), "{lines}");
-        }
-        assert!(refusal(&read("server.1=a:1:2 \nserver.2=b:1:2\n").await).is_some());
-    }
-
-    #[tokio::test]
-    async fn the_tls_files_of_every_system_are_read() {
-        let etcd = "etcd --listen-peer-urls https://a:1 --peer-cert-file DIR/c --peer-key-file DIR/k";
-        let zoo = "dataDir=DIR\nsecureClientPort=2281\nssl.keyStore.location=DIR/c\n";
-        let consul = r#"tls { defaults { cert_file = "DIR/c" key_file = "DIR/k" } }"#;
-        let vault = r#"listener "tcp" { tls_cert_file = "DIR/c" tls_key_file = "DIR/k" }"#;
-        for (backend, start, config) in [
-            (BackendKind::Etcd, etcd, ""),
-            (BackendKind::Zookeeper, "zkServer.sh start DIR/a.hcl", zoo),
-            (BackendKind::Consul, "consul agent -server -config-file DIR/a.hcl", consul),
-            (BackendKind::Vault, "vault server -config DIR/a.hcl", vault),
-        ] {
-            let judge = async |files: &[(&str, &str)]| {
-                read(backend, start, &[files, &[("a.hcl", config)]].concat()).await.tls
-            };
-            let missing = judge(&[("k", "")]).await;
-            assert!(matches!(missing, StartTls::Unusable(TlsDefect::Missing { .. })), "{start}: {missing:?}");
-            let empty = judge(&[("c", ""), ("k", "")]).await;
-            assert!(
-                matches!(empty, StartTls::Unusable(TlsDefect::NoCertificate { .. })),
-                "{start}: {empty:?}"
-            );
-            let unread = judge(&[("c/below", ""), ("k", "")]).await;
-            assert!(matches!(unread, StartTls::Unread { .. }), "{start}: {unread:?}");
-        }
-        assert_eq!(
-            read(BackendKind::Etcd, "etcd --cert-file DIR/c --key-file DIR/k", &[]).await.tls,
-            StartTls::Usable
-        );
-        assert_eq!(read(BackendKind::Etcd, "./start.sh", &[]).await.tls, StartTls::Hidden);
-    }
-
-    #[tokio::test]
-    async fn consul_is_read_with_its_peers_file() {
-        let files = [("raft/peers.json", "[]"), ("conf/a.hcl", "bootstrap_expect = 1")];
-        let found = read(BackendKind::Consul, "consul agent -server -config-dir DIR/conf", &files).await;
-        assert_eq!((summarize(&found), found.has_peers_file), (Some([false, false, true]), true));
-    }
-}
+mod tests;

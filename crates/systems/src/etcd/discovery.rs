@@ -210,6 +210,7 @@ pub(super) async fn read_start_settings(
         None => Some(data_dir.join("member/wal")),
     };
     let found = StartSettings {
+        node_id: None,
         lack: None,
         place: server.command.etcd_setting("config-file").map_or_else(|| server.name_start(), str::to_owned),
         serves_alone: settings.is_on("force-new-cluster"),

@@ -197,7 +197,8 @@ pub(super) async fn read_start_settings(
         tls_needs.extend(listener.client_ca_file.clone().map(TlsNeed::Authorities));
     }
     let settings = StartSettings {
-        lack: super::seal_service::find_silent_service(server, &settings, host, deadline).await,
+        node_id: settings.node_id.clone(),
+        lack: super::seal_service::find_seal_lack(server, &settings, host, deadline).await,
         place: server.name_start(),
         serves_alone: ["dev", "recovery"].iter().any(|flag| server.command.has_switch(flag)),
         refusal: require_raft(&server.command, &settings).err(),

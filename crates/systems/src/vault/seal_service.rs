@@ -1,7 +1,9 @@
-//! Whether a server would reach its transit seal. The active server tells that too, but tests it only every ten minutes.
+//! Whether a server would reach its seal. The active server reports that too, but tests it only every ten minutes, and with the files
+//! that it read at its start.
 
 use crate::discovery::launched::LaunchedServer;
-use crate::format::vault::VaultSettings;
+use crate::discovery::needs::is_missing;
+use crate::format::vault::{SealBlock, VaultSettings};
 use crate::host::Host;
 use crate::host::path_map::PathMap;
 use crate::transport::Deadline;
@@ -10,14 +12,42 @@ use std::ffi::OsString;
 /// The exit code of curl if no connection is accepted.
 const REFUSED: i32 = 7;
 
-/// It is asked from the server's host, without a token. Not for a container or with a proxy, whose way there is another one.
-pub(super) async fn find_silent_service(
+/// The kind of a seal, a setting of it that names a file, and the variable that is used instead of that setting.
+const SEAL_FILES: [(&str, &str, &str); 5] = [
+    ("transit", "tls_ca_cert", "VAULT_CACERT"),
+    ("transit", "tls_client_cert", "VAULT_CLIENT_CERT"),
+    ("transit", "tls_client_key", "VAULT_CLIENT_KEY"),
+    ("gcpckms", "credentials", "GOOGLE_CREDENTIALS"),
+    ("pkcs11", "lib", "VAULT_HSM_LIB"),
+];
+
+/// With several seals, one that works unseals a server.
+pub(super) async fn find_seal_lack(
     server: &LaunchedServer,
     settings: &VaultSettings,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<String> {
     let [seal] = &settings.seals[..] else { return None };
+    for (kind, setting, variable) in SEAL_FILES {
+        if seal.kind == kind
+            && !server.command.env.contains_key(variable)
+            && let Some(path) = seal.values.get(setting)
+            && is_missing(server, path, host, deadline).await
+        {
+            return Some(format!("the file {path}, which is `{setting}` of its seal, does not exist"));
+        }
+    }
+    find_silent_service(server, seal, host, deadline).await
+}
+
+/// A transit seal is asked from the server's host, without a token. Not for a container or with a proxy, whose way there is another one.
+async fn find_silent_service(
+    server: &LaunchedServer,
+    seal: &SealBlock,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<String> {
     let address = seal.find_transit_address()?;
     let redirects = |(name, value): (&String, &String)| {
         name.to_lowercase().contains("proxy") || name == "VAULT_ADDR" && value != address

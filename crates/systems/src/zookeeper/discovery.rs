@@ -168,7 +168,8 @@ pub(super) async fn read_start_settings(
         files.file.get(key).or_else(|| properties.get(&format!("zookeeper.{key}"))).cloned()
     });
     let settings = StartSettings {
-        lack: None,
+        node_id: None,
+        lack: super::login_files::find_missing_login_file(server, &properties, host, deadline).await,
         rejection: find_invalid_value(&files).map(|refusal| format!("{}: {}", refusal.at, refusal.what)),
         place: config.display().to_string(),
         serves_alone: lines.keys().filter(|key| key.starts_with("server.")).count() <= 1,

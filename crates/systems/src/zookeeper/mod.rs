@@ -3,6 +3,7 @@
 pub mod client;
 mod contained;
 mod discovery;
+mod login_files;
 pub mod lab;
 mod lock;
 
