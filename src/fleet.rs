@@ -7,7 +7,7 @@ use crate::discovery::serving_hosts::{HostTopics, add_host_answers, ask_hosts, l
 use crate::facts::Facts;
 use crate::failure::{Failure, FailureKind};
 use crate::quorum::{QuorumState, assess_quorum, mark_vouched_members};
-use crate::site::machine::read_boot_starts;
+use crate::site::machine::{read_boot_starts, read_tls_files};
 use crate::survey;
 use crate::target::Target;
 use crate::transport::{Deadline, block_on};
@@ -32,6 +32,8 @@ pub struct FurtherLooks {
     pub hosts: Option<(Target, HostTopics)>,
     /// Set to ask the same hosts what they start after a reboot.
     pub boot_starts: Option<Target>,
+    /// Set to read there the TLS files of the next start.
+    pub tls_files: Option<Target>,
     pub activity: Option<(Target, ActivityOptions)>,
 }
 
@@ -84,6 +86,11 @@ pub fn observe_each_cluster(
                     let Some((target, common)) = &booted else { return Vec::new() };
                     read_boot_starts(target, common, Deadline::after(*timeout)).await
                 });
+                let secured = looks.and_then(|looks| Some((looks.tls_files.as_ref()?, facts.common.clone())));
+                let ask_tls = Box::pin(async {
+                    let Some((target, common)) = &secured else { return Vec::new() };
+                    read_tls_files(target, common, Deadline::after(*timeout)).await
+                });
                 let look = async {
                     let Some(target) = looks.and_then(|looks| looks.machines.as_ref()) else { return };
                     if assess_quorum(&facts.common).state != QuorumState::Healthy && measured.is_none() {
@@ -94,7 +101,9 @@ pub fn observe_each_cluster(
                     }
                     survey::add_machines(target, &mut facts, options).await;
                 };
-                let (measured, answers, boots, ()) = tokio::join!(Box::pin(measure), ask, ask_boots, look);
+                let (measured, answers, boots, tls, ()) =
+                    tokio::join!(Box::pin(measure), ask, ask_boots, ask_tls, look);
+                facts.common.members.iter_mut().zip(tls).for_each(|(member, files)| member.tls_files = files);
                 facts.common.members.iter_mut().zip(boots).for_each(|(member, boot)| member.boot = boot);
                 add_host_answers(&mut facts, answers);
                 let completed = measured.transpose().map(|measured| {

@@ -195,6 +195,8 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
                 looks.push(FurtherLooks {
                     boot_starts: (asks_hosts && checks::needs_boot_starts(&gate.selection))
                         .then(|| target.clone()),
+                    tls_files: (asks_hosts && checks::needs_tls_files(&gate.selection))
+                        .then(|| target.clone()),
                     machines: (asks_why && has_machines).then(|| target.clone()),
                     hosts: asks_hosts.then(|| (target.clone(), gate.list_host_topics())),
                     activity: activity.map(|options| (target.clone(), options)),

@@ -232,3 +232,47 @@ fn the_cluster_comes_back_after_all_have_expired(system: &'static str, version: 
 cases!(the_cluster_comes_back_after_all_have_expired {
     etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 });
+
+#[test]
+fn check_names_the_wrong_key_of_a_running_etcd() {
+    let site = Site { cluster: Cluster::etcd(versions::etcd(), 1), system: "etcd" };
+    let authority = Authority::new("only");
+    let [certificate, key] = ["n1.pem", "n1.key"].map(|name| site.file(name));
+    let own = authority.issue("n1", 2090);
+    [&certificate, &key].iter().for_each(|file| std::fs::write(file, &own).expect("written"));
+    site.cluster.lab("kill", &["n1"]);
+    let (client, dir) = (crate::common::url(), site.file("secured"));
+    let peer = crate::common::url().replace("http", "https");
+    let mut command = std::process::Command::new(site.cluster.program());
+    command.args([
+        "--name=n1",
+        "--data-dir",
+        &dir,
+        "--peer-cert-file",
+        &certificate,
+        "--peer-key-file",
+        &key,
+    ]);
+    command.args([
+        "--listen-client-urls",
+        &client,
+        "--advertise-client-urls",
+        &client,
+        "--listen-peer-urls",
+        &peer,
+    ]);
+    command.args(["--initial-advertise-peer-urls", &peer, "--initial-cluster", &format!("n1={peer}")]);
+    let _server = crate::etcd_trouble::Process::start(&mut command);
+    let config = format!(
+        "[clusters.c]\nbackend = 'etcd'\nendpoints = ['{client}']\n[clusters.c.members.n1]\nhost = {{ local = true }}\n\
+         data_dir = '{dir}'\nservice = {{ start = './start.sh', stop = 'false', status = 'true' }}\n"
+    );
+    let config = site.cluster.home.file("secured.toml", &config).display().to_string();
+    let check =
+        || site.cluster.home.run(&["check", "--config", &config, "--only", "tls-files", "-o", "json"]);
+    crate::common::wait("its files pass", || {
+        check().json()["clusters"][0]["findings"][0]["status"] == "pass"
+    });
+    std::fs::write(&key, authority.issue("n1", 2090)).expect("written");
+    check().exits(2).prints(&[&format!("the key {key} does not belong to the certificate {certificate}")]);
+}

@@ -111,7 +111,9 @@ pub fn find_check(slug: &str) -> Option<&'static Check> {
 
 /// Whether a selected check asks for the machines of members that do not serve.
 pub fn needs_machines(selection: &Selection) -> bool {
-    selection.includes(&quorum::start_failure::CHECK) || selection.includes(&quorum::unfinished_run::CHECK)
+    selection.includes(&quorum::start_failure::CHECK)
+        || selection.includes(&quorum::unfinished_run::CHECK)
+        || needs_tls_files(selection)
 }
 
 /// Whether a selected check needs the variables with which a member was started.
@@ -138,6 +140,11 @@ pub fn needs_remote_backups(facts: &Facts, policy: &Policy, selection: &Selectio
 /// Whether a selected check asks the hosts of the members that serve what they start after a reboot.
 pub fn needs_boot_starts(selection: &Selection) -> bool {
     selection.includes(&quorum::boot_start::CHECK)
+}
+
+/// Whether a selected check reads the TLS files on the hosts of the members that serve.
+pub fn needs_tls_files(selection: &Selection) -> bool {
+    selection.includes(&transport::tls_files::CHECK)
 }
 
 /// Whether the selected checks ask only whether the voters serve, as long as all of them do.

@@ -96,6 +96,7 @@ fn etcd_common_member(id: &str) -> Member {
         other_cluster_id: None,
         is_vouched_for: false,
         boot: None,
+        tls_files: None,
         is_unjudged: false,
         fails_clients: false,
         own_peer_url: None,

@@ -170,6 +170,9 @@ pub struct Member {
     /// Only `check` reads it, and only for a member that answers and whose service is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub boot: Option<super::MemberBoot>,
+    /// The TLS files of its next start. Only `check` reads them, and only for a member that answers with TLS and whose host is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls_files: Option<super::StartTls>,
 }
 
 impl Member {

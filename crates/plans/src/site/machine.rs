@@ -7,12 +7,14 @@ mod doubt;
 mod here;
 mod runs;
 mod settings;
+mod tls_files;
 
 pub use boot::read_boot_starts;
 pub use disk::find_damage;
 pub use doubt::Doubt;
 pub use here::{add_all_members_here, add_members_here};
 pub use runs::find_runs_of_new_members;
+pub use tls_files::read_tls_files;
 
 use crate::discovery::distribution::Distribution;
 use crate::discovery::find_servers_of;

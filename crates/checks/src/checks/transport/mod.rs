@@ -17,7 +17,7 @@ mod peer_trust;
 mod peer_verification;
 mod quorum_ports;
 mod shared_ca;
-mod tls_files;
+pub(super) mod tls_files;
 mod tls_version;
 
 use crate::finding::Check;

@@ -1,10 +1,13 @@
-use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, ListenerKind, Member, TlsKeyPair};
+use crate::facts::{
+    CommonFacts, ConsulFacts, ConsulSettings, ListenerKind, Member, ServerActivity, StartTls, TlsKeyPair,
+};
 use crate::finding::{
-    Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value, each_member,
+    Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value, each_member,
 };
 use crate::policy::Policy;
+use std::collections::BTreeMap;
 
-pub(super) const CHECK: Check = Check {
+pub(in crate::checks) const CHECK: Check = Check {
     slug: "tls-files",
     family: Family::Transport,
     question: "Are the TLS files on disk valid, and does every server use them?",
@@ -15,15 +18,67 @@ pub(super) const CHECK: Check = Check {
     thresholds: &[],
     sources: &[
         "https://developer.hashicorp.com/consul/docs/security/encryption/mtls",
-        "the files that the server's own command line and configuration name, on members with host = { local = true } in the \
-         config file",
+        "the files that the server's own command line and configuration name, on members with `host`, `data_dir` and \
+         `service` in the config file. The names and dates of a certificate are compared only for Consul on this machine",
     ],
-    rules: &[Rule::Consul {
-        judge,
-        remedy: "Issue a new certificate and key with the name server.DATACENTER.DOMAIN, replace both files, and \
+    rules: &[
+        Rule::Consul {
+            judge,
+            remedy: "Issue a new certificate and key with the name server.DATACENTER.DOMAIN, replace both files, and \
                  run `consul reload` on one server at a time.",
-    }],
+        },
+        Rule::Common { judge: |facts, _, _| judge_hosts(facts), remedy: Remedy::same(REPAIR_FILES) },
+    ],
 };
+
+const REPAIR_FILES: &str =
+    "Install a certificate with its own key, or put the old files back. Do not restart the server before.";
+
+const NOT_READ: &str = "no server with TLS has `host`, `data_dir` and `service` in the config file";
+
+fn judge_hosts(facts: &CommonFacts) -> Outcome {
+    let mut tally = Tally::new();
+    let judged = check_start_files(facts, &[], &mut tally);
+    tally.add_evidence("members", judged);
+    tally.into_outcome().clear_only_if(judged > 0, NOT_READ)
+}
+
+/// Returns for how many members it has a result. A problem needs no prohibition: `judge_start` forbids the restart.
+fn check_start_files(facts: &CommonFacts, except: &[String], tally: &mut Tally) -> usize {
+    let mut all: BTreeMap<String, &StartTls> = facts
+        .members
+        .iter()
+        .filter_map(|member| Some((member.label(), member.tls_files.as_ref()?)))
+        .collect();
+    // With a wrong key for its clients, a running etcd does not answer quorate.
+    for (name, machine) in &facts.machines {
+        if let Some(machine) = machine.known()
+            && machine.activity.known() == Some(&ServerActivity::Running)
+            && let Some(start) = &machine.start
+            && matches!(start.tls, StartTls::Unusable(_))
+        {
+            all.insert(name.clone(), &start.tls);
+        }
+    }
+    all.retain(|name, _| !except.contains(name));
+    for (name, files) in &all {
+        let unread = match files {
+            StartTls::Usable => continue,
+            StartTls::Unusable(defect) => {
+                let problem = Problem::new(Severity::Critical, "it cannot start with its TLS files: {why}");
+                tally.add_problem(
+                    problem.with_value("why", defect.to_string()).with_remedy(REPAIR_FILES).on_member(name),
+                );
+                continue;
+            }
+            StartTls::Unread { path, why } => format!("its TLS file {path}: {why}"),
+            StartTls::Hidden => "its TLS files: its settings could not be read on its host".to_owned(),
+        };
+        // The user of a monitoring system often may not log in to the hosts, or read keys. That must not fail its checks.
+        tally.add_gap_on(name.clone(), unread, Severity::Info);
+    }
+    all.len()
+}
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let mut judged = 0_usize;
@@ -41,6 +96,8 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         }
     });
     tally.add_evidence("pairs", judged);
+    let local = consul.responding_members(facts).filter(|(_, native)| native.here.known().is_some());
+    judged += check_start_files(facts, &Vec::from_iter(local.map(|(member, _)| member.label())), &mut tally);
     let why_not = "no server's TLS files can be read from this machine";
     tally.into_outcome().clear_only_if(judged > 0, why_not)
 }
@@ -100,8 +157,11 @@ fn is_used_by(pair: &TlsKeyPair, kind: ListenerKind) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, consul_cluster};
-    use crate::facts::{ConsulConfigFiles, Observed};
+    use crate::checks::testing::{
+        TestFacts, assert_problems, assert_unknown, consul_cluster, etcd_cluster, vault_cluster,
+        zookeeper_ensemble,
+    };
+    use crate::facts::{ConsulConfigFiles, MemberMachine, NativeFacts, Observed, StartFacts, TlsDefect};
 
     /// n2 with the certificate that it serves its peers.
     fn with_tls_pair(change: fn(&mut TlsKeyPair)) -> TestFacts {
@@ -170,5 +230,32 @@ mod tests {
         });
         assert_problems(&CHECK, &sample, &[Severity::Critical]);
         assert_eq!(sample.prohibitions_of(&CHECK), [Prohibition::Restart]);
+    }
+
+    #[test]
+    fn a_wrong_key_on_the_host_of_a_running_server_is_named_on_every_system() {
+        let wrong =
+            StartTls::Unusable(TlsDefect::Mismatch { key: "/a.key".into(), certificate: "/a.pem".into() });
+        for mut sample in [etcd_cluster(3), zookeeper_ensemble(3), consul_cluster(3), vault_cluster(3)] {
+            if let NativeFacts::Consul(consul) = &mut sample.0.native {
+                consul.members.iter_mut().for_each(|native| native.here = Observed::unknown("elsewhere"));
+            }
+            assert!(matches!(sample.run_check(&CHECK), Outcome::NotApplicable(_)));
+            sample.0.common.members[1].tls_files = Some(StartTls::Usable);
+            assert_problems(&CHECK, &sample, &[]);
+            sample.0.common.members[1].tls_files =
+                Some(StartTls::Unread { path: "/a.key".into(), why: "denied".into() });
+            assert_unknown(&CHECK, &sample, Severity::Info);
+            sample.0.common.members[1].tls_files = Some(wrong.clone());
+            assert_problems(&CHECK, &sample, &[Severity::Critical]);
+        }
+        let mut silent = etcd_cluster(3).stop_member("n2");
+        let machine = MemberMachine {
+            activity: Observed::Known(ServerActivity::Running),
+            start: Some(StartFacts { tls: wrong, ..StartFacts::default() }),
+            ..MemberMachine::default()
+        };
+        silent.0.common.machines.insert("n2".into(), Observed::Known(machine));
+        assert_problems(&CHECK, &silent, &[Severity::Critical]);
     }
 }

@@ -80,6 +80,7 @@ impl MemberMerger<'_> {
             other_cluster_id: None,
             is_vouched_for: false,
             boot: None,
+            tls_files: None,
             is_unjudged: false,
             fails_clients: false,
             own_peer_url: self.find_own_peer_url(id, listed),
