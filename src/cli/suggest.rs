@@ -99,7 +99,7 @@ impl Context {
             ["recover", "plan" | "run"] => true,
             // Its run has ended, and the hazard is one of the new plan.
             ["recover", "resume"] => false,
-            _ => repeat.accepts_hazards(),
+            _ => repeat.accepts_hazards() || repeat.changes_list_only(),
         };
         if !is_own {
             return self.spell_command(&repeat.to_command(), target);

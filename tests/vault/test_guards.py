@@ -1,5 +1,7 @@
 """What restarts, changes of members and recoveries must refuse on real Vault clusters."""
 
+import json
+
 from harness import VaultTest, until
 
 
@@ -9,6 +11,11 @@ class Guards(VaultTest):
         server.configure({}, listener=[{"tcp": {"address": f"{server.host}:8200", "tls_disable": True} | settings}])
         server.start()
         until("it is unsealed", lambda: server.health() in (200, 429))
+
+    def hide_settings(self, server):
+        (server.dir / "start").write_text(server.service["start"])
+        server.service["start"] = f"sh {server.dir}/start"
+        self.declare(self.servers)
 
     def test_a_standby_that_receives_no_log(self):
         self.start_cluster()
@@ -61,7 +68,7 @@ class Guards(VaultTest):
         (n4.dir / "link").symlink_to(n4.data)
         n4.configure({"node_id": "n3", "path": str(n4.dir / "link")})
         self.servers.append(n4)
-        self.declare(self.servers)
+        self.hide_settings(n4)
         self.quorate("member", "add", "n4", "--yes", "--timeout=20s", codes=[75], says=["has the `node_id` of n3"])
         self.assertNotIn(f"{n4.host}:8201", str(self.administer("sys/storage/raft/configuration")))
         n4.kill()
@@ -71,6 +78,35 @@ class Guards(VaultTest):
         self.quorate("recover", "resume", "--yes", "--token-file=weak", codes=[75], says=["cannot be taken"])
         self.quorate("recover", "resume", "--yes")
         self.assert_whole()
+
+    def test_a_clone_that_would_join_by_itself(self):
+        self.start_cluster(transit=True, retry_join=True)
+        copied = json.loads((self.servers[2].dir / "vault.json").read_text())
+        n4 = self.add_server("n4", 4)
+        joins = {"retry_join": copied["storage"]["raft"]["retry_join"]}
+        n4.configure(joins | {"node_id": "n3"}, seal=copied["seal"])
+        self.servers.append(n4)
+        self.declare(self.servers)
+        self.quorate("member", "add", "n4", "--yes", "--timeout=20s", codes=[4], says=["has the `node_id` of n3"])
+        self.hide_settings(n4)
+        self.quorate("member", "add", "n4", "--yes", codes=[4], says=["hazard unproven-id"])
+        self.assertFalse(n4.runs())
+        n4.configure(joins, seal=copied["seal"])
+        self.quorate("member", "add", "n4", "--yes", "--accept=unproven-id")
+        self.assert_whole()
+
+    def test_a_seal_that_would_not_work_after_a_stop(self):
+        self.start_cluster(transit=True, retry_join=True)
+        self.quorate("backup")
+        pids = [(server.dir / "pid").read_text() for server in self.servers]
+        file = self.servers[2].dir / "vault.json"
+        own = file.read_text()
+        file.write_text(own.replace('"key_name"', f'"tls_ca_cert": "{self.dir}/absent.pem", "key_name"'))
+        self.quorate("restart", "--yes", codes=[4], says=["`tls_ca_cert` of its seal"])
+        file.write_text(own)
+        self.assertTrue(self.transit.ask("auth/token/revoke-self", {}, json.loads(own)["seal"]["transit"]["token"]))
+        self.quorate("recover", "run", "--replace-data", "--snapshot", "backups", "--yes", codes=[4], says=["Nothing was stopped"])
+        self.assertEqual([(server.dir / "pid").read_text() for server in self.servers if server.runs()], pids)
 
     def test_a_recovery_with_the_copied_settings_of_the_survivor(self):
         self.start_cluster(transit=True, retry_join=True)

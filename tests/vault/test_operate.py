@@ -34,7 +34,8 @@ class Operate(VaultTest):
         self.quorate("member", "replace", sealed.name, "--yes", codes=[4], says=["only sealed"])
         self.quorate("restart", "--members", emptied.name, "--yes", codes=[4])
         self.quorate("member", "remove", emptied.name, "--yes", codes=[4], says=[f"Unseal {sealed.name} first"])
-        self.quorate("member", "remove", sealed.name, "--dry-run", says=["only sealed"])
+        self.quorate("member", "remove", sealed.name, "--yes", codes=[4], says=["hazard sealed-member"])
+        self.quorate("member", "remove", sealed.name, "--dry-run", "--accept=sealed-member", says=["only sealed"])
         sealed.kill()
         self.holds_keys = True
         self.quorate("member", "replace", sealed.name, "--yes")

@@ -41,7 +41,7 @@ pub struct QuorateCommand {
     operands: Vec<String>,
 }
 
-/// The recovery that was refused, with other options. With `--accept`, any command that was refused for a hazard.
+/// The recovery that was refused, with other options. With `--accept` or `--list-only`, whichever command was refused.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Repeat {
     /// Each replaces the option of its name.
@@ -299,6 +299,10 @@ impl Repeat {
         self.set.iter().any(|option| option.name == ACCEPT)
     }
 
+    pub fn changes_list_only(&self) -> bool {
+        self.set.iter().any(|option| option.name == LIST_ONLY)
+    }
+
     /// For a command that is no recovery itself, such as a drill.
     pub fn to_command(&self) -> QuorateCommand {
         QuorateCommand { options: self.set.clone(), ..QuorateCommand::new("recover run") }
@@ -326,6 +330,8 @@ impl Repeat {
 /// The values of these two options are lists.
 pub const ASSUME_DEAD: &str = "--assume-dead";
 pub const ACCEPT: &str = "--accept";
+
+pub const LIST_ONLY: &str = "--list-only";
 
 impl CommandOption {
     fn new(name: &'static str, values: impl IntoIterator<Item: Into<String>>) -> CommandOption {

@@ -144,7 +144,7 @@ pub(in crate::cli) struct PromoteArgs {
 
 /// Change the peer URLs of a member
 ///
-/// Only the member list changes: let its server listen at the new URLs yourself. etcd, and ZooKeeper with reconfigEnabled.
+/// Only the member list changes: first let an etcd server listen at the new URLs. etcd, and ZooKeeper with reconfigEnabled.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", member_operand),

@@ -11,7 +11,7 @@ use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::Upkeep;
-use crate::maintain::members::{RemovedServer, plan_list_changes};
+use crate::maintain::members::{RemovedServer, find_list_hazard, plan_list_changes};
 use crate::membership::{ChangeOutcome, MembershipChange};
 use crate::observed::member_changes::plan_changes;
 use crate::plan::driver::Timeouts;
@@ -165,8 +165,13 @@ fn plan_requests(
         .map(|start| Page::draw(Style::FILE, |page| render::write_start_instructions(&start, page)))
         .transpose()?;
     let source = source.map(|text| String::from_utf8_lossy(&text).into_owned());
-    let plan =
-        Plan { source, ..plan_list_changes(&upkeep, &list_requests(report), stop.map(|stop| &stop.server)) };
+    let open_hazards =
+        block_on(find_list_hazard(target, &facts.common, order.changes))?.into_iter().collect();
+    let plan = Plan {
+        source,
+        open_hazards,
+        ..plan_list_changes(&upkeep, &list_requests(report), stop.map(|stop| &stop.server))
+    };
     order.how.to_acceptance().settle_upkeep(&plan, subject, context)
 }
 

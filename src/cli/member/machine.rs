@@ -4,6 +4,7 @@ use super::ObservedCluster;
 use super::change::ChangeOptions;
 use super::execute::{ChangeRequest, change_list, forecast_changes, list_requests, record_results};
 use super::removal::Removal;
+use crate::advice::{Advice, LIST_ONLY, Repeat};
 use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::facts::Member;
@@ -11,9 +12,10 @@ use crate::failure::Failure;
 use crate::hazard::HazardName;
 use crate::host::volumes::ContainerHold;
 use crate::maintain::members::{Joining, plan_joining};
-use crate::maintain::new_server::{NewServer, NoMachines, find_machines};
+use crate::maintain::new_server::{NewServer, find_machines};
 use crate::membership::ChangeOutcome;
 use crate::plan::driver::Timeouts;
+use crate::plan::refusal::Refusal;
 use crate::plan::{Plan, Purpose};
 use crate::profile::JoinMethod;
 use crate::render;
@@ -35,7 +37,10 @@ pub(super) struct MachineOptions {
     limits: MachineArgs,
 }
 
-const LIST_ONLY_HINT: &str = "or change only the member list, with --list-only";
+fn refuse_machine(refusal: Refusal) -> Failure {
+    let words = "Or change only the member list, and start the server yourself: ";
+    Failure::from(refusal).advise(Advice::offer(words, Repeat::with_switch(LIST_ONLY)))
+}
 
 /// Gives each member its container as its machine.
 pub(super) fn declare_containers(
@@ -48,7 +53,8 @@ pub(super) fn declare_containers(
     Ok(())
 }
 
-/// Without a machine that answers, only the list is changed.
+/// Only the list is changed if the config file has no machine, or on request. A machine that cannot be used is a refusal, because
+/// exit code 0 would say that its member serves.
 pub(super) fn change_with_machine(
     subject: &ObservedCluster,
     new: &NewServer<'_>,
@@ -71,20 +77,19 @@ pub(super) fn change_with_machine(
         .transpose()?;
     let machines = match found.transpose() {
         Ok(Some(machines)) => machines,
-        Err(NoMachines::Refused(refusal)) => {
-            return Err(Failure::from(refusal).hint(LIST_ONLY_HINT));
-        }
         other => {
             let order = ChangeRequest { changes: &new.list_changes(new.listed_name), word: &word, how };
             let mut report = forecast_changes(subject, &order, true, context)?;
             if report.first_refusal().is_some() && !options.list_only {
                 advise_to_empty_by_hand(&mut report, subject, new, &order, context)?;
             }
-            let machine_skipped = if let Err(NoMachines::Unusable(why)) = other { Some(why) } else { None };
-            if let Some(why) = machine_skipped.as_ref().filter(|_| !how.dry_run) {
-                context.notify(&format!("warning: only the member list can be changed: {why}"));
+            if let Err(refusal) = other {
+                // Otherwise --list-only would be refused too.
+                if report.first_refusal().is_none() {
+                    return Err(refuse_machine(refusal));
+                }
+                report.machine_skipped = Some(refusal.why);
             }
-            let report = ChangeReport { machine_skipped, ..report };
             // Under the same name, the operator may start the new server with the old service.
             return match new.old.filter(|old| old.name != new.name && !options.list_only) {
                 Some(member) => {
@@ -135,8 +140,7 @@ pub(super) fn change_with_machine(
         model: machines.model.as_ref(),
         hold: hold.as_ref(),
     };
-    let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining)
-        .map_err(|refusal| Failure::from(refusal).hint(LIST_ONLY_HINT))?;
+    let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining).map_err(refuse_machine)?;
     let progress = RunProgress::new(&plan, &[]);
     if how.output == OutputFormat::Table {
         context.print_page(|page| {

@@ -16,8 +16,8 @@ use clap::Args;
 /// Replace a dead member
 ///
 /// Removes it, then adds its replacement as a learner. If the config file has `host`, `data_dir` and `service` of the new
-/// member and that machine answers, or if it is a pod or a container, quorate also stops the old server, renames its data, starts the new one, waits until it
-/// has caught up, and gives it a vote. A ZooKeeper server at the same address keeps its line in the member list.
+/// member, or if it is a pod or a container, quorate also stops the old server, renames its data, starts the new one, waits until it
+/// has caught up, and gives it a vote. It refuses if it cannot use that machine. A ZooKeeper server at the same address keeps its line in the member list.
 ///
 /// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`.
 #[derive(Debug, Args)]

@@ -1,6 +1,6 @@
 use super::*;
 use crate::common::{url, wait};
-use crate::recover::helpers::{config_with, with};
+use crate::recover::helpers::{Running, config_with, with};
 use crate::recover::oracle::data_dir;
 use std::path::Path;
 
@@ -138,7 +138,7 @@ fn a_leader_that_still_answers_is_replaced_on_request() {
 }
 
 #[test]
-fn a_wrong_place_is_refused_and_a_silent_one_gets_the_steps() {
+fn a_wrong_place_and_a_silent_one_are_refused() {
     let (cluster, clients) = lose_third("etcd", versions::etcd());
     let [second, third] = [1, 2].map(|at| data_dir(&cluster, at).display().to_string());
     let wrong = config_with(&cluster, "wrong.toml", &[(&second, "/nowhere"), (&third, &second)]);
@@ -153,13 +153,18 @@ fn a_wrong_place_is_refused_and_a_silent_one_gets_the_steps() {
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");
     let (before, own) = text.rsplit_once("{ local = true }").expect("a host");
     let gone = cluster.home.file("gone.toml", &format!("{before}{{ ssh = \"ssh://127.0.0.1:1\" }}{own}"));
-    let listed = with(&cluster, gone.to_str().expect("a path"), &["member", "replace", "n3", "--dry-run"])
-        .exits(0)
-        .stdout;
-    assert!(
-        listed.contains("Nothing is done on the machine") && listed.contains("--initial-cluster="),
-        "{listed}"
-    );
+    let run = |args: &[&str]| with(&cluster, gone.to_str().expect("a path"), args);
+    let before = listed(&cluster, "n3");
+    let refused = run(&["member", "replace", "n3", "--yes"]).exits(4);
+    refused.says(&["the machine of n3 cannot be used", "`quorate member replace n3 --yes", " --list-only`"]);
+    assert_eq!(listed(&cluster, "n3")["id"], before["id"]);
+    run(&["member", "replace", "n3", "--dry-run", "--list-only"]).exits(0).prints(&["--initial-cluster="]);
+
+    run(&["member", "remove", "n3", "--yes"]).exits(0);
+    let add =
+        ["member", "add", "n3", "--peer-urls", before["peer_urls"][0].as_str().expect("a URL"), "--yes"];
+    run(&add).exits(4).says(&["the machine of n3 cannot be used"]);
+    run(&[&add[..], &["--list-only"]].concat()).exits(0);
     clients.verify();
 }
 
@@ -249,4 +254,55 @@ fn a_rollback_needs_no_quorum_while_the_list_is_unchanged() {
     cluster.run(&["recover", "rollback", "--yes"]).exits(0).says(&["QUORUM LOST"]);
     cluster.lab("start", &["n2"]);
     clients.verify();
+}
+
+#[test]
+fn a_peer_url_without_a_listener_is_a_hazard_and_a_recovery_names_it() {
+    let cluster = Cluster::etcd(versions::etcd(), 3);
+    cluster.wait_until_warm();
+    let wrong = url();
+    let update = ["member", "update", "n3", "--peer-urls", &wrong, "--yes"];
+    cluster.run(&update).exits(4).says(&["hazard unreachable-member", &wrong]);
+    cluster.run(&[&update[..], &["--accept=unreachable-member"]].concat()).exits(0);
+    cluster.lab("kill", &["n2", "n3"]);
+    crate::recover::oracle::take_disks(&cluster, &[1, 2]);
+    cluster.wait_for_quorum_state("lost");
+    let mut run = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);
+    run.says(&format!("no process listens at the peer URL {wrong}"));
+}
+
+#[test]
+fn a_removed_leader_of_zookeeper_is_not_to_be_restarted() {
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 3, &[]);
+    cluster.wait_until_warm();
+    let [leader, follower] = ["leader", "follower"].map(|role| cluster.with_role(role).remove(0));
+    let remove = |name: &str| cluster.run(&["member", "remove", name, "--yes"]).exits(4);
+    remove(&follower).says(&[&format!("{leader} (the leader) last")]);
+    remove(&leader).says(&["their new leader last"]);
+}
+
+#[test]
+fn no_new_data_goes_below_a_disk_that_is_not_mounted_as_root() {
+    crate::needs::root();
+    let (cluster, clients) = lose_third("etcd", versions::etcd());
+    let dir = data_dir(&cluster, 2);
+    std::fs::remove_dir_all(&dir).expect("emptied");
+    let fstab = cluster.home.file("fstab", &format!("/dev/absent {} ext4 nofail 0 2\n", dir.display()));
+    // Only this command sees that fstab.
+    let run = |args: &[&str]| {
+        let own = cluster.home.quorate();
+        let mut command = std::process::Command::new("unshare");
+        command.args(["--mount", "sh", "-c", r#"mount --bind "$0" /etc/fstab && exec "$@""#]).arg(&fstab);
+        command.arg(own.get_program()).args(args).args(["--yes", "--config", cluster.config()]);
+        command.envs(own.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        CommandResult::new(args.join(" "), &command.output().expect("unshare runs"))
+    };
+    let mount = format!("`mount {}`", dir.display());
+    run(&["member", "replace", "n3"]).exits(4).says(&["is not mounted", &mount]);
+    clients.verify();
+    cluster.lab("kill", &["n2"]);
+    crate::recover::oracle::take_disks(&cluster, &[1]);
+    cluster.wait_for_quorum_state("lost");
+    run(&["recover", "run"]).exits(4).says(&["is not mounted", &mount]);
+    assert!(!dir.exists(), "data was written");
 }

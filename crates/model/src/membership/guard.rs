@@ -185,11 +185,15 @@ fn require_spare_voter(
                  serving",
                 dead.label(),
             ),
-            format!(
-                "Start {}, or remove it first: `{}`.",
-                dead.label(),
-                quote::command_line("quorate member remove", &[&dead.label()])
-            ),
+            if dead.role == Role::Sealed {
+                format!("Unseal {} first.", dead.label())
+            } else {
+                format!(
+                    "Start {}, or remove it first: `{}`.",
+                    dead.label(),
+                    quote::command_line("quorate member remove", &[&dead.label()])
+                )
+            },
         ),
         _ => Ok(()),
     }

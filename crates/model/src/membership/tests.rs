@@ -395,3 +395,12 @@ fn the_next_leader_is_a_serving_follower_with_the_latest_term() {
     };
     assert!(warns("1") && !warns("2"));
 }
+
+#[test]
+fn no_advice_removes_a_sealed_voter() {
+    let mut sample = etcd_cluster(3);
+    (sample.members[2].role, sample.members[2].leader) = (Role::Sealed, Observed::Known(None));
+    for change in [add_member(true), remove_member("2")] {
+        assert_eq!(expect_refused(&sample, &change).1, "Unseal n3 first.");
+    }
+}

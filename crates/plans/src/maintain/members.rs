@@ -1,8 +1,11 @@
 //! Changes of the members, and the work on the machine of a new one.
 
 mod guards;
+mod hazards;
+mod identity;
 mod removal;
 
+pub use hazards::find_list_hazard;
 pub use removal::{RemovedServer, RemovedServerError, find_removed_server};
 
 use super::Upkeep;
@@ -136,7 +139,8 @@ pub fn plan_joining(
     let is_old = |member: &Member| joining.old.is_some_and(|old| old.id == member.id);
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
-    let plan = upkeep.new_plan(Purpose::Members, list.steps, outcome);
+    let open_hazards = joining.find_unproven_id(upkeep.facts).into_iter().collect();
+    let plan = Plan { open_hazards, ..upkeep.new_plan(Purpose::Members, list.steps, outcome) };
     if joining.hold.is_some() {
         let mut notes =
             vec!["Nothing is deleted. Do not upgrade or scale the cluster until the run ends.".to_owned()];

@@ -2,10 +2,11 @@
 
 use super::members::Machine;
 use super::observe::{check_hold, find_sites, inspect_machine};
+use crate::advice::Advice;
 use crate::facts::{Facts, Member};
 use crate::host::Hosts;
 use crate::membership::{MembershipChange, has_same_urls};
-use crate::plan::refusal::Refusal;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::JoinMethod;
 use crate::site::Site;
 use crate::site::gather::FileReading;
@@ -50,17 +51,8 @@ pub struct Machines {
     pub before_hold: Option<String>,
 }
 
-/// Why nothing can be done on the machines.
-pub enum NoMachines {
-    /// Only the member list is changed then.
-    Unusable(String),
-    Refused(Refusal),
-}
-
-impl From<String> for NoMachines {
-    fn from(why: String) -> NoMachines {
-        NoMachines::Unusable(why)
-    }
+fn refuse(why: String, instead: impl Into<Advice>) -> Refusal {
+    Refusal::new(RefusalRule::NoSite, why, instead)
 }
 
 /// `assume_paused`: the owner of the containers is stated to be paused.
@@ -70,7 +62,7 @@ pub async fn find_machines(
     new: &NewServer<'_>,
     host_timeout: Duration,
     assume_paused: bool,
-) -> Result<Machines, NoMachines> {
+) -> Result<Machines, Refusal> {
     let volumes = target.containers.as_ref().map(|containers| containers.volumes.clone());
     let hosts = Hosts::new(host_timeout).with_volumes(volumes);
     let before_hold = match &target.containers {
@@ -87,22 +79,25 @@ pub async fn find_machines(
     let mut sites = find_sites(target, &names, &hosts, FileReading::None).await;
     // The model is only read.
     let used = sites.iter().filter(|(name, site)| Some(name.as_str()) != model_name || site.spec.uses_sudo());
-    crate::site::check_logins(used.map(|(_, site)| site)).map_err(NoMachines::Refused)?;
-    let site =
-        sites.remove(new.name).ok_or_else(|| format!("the config file has no `data_dir` of {}", new.name))?;
+    crate::site::check_logins(used.map(|(_, site)| site))?;
+    let site = sites.remove(new.name).ok_or_else(|| {
+        refuse(format!("the config file has no `data_dir` of {}", new.name), "Add it to the config file.")
+    })?;
     let endpoint = target.members.get(new.name).and_then(|member| member.endpoint.clone());
     let addresses: Vec<String> = new.peer_urls.iter().cloned().chain(endpoint).collect();
     let machine = inspect_machine(target, site, &addresses, &hosts).await;
     if let Some(why) = machine.find_silence() {
-        return Err(why.to_owned().into());
+        return Err(refuse(
+            format!("the machine of {} cannot be used: {why}", new.name),
+            "Repair that, or set `host` and `service` of that member to a machine that works.",
+        ));
     }
     let has_old_data = |old: &&Member| old.name == new.name && machine.identity.as_ref() == Some(&old.id);
     if new.old.filter(has_old_data).is_some() && new.find_same_member().is_none() {
-        return Err(format!(
-            "it gets other peer URLs, but the config file still has the old machine of {}",
-            new.name
-        )
-        .into());
+        return Err(refuse(
+            format!("{} gets other peer URLs, but the config file still has its old machine", new.name),
+            "Set `host`, `data_dir` and `service` of that member to the new machine.",
+        ));
     }
     let server_id = match target.backend.profile().members.joining {
         JoinMethod::AsLearner | JoinMethod::ByGossip | JoinMethod::ByRequest => None,
@@ -115,10 +110,12 @@ pub async fn find_machines(
             });
             Some(id.ok_or_else(|| {
                 let file = machine.site.data_dir.join("myid");
-                format!(
-                    "its number is unknown: neither a zoo.cfg that its service names nor {} has it",
+                let why = format!(
+                    "the number of {} is unknown: neither a zoo.cfg that its service names nor {} has it",
+                    new.name,
                     file.display()
-                )
+                );
+                refuse(why, format!("Write its number to that file on {}.", machine.site.host))
             })?)
         }
     };

@@ -12,6 +12,7 @@ use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::condition::find_open_port;
 use crate::plan::later_history::list_later_histories;
 use crate::plan::operation::read_log_identity;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::LogFormat;
 use crate::site::Site;
 use crate::site::gather::{FileReading, inspect_sites};
@@ -47,13 +48,18 @@ pub async fn compare_histories(
     }
 }
 
-/// What the hold of a run has to put back. The error says why its containers cannot be held.
-pub async fn check_hold(containers: &Containers, assume_paused: bool) -> Result<String, String> {
-    let check = containers.volumes.runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await?;
+/// What the hold of a run has to put back.
+pub async fn check_hold(containers: &Containers, assume_paused: bool) -> Result<String, Refusal> {
+    let check =
+        containers.volumes.runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await.map_err(|why| {
+            Refusal::new(RefusalRule::NoSite, why, "Solve this problem, and run this command again.")
+        })?;
     let obstacles =
         check.obstacles.iter().filter(|one| !assume_paused || one.kind != ObstacleKind::UnseenOwner);
-    let reasons: Vec<String> = obstacles.map(|one| format!("{}. {}", one.why, one.instead)).collect();
-    if reasons.is_empty() { Ok(check.before) } else { Err(reasons.join(" And ")) }
+    Refusal::join(
+        obstacles.map(|one| Err(Refusal::new(RefusalRule::NoSite, &one.why, one.instead.clone()))),
+    )?;
+    Ok(check.before)
 }
 
 /// What is in the data directory of an etcd member. `scratch` is a private directory.

@@ -1,7 +1,7 @@
 //! Places at which a new member would harm another one, or could not join.
 
 use super::{Joining, Machine};
-use crate::facts::{Member, Observed};
+use crate::facts::{Member, Observed, StartMounts};
 use crate::maintain::Upkeep;
 use crate::plan::Ownership;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -47,6 +47,7 @@ impl Joining<'_> {
         let site = &self.machine.site;
         let new = Member { name: self.name.to_owned(), ..Member::default() };
         let here = self.old.filter(|old| old.name == self.name).unwrap_or(&new);
+        self.check_configured_id(&upkeep.facts.common)?;
         let places = self.old.zip(self.old_machine).into_iter().chain([(here, self.machine)]);
         for (member, machine) in places {
             check_service(member, &machine.site)?;
@@ -59,6 +60,13 @@ impl Joining<'_> {
             return refuse(
                 why,
                 "Solve this problem, or correct `data_dir` of that member in the config file.",
+            );
+        }
+        if let StartMounts::Unread { why } = &site.start.mounts {
+            let why = format!("it is not known whether the disk of {} is mounted: {why}", self.name);
+            return refuse(
+                why,
+                "Solve this problem, or add `sudo = true` to `host` of that member in the config file.",
             );
         }
         if let Some(address) = self.machine.open_port.as_ref().filter(|_| !self.has_old_data()) {
