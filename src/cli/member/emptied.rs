@@ -63,7 +63,7 @@ pub(super) fn rejoin_emptied_member(
         learner: true,
         old: Some(&member),
     };
-    change_with_machine(&subject, &new, &MachineOptions::default(), how, context).map(Some)
+    change_with_machine(&subject, &new, &MachineOptions::implied(), how, context).map(Some)
 }
 
 /// A server that starts empty writes a new log, and panics at the first heartbeat of the leader.

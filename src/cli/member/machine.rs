@@ -35,11 +35,23 @@ pub(super) struct MachineOptions {
     assume_paused: bool,
     #[command(flatten)]
     limits: MachineArgs,
+    /// The command has none of these options, so no advice may add one.
+    #[arg(skip)]
+    is_implied: bool,
 }
 
-fn refuse_machine(refusal: Refusal) -> Failure {
-    let words = "Or change only the member list, and start the server yourself: ";
-    Failure::from(refusal).advise(Advice::offer(words, Repeat::with_switch(LIST_ONLY)))
+impl MachineOptions {
+    pub(super) fn implied() -> MachineOptions {
+        MachineOptions { is_implied: true, ..MachineOptions::default() }
+    }
+
+    fn refuse(&self, refusal: Refusal) -> Failure {
+        if self.is_implied {
+            return refusal.into();
+        }
+        let words = "Or change only the member list, and start the server yourself: ";
+        Failure::from(refusal).advise(Advice::offer(words, Repeat::with_switch(LIST_ONLY)))
+    }
 }
 
 /// Gives each member its container as its machine.
@@ -86,7 +98,7 @@ pub(super) fn change_with_machine(
             if let Err(refusal) = other {
                 // Otherwise --list-only would be refused too.
                 if report.first_refusal().is_none() {
-                    return Err(refuse_machine(refusal));
+                    return Err(options.refuse(refusal));
                 }
                 report.machine_skipped = Some(refusal.why);
             }
@@ -140,7 +152,8 @@ pub(super) fn change_with_machine(
         model: machines.model.as_ref(),
         hold: hold.as_ref(),
     };
-    let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining).map_err(refuse_machine)?;
+    let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining)
+        .map_err(|refusal| options.refuse(refusal))?;
     let progress = RunProgress::new(&plan, &[]);
     if how.output == OutputFormat::Table {
         context.print_page(|page| {
