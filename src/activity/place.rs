@@ -124,7 +124,7 @@ impl Place {
     ) -> Result<File, String> {
         let argv = [&["sh", "-c", script, "sh"], arguments].concat();
         let mut file = create_copy()?;
-        let CommandOutput { code, stderr, .. } = match self {
+        let output: CommandOutput = match self {
             Place::Machine(host) => {
                 let argv: Vec<OsString> = argv.iter().map(Into::into).collect();
                 host.run_into(&argv, &file, deadline).await.map_err(|error| error.to_string())?
@@ -134,14 +134,10 @@ impl Place {
                 .await
                 .or_else(explain_missing_shell)?,
         };
-        match (code, self) {
+        match (output.code, self) {
             (0, _) => file.rewind().map(|()| file).map_err(|error| error.to_string()),
             (126 | 127, Place::Container(..)) => Err(NO_SHELL.to_owned()),
-            _ => Err(String::from_utf8_lossy(&stderr)
-                .lines()
-                .last()
-                .unwrap_or("a command failed there")
-                .to_owned()),
+            _ => Err(output.messages().lines().last().unwrap_or("a command failed there").to_owned()),
         }
     }
 

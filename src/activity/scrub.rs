@@ -1,7 +1,7 @@
 //! Hides the secrets in the settings of facts that are saved. Checks need some of these values, so they are kept until then.
 
 use crate::facts::Facts;
-use crate::quote::secrets::{REDACTED, hide_secrets, is_harmless};
+use crate::quote::secrets::{hide_secrets, show_setting};
 use serde_json::Value;
 
 /// The keys of the facts whose objects have settings by name. One may be inside an `Observed`.
@@ -33,7 +33,7 @@ fn scrub_settings(settings: &mut Value) {
     for (name, value) in settings.as_object_mut().into_iter().flatten() {
         match value {
             Value::String(_) if name == "unknown" => {}
-            Value::String(text) if !is_harmless(name, text) => REDACTED.clone_into(text),
+            Value::String(text) => *text = show_setting(name, text).to_owned(),
             value => scrub_settings(value),
         }
     }
@@ -53,11 +53,9 @@ fn scrub_arguments(words: &mut [Value]) {
         let Value::String(word) = word else { continue };
         match (word.starts_with('-'), word.split_once('='), flag.take()) {
             (true, None, _) => flag = Some(word.clone()),
-            (true, Some((name, value)), _) if !is_harmless(name, value) => {
-                *word = format!("{name}={REDACTED}")
-            }
-            (false, _, Some(name)) if !is_harmless(&name, word) => REDACTED.clone_into(word),
-            _ => {}
+            (true, Some((name, value)), _) => *word = format!("{name}={}", show_setting(name, value)),
+            (false, _, Some(name)) => *word = show_setting(&name, word).to_owned(),
+            (false, _, None) => {}
         }
     }
 }
@@ -65,6 +63,7 @@ fn scrub_arguments(words: &mut [Value]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::quote::secrets::REDACTED;
     use serde_json::json;
 
     #[test]

@@ -147,11 +147,9 @@ impl ContainerDisk {
                 Ok(String::from_utf8_lossy(&output.stdout).into_owned())
             }
             Ok(output) if output.code == MISSING => Err(HostError::NotFound(operation)),
-            Ok(output) => Err(operation.refused_error(format!(
-                "exit code {}: {}",
-                output.code,
-                String::from_utf8_lossy(&output.stderr).trim()
-            ))),
+            Ok(output) => {
+                Err(operation.refused_error(format!("exit code {}: {}", output.code, output.messages())))
+            }
             Err(why) => Err(operation.refused_error(why)),
         }
     }

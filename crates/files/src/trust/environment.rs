@@ -25,7 +25,41 @@ const SERVICE_MANAGERS: &str = "DBUS_SESSION_BUS_ADDRESS DBUS_SYSTEM_BUS_ADDRESS
 const REMOTE_ENGINE: &str =
     "SSH_AUTH_SOCK HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY http_proxy https_proxy all_proxy no_proxy";
 
+/// Agents, Kerberos, smart cards, and the desktop on which a login asks for a PIN or opens a browser.
+const LOGIN: &str = "SSH_* KRB5* GSS* GNUPGHOME GPG_TTY OPENSC_CONF DISPLAY WAYLAND_DISPLAY XAUTHORITY BROWSER \
+    REQUESTS_CA_BUNDLE CURL_CA_BUNDLE KUBECACHEDIR KUBERNETES_SERVICE_* VAULT_ADDR VAULT_CACERT VAULT_NAMESPACE BAO_ADDR";
+
+/// Further clouds, and the gateways that a `ProxyCommand` or a login program can use. quorate keeps no backups there.
+const GATEWAYS: &str = "OCI_* OS_* ALIBABA_CLOUD_* DIGITALOCEAN_* TELEPORT_* BOUNDARY_* TUNNEL_* PINNIPED_*";
+
+/// Among the variables of the clouds, those that open only a bucket.
+const BUCKET_KEYS: &str = "AZURE_STORAGE_* GOOGLE_BEARER_TOKEN GOOGLE_SERVICE_ACCOUNT*";
+
+/// Names further variables for logins, in the form of these lists.
+const MORE_FOR_LOGINS: &str = "QUORATE_LOGIN_VARIABLES";
+
 static TOKEN_VARIABLE: OnceLock<String> = OnceLock::new();
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Cloud {
+    Amazon,
+    Google,
+    Azure,
+}
+
+impl Cloud {
+    const ALL: [Cloud; 3] = [Cloud::Amazon, Cloud::Google, Cloud::Azure];
+
+    fn list_variables(self) -> &'static str {
+        match self {
+            Cloud::Amazon => "AWS_*",
+            Cloud::Google => "GOOGLE_* CLOUDSDK_* GCE_METADATA_* USE_GKE_GCLOUD_AUTH_PLUGIN",
+            Cloud::Azure => {
+                "AZURE_* AAD_* ARM_* IDENTITY_* MSI_* AZURESUBSCRIPTION_* ACTIONS_ID_TOKEN_* SYSTEM_ACCESSTOKEN SYSTEM_OIDCREQUESTURI"
+            }
+        }
+    }
+}
 
 /// What a program is to quorate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,8 +68,8 @@ pub enum ChildRole {
     Tool,
     /// docker or podman, which passes no variable of its own to a container that exists.
     ContainerEngine,
-    /// ssh, or the login program of a kubeconfig. The user's settings let it run any program, such as `aws`, with any variable.
-    Login,
+    /// ssh, or the login program of a kubeconfig. `None` if it may use any cloud, as ssh does through a `ProxyCommand`.
+    Login(Option<Cloud>),
     /// The user's own job under a lock, or a command with which the user tests or unseals the cluster of a drill.
     UsersProgram,
     /// The next stage of a sandbox. This process already has the environment that was chosen for the server.
@@ -43,8 +77,18 @@ pub enum ChildRole {
 }
 
 impl ChildRole {
-    /// Whether the program gets this variable of quorate's own environment.
-    fn inherits(self, name: &str) -> bool {
+    /// The program of one cloud does not get the keys of another, which may be those of the bucket with the backups.
+    pub fn for_login_program(program: &str) -> ChildRole {
+        ChildRole::Login(match program.rsplit('/').next() {
+            Some("aws" | "aws-iam-authenticator") => Some(Cloud::Amazon),
+            Some("gke-gcloud-auth-plugin" | "gcloud") => Some(Cloud::Google),
+            Some("kubelogin" | "az") => Some(Cloud::Azure),
+            _ => None,
+        })
+    }
+
+    /// Whether the program gets this variable of quorate's own environment. `more` is the value of [`MORE_FOR_LOGINS`].
+    fn inherits(self, name: &str, more: &str) -> bool {
         let is_in = |lists: &[&str]| {
             lists.iter().flat_map(|list| list.split_whitespace()).any(|allowed| {
                 match allowed.strip_suffix('*') {
@@ -53,21 +97,30 @@ impl ChildRole {
                 }
             })
         };
+        let is_cluster_login =
+            SECRET_VARIABLES.contains(&name) || TOKEN_VARIABLE.get().is_some_and(|token| token == name);
         match self {
             ChildRole::Tool => is_in(&[ACCOUNT, INSTALLATION, SERVICE_MANAGERS]),
             ChildRole::ContainerEngine => is_in(&[ACCOUNT, INSTALLATION, SERVICE_MANAGERS, REMOTE_ENGINE]),
-            ChildRole::Login | ChildRole::UsersProgram => {
-                !SECRET_VARIABLES.contains(&name) && TOKEN_VARIABLE.get().is_none_or(|token| token != name)
+            ChildRole::Login(_) | ChildRole::UsersProgram if is_cluster_login => false,
+            ChildRole::Login(cloud) => {
+                let is_of_cloud = match cloud {
+                    Some(cloud) => is_in(&[cloud.list_variables()]),
+                    None => is_in(&Cloud::ALL.map(Cloud::list_variables)) || is_in(&[GATEWAYS]),
+                };
+                is_in(&[ACCOUNT, INSTALLATION, SERVICE_MANAGERS, REMOTE_ENGINE, LOGIN, more])
+                    || is_of_cloud && !is_in(&[BUCKET_KEYS])
             }
-            ChildRole::SandboxStage => true,
+            ChildRole::UsersProgram | ChildRole::SandboxStage => true,
         }
     }
 
     /// The variables of this process that the program does not get.
     #[expect(clippy::disallowed_methods, reason = "a child inherits the real environment")]
     pub fn list_withheld(self) -> impl Iterator<Item = std::ffi::OsString> {
+        let more = std::env::var(MORE_FOR_LOGINS).unwrap_or_default();
         let names = std::env::vars_os().map(|(name, _)| name);
-        names.filter(move |name| !self.inherits(&name.to_string_lossy()))
+        names.filter(move |name| !self.inherits(&name.to_string_lossy(), &more))
     }
 
     #[expect(clippy::disallowed_methods, reason = "the one place where commands are made")]
@@ -107,7 +160,8 @@ mod tests {
 
     #[test]
     fn each_role_gets_what_it_needs() {
-        let roles = [ChildRole::Tool, ChildRole::ContainerEngine, ChildRole::Login, ChildRole::UsersProgram];
+        let roles =
+            [ChildRole::Tool, ChildRole::ContainerEngine, ChildRole::Login(None), ChildRole::UsersProgram];
         for (name, expected) in [
             ("PATH", [true; 4]),
             ("LC_ALL", [true; 4]),
@@ -115,12 +169,15 @@ mod tests {
             ("SSH_AUTH_SOCK", [false, true, true, true]),
             ("https_proxy", [false, true, true, true]),
             ("AWS_SECRET_ACCESS_KEY", [false, false, true, true]),
-            ("AZURE_STORAGE_KEY", [false, false, true, true]),
-            ("PATH_OF_MY_PASSWORD", [false, false, true, true]),
-            ("ETCD_FORCE_NEW_CLUSTER", [false, false, true, true]),
+            ("AZURE_STORAGE_KEY", [false, false, false, true]),
+            ("PATH_OF_MY_PASSWORD", [false, false, false, true]),
+            ("ETCD_FORCE_NEW_CLUSTER", [false, false, false, true]),
+            ("KRB5CCNAME", [false, false, true, true]),
+            ("QUORATE_IDENTITY", [false, false, false, true]),
+            ("VAULT_UNSEAL_KEY", [false, false, false, true]),
             ("ETCDCTL_PASSWORD", [false; 4]),
         ] {
-            assert_eq!(roles.map(|role| role.inherits(name)), expected, "{name}");
+            assert_eq!(roles.map(|role| role.inherits(name, "")), expected, "{name}");
         }
     }
 
@@ -130,7 +187,7 @@ mod tests {
         let text = String::from_utf8_lossy(&output.stdout);
         let names: Vec<&str> = text.split('\0').filter_map(|pair| Some(pair.split_once('=')?.0)).collect();
         assert!(
-            names.contains(&"PATH") && names.iter().all(|name| ChildRole::Tool.inherits(name)),
+            names.contains(&"PATH") && names.iter().all(|name| ChildRole::Tool.inherits(name, "")),
             "{names:?}"
         );
     }
@@ -140,8 +197,25 @@ mod tests {
         withhold_token_variable("VAULT_TOKEN");
         for names in crate::facts::BackendKind::ALL.map(|system| &system.profile().variables) {
             for name in [names.user, names.password, names.token, names.proxy_login].into_iter().flatten() {
-                assert!(!ChildRole::UsersProgram.inherits(name), "{name}");
+                assert!(!ChildRole::UsersProgram.inherits(name, ""), "{name}");
             }
         }
+    }
+
+    #[test]
+    fn the_login_program_of_a_cloud_gets_only_that_cloud_and_what_the_user_adds() {
+        let role = ChildRole::for_login_program("/usr/bin/gke-gcloud-auth-plugin");
+        let names = [
+            "CLOUDSDK_CONFIG",
+            "AWS_SECRET_ACCESS_KEY",
+            "GOOGLE_BEARER_TOKEN",
+            "CORP_SSO",
+            "ETCDCTL_PASSWORD",
+        ];
+        assert_eq!(names.map(|name| role.inherits(name, "")), [true, false, false, false, false]);
+        assert_eq!(
+            names.map(|name| role.inherits(name, "CORP_* ETCDCTL_*")),
+            [true, false, false, true, false]
+        );
     }
 }

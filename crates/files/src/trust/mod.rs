@@ -13,7 +13,7 @@ mod secrets;
 pub use config::{ConfigError, SystemAccounts, find_foreign_writer, may_run, read_config};
 pub use connections::{is_own_connection, open_own_port};
 pub use destination::Destination;
-pub use environment::{ChildRole, async_command, command, withhold_token_variable};
+pub use environment::{ChildRole, Cloud, async_command, command, withhold_token_variable};
 pub use files::{
     RECORD_LIMIT, SETTINGS_LIMIT, open_directory, open_regular, parse_utf8, read_given, read_limited,
     read_properties, read_record, read_text, read_to_limit,

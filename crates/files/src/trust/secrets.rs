@@ -1,41 +1,25 @@
 //! Removes secrets from the command lines of other programs.
 
 use crate::address::redact_credentials;
-
-/// Replaces a secret.
-const REDACTED: &str = "REDACTED";
+use crate::quote::secrets::{REDACTED, is_secret};
 
 /// A command line to be recorded: without tokens, passwords and keys that its flags hold, and without credentials in URLs.
 pub fn redact_arguments(arguments: Vec<String>) -> Vec<String> {
-    let mut follows = false;
-    let hide = |argument: String| {
-        let hidden = std::mem::take(&mut follows);
-        if hidden && !argument.starts_with('-') {
-            return REDACTED.to_owned();
-        }
-        let Some(flag) = argument.strip_prefix('-') else { return redact_url(&argument) };
-        match flag.split_once('=') {
-            Some((name, value)) if is_secret_flag(name) && !value.is_empty() => format!("-{name}={REDACTED}"),
-            Some((name, value)) => format!("-{name}={}", redact_url(value)),
-            None => {
-                follows = is_secret_flag(flag);
-                argument
-            }
-        }
-    };
+    let mut flag_before: Option<String> = None;
+    let hide =
+        |argument: String| match (argument.starts_with('-'), argument.split_once('='), flag_before.take()) {
+            (false, _, Some(name)) if is_secret(&name, &argument) => REDACTED.to_owned(),
+            (false, _, _) => redact_url(&argument),
+            (true, Some((name, value)), _) if is_secret(name, value) => format!("{name}={REDACTED}"),
+            (true, Some((name, value)), _) => format!("{name}={}", redact_url(value)),
+            (true, None, _) => flag_before.insert(argument).clone(),
+        };
     arguments.into_iter().map(hide).collect()
 }
 
 /// Text that is not a URL may contain an `@`.
 fn redact_url(value: &str) -> String {
     if value.contains("://") { redact_credentials(value).into_owned() } else { value.to_owned() }
-}
-
-/// `--auth-token` says which kind of token is used, and where its key is; `--discovery` is a URL that ends in a token.
-fn is_secret_flag(flag: &str) -> bool {
-    let name = flag.trim_start_matches('-').to_ascii_lowercase();
-    let ends = ["token", "password", "secret", "encrypt", "discovery"];
-    name != "auth-token" && ends.iter().any(|end| name.ends_with(end))
 }
 
 /// The `ETCD_` variables by the flag that each one sets, without secrets. etcd ignores empty ones (pkg/flags/flag.go
@@ -71,6 +55,7 @@ mod tests {
         assert_eq!(hidden(&before), after);
         let kept = ["--auth-token=simple", "--data-dir=/token", "--initial-cluster=n1=http://a:1", "-x"];
         assert_eq!(hidden(&kept), kept);
+        assert_eq!(hidden(&["--etcd-s3-secret-key", "k"]), ["--etcd-s3-secret-key", "REDACTED"]);
         assert_eq!(
             hidden(&["--proxy=http://u:p@a:1", "--discovery=https://d/t", "--encrypt="]),
             ["--proxy=http://…@a:1", "--discovery=REDACTED", "--encrypt="]

@@ -1,7 +1,8 @@
 //! The one rule for secrets in text that quorate quotes from servers and commands. A value is kept only if its name or its form
 //! is known to be harmless. In free text, the secrets of `formats.rs` are hidden.
 //!
-//! Text passes it where it is read, so that every output has the same text.
+//! Text passes it where it is read, so that every output has the same text. Checks need the values of settings, so a setting passes it
+//! in two steps: [`is_secret`] where it is read, and [`show_setting`] where it is printed or saved.
 
 mod formats;
 
@@ -33,8 +34,8 @@ const NUMBERED_SETTINGS: [&str; 4] = ["server.", "group.", "weight.", "authProvi
 const SECRET_WORDS: [&str; 8] =
     ["token", "passw", "secret", "digest", "credential", "encrypt", "value", "apikey"];
 
-/// The same at the end of a name: they are also parts of harmless words.
-const SECRET_ENDS: &str = "pin pwd pass login";
+/// The same at the end of a name: they are also parts of harmless words. etcd's `--discovery` is a URL that ends in a token.
+const SECRET_ENDS: &str = "pin pwd pass login discovery";
 
 /// A URL among these can have a secret in its path.
 const ADDRESS_NAMES: &str = "address addresses addr target";
@@ -89,25 +90,44 @@ fn ends_with_any(name: &str, words: &str) -> bool {
     })
 }
 
+fn has_secret_name(name: &str) -> bool {
+    let lower = name.to_lowercase();
+    SECRET_WORDS.iter().any(|word| lower.contains(word)) || ends_with_any(name, SECRET_ENDS)
+}
+
+/// Whether the value is harmless under any name.
+fn is_keyword(name: &str, text: &str) -> bool {
+    // etcd's `--auth-token` says which kind of token it gives out, and where the keys are.
+    let is_token_kind =
+        name.to_lowercase().ends_with("auth-token") && (text == "simple" || text.starts_with("jwt,"));
+    is_token_kind
+        || ["", "true", "false", REDACTED, "(set)"].iter().any(|word| word.eq_ignore_ascii_case(text))
+}
+
+/// Whether the value of a setting is dropped as soon as it is read. A path stays in memory, because quorate opens its file.
+pub fn is_secret(name: &str, value: &str) -> bool {
+    has_secret_name(name) && !is_keyword(name, value) && !ends_with_any(name, PATH_NAMES)
+}
+
+/// The value of a setting as any output may have it.
+pub fn show_setting<'v>(name: &str, value: &'v str) -> &'v str {
+    if is_harmless(name, value) { value } else { REDACTED }
+}
+
 /// Whether this value of a setting or a field may be kept.
-pub fn is_harmless(name: &str, value: &str) -> bool {
+fn is_harmless(name: &str, value: &str) -> bool {
     let text = value.trim_matches(['"', '\\']);
     let is_path = ends_with_any(name, PATH_NAMES)
         && !text.contains(['?', ' '])
         && (text.starts_with('/') || ends_with_any(name, FILE_NAMES) && !text.contains(':'));
-    let lower = name.to_lowercase();
-    // etcd's `--auth-token` says which kind of token it gives out, and where the keys are.
-    let is_token_kind = lower.ends_with("auth-token") && (text == "simple" || text.starts_with("jwt,"));
     // etcd names a variable, with or without its value.
     let is_variable =
         text.starts_with("ETCD_") && text.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'_'));
     let is_plain =
         |text: &str| PATTERNS.as_ref().is_some_and(|patterns| patterns.plain.is_match(text.as_bytes()));
     match () {
-        () if matches!(text, "" | "true" | "false" | REDACTED | "(set)") || is_path || is_token_kind => true,
-        () if SECRET_WORDS.iter().any(|word| lower.contains(word)) || ends_with_any(name, SECRET_ENDS) => {
-            false
-        }
+        () if is_keyword(name, text) || is_path => true,
+        () if has_secret_name(name) => false,
         () if NUMBERED_SETTINGS.iter().any(|start| name.starts_with(start))
             || text.starts_with("unix://") =>
         {
@@ -241,6 +261,20 @@ mod tests {
             ("leader.address", "https://h:8200", true),
         ] {
             assert_eq!(is_harmless(name, value), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_setting_that_quorate_needs_is_read_whole() {
+        for (name, value, expected) in [
+            ("ssl.keyStore.passwordPath", "conf/key password", false),
+            ("digest.enabled", "False", false),
+            ("auth-token", "jwt,priv-key=/k", false),
+            ("plugin.hook", "https://a:1/abc", false),
+            ("plugin.apiKey", "abc", true),
+            ("discovery", "https://d/abc", true),
+        ] {
+            assert_eq!(is_secret(name, value), expected, "{name}");
         }
     }
 }

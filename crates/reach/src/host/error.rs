@@ -111,7 +111,7 @@ impl HostOperation {
     /// From the standard error of a remote command in the C locale.
     pub(super) fn error_from_stderr(self, stderr: &[u8]) -> HostError {
         let text = String::from_utf8_lossy(stderr);
-        let last = text.trim_end().lines().next_back().unwrap_or("it failed without a message").to_owned();
+        let last = text.trim_end().lines().next_back().unwrap_or("it failed without a message");
         // Only the end of the line: a path in it can contain any of these phrases.
         let ends = |phrases: &[&str]| phrases.iter().any(|phrase| last.ends_with(phrase));
         match () {
@@ -120,7 +120,10 @@ impl HostOperation {
             () if ends(&["Permission denied", "Operation not permitted"]) => HostError::Permission(self),
             () if ends(&["No space left on device", "Disk quota exceeded"]) => HostError::NoSpace(self),
             () if ends(&["Invalid cross-device link"]) => HostError::CrossDevice(self),
-            () => self.refused_error(last),
+            () => {
+                let hidden = crate::quote::secrets::hide_secrets(text.trim_end());
+                self.refused_error(hidden.lines().next_back().unwrap_or(last))
+            }
         }
     }
 }

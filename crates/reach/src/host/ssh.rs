@@ -134,7 +134,7 @@ impl SshHost {
             0 => Ok(output),
             124 => Err(TimeLimit::until_deadline(deadline).timeout_error(operation.clone())),
             // `timeout`, `env` or `sh` is missing.
-            126 | 127 => Err(operation.clone().refused_error(String::from_utf8_lossy(&output.stderr).trim())),
+            126 | 127 => Err(operation.clone().refused_error(output.messages())),
             _ => match operation.clone().error_from_stderr(&output.stderr) {
                 HostError::Permission(denied) if script != script::USER => {
                     let lacks_root = self.user_id(deadline).await.is_ok_and(|user| user != 0);

@@ -9,6 +9,7 @@ use crate::facts::{Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::format::base64::{decode_folded_base64, encode_base64};
 use crate::input::{InputPurpose, read_input};
+use crate::quote::secrets::hide_secrets;
 use crate::target::{MemoryFiles, TlsFiles};
 use crate::transport::tls::{TlsMaterial, install_provider};
 use crate::trust;
@@ -236,10 +237,8 @@ fn describe_user(
     // The message of the parser would quote a value.
     let mut info: AuthInfo = serde_json::from_value(described)
         .map_err(|_| "`exec`, `auth-provider` or `as-…` of its user has an unexpected value")?;
+    withhold_variables(&mut info);
     if let Some(exec) = &mut info.exec {
-        exec.drop_env = Some(
-            trust::ChildRole::Login.list_withheld().filter_map(|name| name.into_string().ok()).collect(),
-        );
         exec.cluster =
             exec.provide_cluster_info.then(|| describe_cluster(&context.cluster, files)).transpose()?;
         if !around.has_terminal {
@@ -250,6 +249,25 @@ fn describe_user(
         }
     }
     Ok(info)
+}
+
+/// kube starts the login program, and can only be told which variables to remove.
+fn withhold_variables(info: &mut AuthInfo) {
+    let list_withheld = |program: Option<&String>| {
+        let role = trust::ChildRole::for_login_program(program.map_or("", String::as_str));
+        role.list_withheld().filter_map(|name| name.into_string().ok()).collect::<Vec<_>>()
+    };
+    if let Some(exec) = &mut info.exec {
+        // kube removes them last, so it would also remove the values that it has set.
+        let set: Vec<&String> = exec.env.iter().flatten().filter_map(|pair| pair.get("name")).collect();
+        let mut withheld = list_withheld(exec.command.as_ref());
+        withheld.retain(|name| !set.contains(&name) && name != "KUBERNETES_EXEC_INFO");
+        exec.drop_env = Some(withheld);
+    }
+    if let Some(provider) = &mut info.auth_provider {
+        let withheld = list_withheld(provider.config.get("cmd-path")).join(" ");
+        provider.config.entry("cmd-drop-env".to_owned()).or_default().push_str(&format!(" {withheld}"));
+    }
 }
 
 /// For a login program with `provideClusterInfo`.
@@ -289,7 +307,7 @@ pub(super) fn describe_login_error(error: &AuthError) -> String {
     match error {
         AuthError::AuthExecStart(error) => format!("its login program cannot be started: {error}"),
         AuthError::AuthExecRun { cmd, out } => {
-            let errors = String::from_utf8_lossy(&out.stderr);
+            let errors = hide_secrets(&String::from_utf8_lossy(&out.stderr));
             let last =
                 errors.lines().rfind(|line| !line.trim().is_empty()).map(|line| format!(": {}", line.trim()));
             format!("its login program {cmd} failed ({}){}", out.status, last.unwrap_or_default())
@@ -297,7 +315,7 @@ pub(super) fn describe_login_error(error: &AuthError) -> String {
         AuthError::AuthExecParse(_) | AuthError::ParseTokenKey(_) | AuthError::ExecPluginFailed => {
             "its login program did not print an ExecCredential".to_owned()
         }
-        other => format!("its login failed: {other}"),
+        other => format!("its login failed: {}", hide_secrets(&other.to_string())),
     }
 }
 
@@ -358,4 +376,27 @@ fn choose_proxy(
     };
     intercept("")?.filter(is_supported).ok_or_else(unsupported)?;
     intercept(exceptions)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Cargo gives each test the variables `CARGO_…`, which no login needs.
+    #[test]
+    fn a_login_program_gets_few_variables_and_its_messages_lose_their_secrets() {
+        let script =
+            r#"echo "name ${CARGO_PKG_NAME:-unset}, version $CARGO_PKG_VERSION, token=hunter2" >&2; exit 1"#;
+        let env = json!([{ "name": "CARGO_PKG_VERSION", "value": "own" }]);
+        let exec = json!({ "command": "sh", "args": ["-c", script], "env": env });
+        let server = Setting(Some("https://127.0.0.1:1".to_owned()));
+        let context = ChosenContext {
+            cluster: ClusterEntry { server, ..ClusterEntry::default() },
+            user: UserEntry { exec, ..UserEntry::default() },
+            namespace: "jobs".to_owned(),
+        };
+        let around = Surroundings { env: &BTreeMap::new(), sudo_uid: None, has_terminal: false };
+        let Err(why) = log_in(&context, around) else { panic!("the program has failed") };
+        assert!(why.ends_with("name unset, version own, token=REDACTED"), "{why}");
+    }
 }

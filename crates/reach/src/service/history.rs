@@ -63,6 +63,6 @@ pub async fn run_script(
     let output = host.run_read_only(&argv, deadline).await.map_err(|error| error.to_string())?;
     match output.code {
         0 => Ok(output.stdout),
-        _ => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
+        _ => Err(output.messages()),
     }
 }

@@ -4,6 +4,7 @@ use crate::facts::activity::{Activity, Topic};
 use crate::facts::{EtcdVars, Member, NativeFacts, Observed, ZookeeperSettings};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
+use crate::quote::secrets::show_setting;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How the names end of settings that each member has for itself, in lower case and without a last `s`.
@@ -58,20 +59,21 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
         }
         let names: BTreeSet<&String> = members.iter().flat_map(|(_, settings)| settings.keys()).collect();
         for name in names.into_iter().filter(|name| !is_individual(name)) {
-            let mut by_value = BTreeMap::<&str, Vec<&str>>::new();
+            let mut by_value = BTreeMap::<Option<&str>, Vec<&str>>::new();
             for (member, settings) in &members {
-                by_value
-                    .entry(settings.get(name).map_or("not given", String::as_str))
-                    .or_default()
-                    .push(member);
+                by_value.entry(settings.get(name).map(String::as_str)).or_default().push(member);
             }
             let mut groups = Vec::from_iter(by_value);
-            groups.sort_by_key(|(_, members)| members.len());
-            let is_place = groups.iter().any(|(value, _)| value.contains('/') || value.contains(':'));
+            groups.sort_by_key(|(value, members)| (members.len(), value.is_none()));
+            let is_place =
+                groups.iter().any(|(value, _)| value.is_some_and(|value| value.contains(['/', ':'])));
             if groups.len() > 1 && !is_place {
                 let values: Vec<String> = groups
                     .iter()
-                    .map(|(value, members)| format!("{value} on {}", members.join(" and ")))
+                    .map(|(value, members)| {
+                        let value = value.map_or("not given", |value| show_setting(name, value));
+                        format!("{value} on {}", members.join(" and "))
+                    })
                     .collect();
                 let problem = Problem::new(Severity::Info, "{setting} differs: {values}")
                     .with_value("setting", name.as_str());
@@ -130,4 +132,24 @@ fn list_flags(vars: &EtcdVars, with_variables: bool) -> Settings {
         .chain(variables.map(String::as_str))
         .filter_map(|name| Some((name.to_owned(), vars.flag_value(name)?.to_owned())))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checks::testing::etcd_cluster;
+
+    #[test]
+    fn a_value_is_printed_only_if_an_archive_would_have_it() {
+        let mut sample = etcd_cluster(3);
+        sample.vars_mut("n1").cmdline.extend(["--plugin-key=hunter2", "--max-wals=7"].map(str::to_owned));
+        let activity = serde_json::json!({ "began_at": sample.0.taken_at, "window_ms": 10_000 });
+        sample.0.common.activity = Some(serde_json::from_value(activity).expect("valid"));
+        let Outcome::Judged { problems, .. } = sample.run_check(&CHECK) else { panic!("they differ") };
+        let expected = [
+            "max-wals differs: 7 on n1, not given on n2 and n3",
+            "plugin-key differs: REDACTED on n1, not given on n2 and n3",
+        ];
+        assert_eq!(problems.iter().map(Problem::sentence).collect::<Vec<_>>(), expected);
+    }
 }

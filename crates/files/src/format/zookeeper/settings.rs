@@ -1,6 +1,7 @@
 //! Settings of a server as text: `zoo.cfg`, its dynamic file, and the answer to `conf`.
 
 use crate::format::java::properties::parse_properties;
+use crate::quote::secrets::is_secret;
 use std::collections::BTreeMap;
 
 /// Reads a `zoo.cfg` or its dynamic file. The last line for a key applies.
@@ -33,13 +34,13 @@ pub fn parse_reported_settings(text: &str) -> BTreeMap<String, String> {
 
 /// Replaces a secret by [`REDACTED`].
 pub fn redact_setting(key: &str, value: &str) -> (String, String) {
-    let secret = is_secret(key) && !value.is_empty();
-    (key.to_owned(), if secret { REDACTED.to_owned() } else { value.to_owned() })
+    (key.to_owned(), if is_secret(key, value) { REDACTED.to_owned() } else { value.to_owned() })
 }
 
 pub const REDACTED: &str = "(set)";
 
-pub fn is_secret(key: &str) -> bool {
+/// Whether ZooKeeper itself takes a password from this setting. A finding about exposed passwords needs that certainty.
+pub fn is_password(key: &str) -> bool {
     let key = key.to_ascii_lowercase();
     (key.contains("password") && !key.ends_with("passwordpath")) || key.ends_with("superdigest")
 }

@@ -24,8 +24,7 @@ pub struct SudoRefusal {
 
 impl SudoRefusal {
     pub fn new(host: &str, output: &CommandOutput) -> SudoRefusal {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let message = match stderr.trim().lines().next_back() {
+        let message = match output.messages().lines().next_back() {
             Some(line) => line.trim_start_matches("sudo: ").to_owned(),
             None => format!("exit code {}", output.code),
         };

@@ -151,3 +151,12 @@ async fn after_a_takeover_a_host_refuses_every_change() {
         assert!(host.stat(&path("data"), deadline()).await.expect("it can be read").is_some());
     }
 }
+
+#[tokio::test]
+async fn the_messages_of_ssh_lose_their_secrets() {
+    for code in [255, 127, 1] {
+        let ssh = FakeSsh::new(&format!("echo 'proxy refused: token=hunter2' >&2; exit {code}"));
+        let error = ssh.open_host().stat(Path::new("/"), soon()).await.expect_err("no login").to_string();
+        assert!(error.contains("proxy refused") && !error.contains("hunter2"), "{error}");
+    }
+}

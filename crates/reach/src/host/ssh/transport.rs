@@ -142,7 +142,7 @@ impl SshHost {
             shell.args(["-c", r#"eval "$3""#, "sh"]);
             return shell;
         }
-        let mut command = trust::ChildRole::Login.async_command(&self.options.program);
+        let mut command = trust::ChildRole::Login(None).async_command(&self.options.program);
         if let Some(caller) = self.shared.find_ssh_user() {
             command.uid(caller.uid).gid(caller.gid);
         }
@@ -179,8 +179,8 @@ impl SshHost {
             ShellError::NotStarted(error) => {
                 format!("cannot start {}: {error}", self.options.program.display())
             }
-            ShellError::Ended(CommandOutput { code, stderr, .. }) => {
-                let text = String::from_utf8_lossy(&stderr);
+            ShellError::Ended(output) => {
+                let (code, text) = (output.code, output.messages());
                 let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
                 if lines.is_empty() {
                     format!(

@@ -95,7 +95,7 @@ impl FarEnd {
         let ran = self.host.run_read_only(&argv, Deadline::after(HOST_TIMEOUT)).await;
         let ran = ran.map_err(|error| io::Error::other(format!("no tunnel: {error}")))?;
         if ran.code != 0 {
-            let why = String::from_utf8_lossy(&ran.stderr);
+            let why = ran.messages();
             let why = why
                 .lines()
                 .next()

@@ -38,7 +38,7 @@ impl ChildStream {
         let mut message = Vec::new();
         let mut limited = (&mut self.stderr).take(STDERR_LIMIT as u64);
         let _ = tokio::time::timeout(MESSAGE_TIMEOUT, limited.read_to_end(&mut message)).await;
-        let message = String::from_utf8_lossy(&message);
+        let message = crate::quote::secrets::hide_secrets(&String::from_utf8_lossy(&message));
         format!("its helper has ended: {}", message.lines().next().unwrap_or("it gave no message"))
     }
 }

@@ -1,6 +1,6 @@
 //! The command of a container engine, on this machine or on one that ssh reaches.
 
-use crate::address::{Address, redact_credentials};
+use crate::address::Address;
 use crate::deadline::Deadline;
 use crate::dialer::{FarEnd, Route, connect_directly, describe_failure, run_shared};
 use crate::facts::Trouble;
@@ -121,13 +121,13 @@ impl Engine {
         let output =
             self.run(&["sh", "-c", LIST_CONTAINERS, "sh", self.program], Some(&file), deadline).await?;
         if output.code != 0 {
-            let why = String::from_utf8_lossy(&output.stderr);
+            let why = output.messages();
             let why = if output.code == 127 {
                 "it is not installed"
             } else {
                 why.lines().find(|line| !line.contains("level=warning")).unwrap_or_default()
             };
-            return Err(format!("`{}` failed: {}", self.format_command(&["ps"]), redact_credentials(why)));
+            return Err(format!("`{}` failed: {why}", self.format_command(&["ps"])));
         }
         let read = file.rewind().and_then(|()| trust::read_to_limit(file, MAX_LIST_BYTES));
         let bytes = read.map_err(|error| format!("the list of containers: {error}"))?;

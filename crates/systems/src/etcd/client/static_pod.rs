@@ -58,7 +58,7 @@ impl<'a> PodClient<'a> {
         let ran = self.platform.run_read_only(&self.pod, &argv, None, deadline).await;
         let output = ran.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why))?;
         serde_json::from_slice(&output.stdout).map_err(|_| {
-            let said = String::from_utf8_lossy(&output.stderr);
+            let said = output.messages();
             Trouble::new(
                 TroubleKind::NoAnswer,
                 format!("etcdctl in its pod: {}", said.lines().last().unwrap_or_default()),

@@ -239,9 +239,9 @@ fn to_properties(map: &JsonMap) -> BTreeMap<String, String> {
 
 /// Keys of secrets that the page shows.
 fn find_leaked_secrets(map: &JsonMap) -> Vec<String> {
-    let leaks = map
-        .iter()
-        .filter(|(key, value)| parse::is_secret(key) && value.as_str().is_some_and(|text| !text.is_empty()));
+    let leaks = map.iter().filter(|(key, value)| {
+        parse::is_password(key) && value.as_str().is_some_and(|text| !text.is_empty())
+    });
     leaks.map(|(key, _)| key.clone()).collect()
 }
 

@@ -239,7 +239,7 @@ impl ServerProcess {
     fn exposed_files(&self, settings: &Settings) -> Vec<String> {
         let file = settings
             .iter()
-            .any(|(key, value)| parse::is_secret(key) && !value.is_empty())
+            .any(|(key, value)| parse::is_password(key) && !value.is_empty())
             .then(|| self.path.clone());
         let stores = settings.iter().filter(|(key, _)| key.ends_with("keyStore.location"));
         let stores = stores.map(|(_, path)| PathBuf::from(path));

@@ -2,7 +2,7 @@
 
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperServer, ZookeeperSrvr};
 pub use crate::format::zookeeper::settings::{
-    is_secret, list_settings, parse_reported_settings, parse_settings, redact_setting,
+    is_password, list_settings, parse_reported_settings, parse_settings, redact_setting,
 };
 use crate::transport::limits::check_member_list;
 use std::collections::BTreeMap;
