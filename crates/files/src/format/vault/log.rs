@@ -12,6 +12,8 @@ use prost::Message;
 pub(super) const DELETE: u32 = 1;
 pub(super) const PUT: u32 = 2;
 const GET: u32 = 8;
+/// Only OpenBao has it, as the first operation of a transaction.
+pub(super) const BEGIN_TRANSACTION: u32 = 64;
 /// The whole command of a checkpoint of log verification.
 pub(super) const CHECKPOINT: [u8; 1] = [16];
 

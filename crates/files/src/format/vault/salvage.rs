@@ -1,8 +1,9 @@
 //! Rescues Vault's storage without its keys. Its log has only puts and deletions of whole entries, so applying it again to any
-//! older state does no harm, and repairs every entry that it names.
+//! older state does no harm, and repairs every entry that it names. A transaction of OpenBao is the exception: it stays in
+//! the log also if it has failed, and only the database shows its result.
 
 use super::database::{AppliedPosition, CONFIG, DATA, LATEST_CONFIG, LATEST_INDEXES, read_position};
-use super::log::{CHECKPOINT, DELETE, LogData, LogOperation, PUT};
+use super::log::{BEGIN_TRANSACTION, CHECKPOINT, DELETE, LogData, LogOperation, PUT};
 use super::snapshot::StorageEntry;
 use crate::facts::{KeyDoubt, MissingPaths, SalvageLoss, name_key};
 use crate::format::bbolt::Cursor;
@@ -13,7 +14,7 @@ use crate::format::raft::product::VAULT_SNAPSHOT_ID;
 use crate::format::raft::rescue::RescuedRaftLog;
 use crate::format::source::{Damage, Location, Source};
 use prost::Message;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::io::{self, Write};
 use std::rc::Rc;
 
@@ -26,6 +27,12 @@ enum ValueAt {
     /// The indexes of the parts of a command, and the position of the operation.
     Log(Rc<[u64]>, usize),
     Leaf(u64, usize),
+}
+
+struct LoggedWrites {
+    /// Its puts and deletions.
+    operations: Vec<LogOperation>,
+    is_transaction: bool,
 }
 
 /// The keys before and after a part of a tree that cannot be read.
@@ -95,7 +102,7 @@ impl<'s> VaultSalvage<'s> {
         salvage.apply_log(first, applied)?;
         salvage.state_holes(&base, &survey)?;
         for later in salvage.log.list_later((index, term)).collect::<Vec<u64>>() {
-            for operation in salvage.read_command(&[later]).unwrap_or_default() {
+            for operation in salvage.read_command(&[later]).into_iter().flat_map(|writes| writes.operations) {
                 salvage.loss.add_key(&operation.key, None, KeyDoubt::LaterWrite);
             }
         }
@@ -104,6 +111,7 @@ impl<'s> VaultSalvage<'s> {
 
     fn apply_log(&mut self, first: u64, applied: u64) -> Result<(), Damage> {
         let mut commands = CommandParts::default();
+        let mut unclear = BTreeSet::new();
         for index in first..=self.position.index {
             let entry = self.log.read(index)?;
             if entry.kind != 0 || !entry.chunk && entry.command == CHECKPOINT {
@@ -114,7 +122,7 @@ impl<'s> VaultSalvage<'s> {
                 Command::Broken if index > applied => Vec::new(),
                 Command::Broken | Command::Unfinished => continue,
             };
-            let Some(operations) = self.read_command(&parts).ok().filter(|_| !parts.is_empty()) else {
+            let Some(writes) = self.read_command(&parts).ok().filter(|_| !parts.is_empty()) else {
                 if index > applied {
                     self.loss
                         .other
@@ -126,26 +134,33 @@ impl<'s> VaultSalvage<'s> {
                 continue;
             };
             let parts: Rc<[u64]> = parts.into();
-            for (at, operation) in operations.into_iter().enumerate() {
-                self.changes.insert(
-                    operation.key,
-                    (operation.op_type == PUT).then(|| ValueAt::Log(parts.clone(), at)),
-                );
+            for (at, LogOperation { op_type, key, .. }) in writes.operations.into_iter().enumerate() {
+                if writes.is_transaction && index <= applied {
+                    // The tree has its result, and earlier entries must not undo that.
+                    self.changes.remove(&key);
+                    continue;
+                }
+                match writes.is_transaction {
+                    true => unclear.insert(key.clone()),
+                    false => unclear.remove(&key),
+                };
+                self.changes.insert(key, (op_type == PUT).then(|| ValueAt::Log(parts.clone(), at)));
             }
+        }
+        for key in unclear {
+            self.loss.add_key(&key, self.changes.get(&key).map(Option::is_some), KeyDoubt::UnclearRequest);
         }
         Ok(())
     }
 
-    /// Its puts and deletions.
-    fn read_command(&self, parts: &[u64]) -> Result<Vec<LogOperation>, Damage> {
+    fn read_command(&self, parts: &[u64]) -> Result<LoggedWrites, Damage> {
         let data = self.log.read_command(parts)?;
         let command =
             LogData::decode(&data[..]).map_err(|error| Damage::new(Location::File, error.to_string()))?;
-        Ok(command
-            .operations
-            .into_iter()
-            .filter(|one| [PUT, DELETE].contains(&one.op_type) && !one.key.is_empty())
-            .collect())
+        let mut operations = command.operations;
+        let is_transaction = operations.first().is_some_and(|first| first.op_type == BEGIN_TRANSACTION);
+        operations.retain(|one| [PUT, DELETE].contains(&one.op_type) && !one.key.is_empty());
+        Ok(LoggedWrites { operations, is_transaction })
     }
 
     /// Free pages stand in where the tree cannot be read. Nothing says how old they are.
@@ -220,7 +235,9 @@ impl<'s> VaultSalvage<'s> {
 
     fn read_value(&self, at: &ValueAt) -> Result<Vec<u8>, Damage> {
         let value = match at {
-            ValueAt::Log(parts, at) => self.read_command(parts)?.into_iter().nth(*at).map(|one| one.value),
+            ValueAt::Log(parts, at) => {
+                self.read_command(parts)?.operations.into_iter().nth(*at).map(|one| one.value)
+            }
             ValueAt::Leaf(page, element) => {
                 self.pages.read_page(*page)?.record(*element).map(|(_, value)| value.to_vec())
             }

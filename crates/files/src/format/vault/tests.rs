@@ -1,7 +1,7 @@
 use super::snapshot::StorageEntry;
 use super::*;
 use crate::facts::ConsulStoredServer;
-use crate::format::bbolt::Database;
+use crate::format::bbolt::{Database, GrowingDatabase, TreeBuilder, build_database_file};
 use crate::format::raft::tar::handmade::encode_file;
 use crate::value::format_hex;
 use prost::Message;
@@ -123,4 +123,69 @@ fn repeated_blocks_stay_apart_in_hcl_and_json() {
 fn a_secret_is_not_taken_for_the_probe() {
     assert!(!super::is_housekeeping("logical/1/quorate.probe"));
     assert!(super::is_housekeeping(&format!("logical/1/2/{}", super::PROBE_KEY)));
+}
+
+/// The operations of one entry of the log.
+type LoggedCommand<'a> = &'a [(u32, &'a str, &'a str)];
+
+/// The database has applied entry 2, and has `logical/a` with the value `stored`. Returns the fingerprint of the result.
+fn salvage_with_log(commands: &[LoggedCommand<'_>]) -> ([u8; 32], crate::facts::SalvageLoss) {
+    use crate::format::raft::msgpack::{encode_bytes, encode_map, encode_number};
+    let archive = pack(&encode_state_with("stored"), b"sealed");
+    let sha256 = read_archive(&archive).expect("an archive").0.sha256;
+    let mut database = Cursor::new(Vec::new());
+    let position = AppliedPosition { term: 1, index: 2, servers: Vec::new() };
+    build_database(&archive, &sha256, &position, &[], &mut database).expect("a database");
+    let encode_entry = |(command, index): (&LoggedCommand<'_>, u64)| {
+        let operations = command.iter().map(|&(op_type, key, value)| log::LogOperation {
+            op_type,
+            key: key.into(),
+            value: value.into(),
+        });
+        let data = log::LogData { operations: operations.collect() }.encode_to_vec();
+        let fields = [("Index", index), ("Term", 1), ("Type", 0)].map(|(name, n)| (name, encode_number(n)));
+        (index.to_be_bytes(), encode_map(&[&fields[..], &[("Data", encode_bytes(&data))]].concat()))
+    };
+    let (empty, mut raft_db) = (build_database_file(4096, &[(b"conf", &[]), (b"logs", &[])]), Vec::new());
+    let mut growing =
+        GrowingDatabase::begin_copy(&Database::open(&empty).expect("bbolt"), &mut raft_db).expect("a copy");
+    let mut entries = TreeBuilder::default();
+    for (key, value) in commands.iter().zip(1..).map(encode_entry) {
+        growing.add_record(&mut entries, &key, &value).expect("memory");
+    }
+    growing.set_bucket(b"logs", &entries).expect("memory");
+    let metas = growing.commit_with_empty_freelist().expect("memory").0;
+    raft_db[..metas.len()].copy_from_slice(&metas);
+    let log = crate::format::raft::rescue::RescuedRaftLog::from_raft_db(&raft_db);
+    assert_eq!(log.find_run_end((0, 0)), commands.len() as u64);
+    let salvage = VaultSalvage::examine(database.get_ref(), log).expect("read").expect("a state");
+    let mut result = Vec::new();
+    salvage.write_archive(&mut result).expect("memory");
+    (read_archive(&result).expect("an archive").0.fingerprint, salvage.loss)
+}
+
+fn encode_state_with(value: &str) -> Vec<u8> {
+    let more = [("logical/a", value), ("sys/token", "t")].map(|(key, value)| {
+        StorageEntry { key: key.into(), value: value.into() }.encode_length_delimited_to_vec()
+    });
+    [encode_state(0, "n1"), more.concat()].concat()
+}
+
+#[test]
+fn a_transaction_of_openbao_is_not_taken_for_a_write_that_succeeded() {
+    use crate::facts::KeyDoubt;
+    let fingerprint =
+        |value| read_archive(&pack(&encode_state_with(value), b"sealed")).expect("an archive").0.fingerprint;
+    let put = |value| [(log::PUT, "logical/a", value)];
+    let transaction =
+        |value| [(64, "", ""), (16, "logical/a", "hash"), (log::PUT, "logical/a", value), (128, "", "")];
+    for applied in [[&put("stored")[..], &transaction("failed")], [&put("older"), &transaction("stored")]] {
+        let (result, loss) = salvage_with_log(&applied);
+        assert!(result == fingerprint("stored") && loss.is_empty(), "{applied:?}: {loss:?}");
+    }
+    let (_, loss) = salvage_with_log(&[&[], &put("stored"), &transaction("unknown")]);
+    let doubts: Vec<_> = loss.keys.iter().map(|one| (one.key.as_str(), one.why)).collect();
+    assert_eq!(doubts, [("logical/a", KeyDoubt::UnclearRequest)]);
+    let (result, loss) = salvage_with_log(&[&[], &put("stored"), &transaction("unknown"), &put("last")]);
+    assert!(result == fingerprint("last") && loss.is_empty(), "{loss:?}");
 }
