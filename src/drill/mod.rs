@@ -13,6 +13,7 @@ pub mod due;
 mod etcd;
 pub mod evidence;
 pub mod facts;
+pub mod kubernetes_keys;
 pub mod newer;
 pub mod oracle;
 mod paused_client;

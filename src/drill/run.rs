@@ -48,6 +48,8 @@ pub struct DrillRequest {
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
     pub cluster: Option<DrilledCluster>,
+    /// Its members beside which an API server of Kubernetes may run.
+    pub kubernetes_nodes: Vec<(String, crate::target::DeclaredMember)>,
     pub operator: String,
     pub note: Option<String>,
     /// Whether a person recovers the cluster.

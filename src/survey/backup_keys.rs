@@ -1,24 +1,14 @@
 //! Whether the API servers beside the members still have the keys that encrypt the objects in the newest backup.
 
-use crate::facts::{Backups, EtcdDatabase, Facts, MissingKey, Observed};
+use crate::drill::kubernetes_keys::{ApiServerKeys, list_needed_keys, list_nodes};
+use crate::facts::{Backups, Facts, Observed};
 use crate::failure::Failure;
-use crate::host::{HostSpec, Hosts};
 use crate::offline::read_etcd_files;
 use crate::repository::is_bucket;
-use crate::service::{EncryptionConfig, EncryptionConfigError, ServiceManager, read_encryption_config};
 use crate::target::Target;
-use crate::transport::{Deadline, block_on};
-use futures_util::future::join_all;
+use crate::transport::block_on;
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::time::Duration;
-
-/// The static pod of a member that answers.
-struct Node<'a> {
-    member: String,
-    host: &'a HostSpec,
-    manifests: &'a Path,
-}
 
 /// Logs in only if the backup has encrypted objects. One without a manifest is read only if `deep` is set.
 pub fn add_missing_backup_key(
@@ -27,7 +17,8 @@ pub fn add_missing_backup_key(
     deep: bool,
     timeout: Duration,
 ) -> Result<(), Failure> {
-    let nodes = list_nodes(target, facts);
+    let mut nodes = list_nodes(target);
+    nodes.retain(|(name, _)| facts.common.reachable_members().any(|member| member.label() == *name));
     let Some(Observed::Known(backups)) = facts.common.backups.as_mut().filter(|_| !nodes.is_empty()) else {
         return Ok(());
     };
@@ -39,45 +30,15 @@ pub fn add_missing_backup_key(
     if keys.is_empty() {
         return Ok(());
     }
-    let configs = block_on(read_configs(&nodes, timeout))?;
-    let find_missing = |keys: &BTreeSet<String>| {
-        nodes.iter().zip(&configs).find_map(|(node, config)| {
-            let config = config.as_ref().ok()?.as_ref()?;
-            let key = keys.iter().find(|key| !config.has_key_in_any_rule(key))?;
-            Some(MissingKey { key: key.clone(), member: node.member.clone() })
-        })
+    let present = block_on(ApiServerKeys::read(&nodes, timeout))?;
+    backups.missing_key = match present.find_missing(&keys) {
+        // A manifest also lists the keys of old revisions.
+        Some(Observed::Known(_)) if let Some(needed) = read_needed_keys(target, backups) => {
+            present.find_missing(&needed)
+        }
+        missing => missing,
     };
-    // A manifest also lists the keys of old revisions.
-    let missing = find_missing(&keys).and_then(|listed| match read_needed_keys(target, backups) {
-        Some(needed) => find_missing(&needed),
-        None => Some(listed),
-    });
-    let unread = configs.iter().find_map(|config| config.as_ref().err());
-    backups.missing_key =
-        missing.map(Observed::Known).or(unread.map(|error| Observed::unknown(error.to_string())));
     Ok(())
-}
-
-fn list_nodes<'a>(target: &'a Target, facts: &Facts) -> Vec<Node<'a>> {
-    let nodes = facts.common.reachable_members().filter_map(|member| {
-        let member = member.label();
-        let declared = target.members.get(&member)?;
-        let Some(ServiceManager::StaticPod(manifest)) = &declared.service else { return None };
-        Some(Node { member, host: declared.host.as_ref()?, manifests: manifest.0.parent()? })
-    });
-    nodes.collect()
-}
-
-async fn read_configs(
-    nodes: &[Node<'_>],
-    timeout: Duration,
-) -> Vec<Result<Option<EncryptionConfig>, EncryptionConfigError>> {
-    let hosts = Hosts::for_one_look(timeout);
-    let deadline = Deadline::after(timeout);
-    let read = async |node: &Node<'_>| {
-        read_encryption_config(hosts.open(node.host)?.as_ref(), node.manifests, deadline).await
-    };
-    join_all(nodes.iter().map(read)).await
 }
 
 /// `None` unless the newest backup is a plain snapshot in a directory.
@@ -87,20 +48,13 @@ fn read_needed_keys(target: &Target, backups: &Backups) -> Option<BTreeSet<Strin
     files.database.as_ref().map(list_needed_keys)
 }
 
-/// An API server does not read old revisions, which are known only of Secrets.
-fn list_needed_keys(database: &EtcdDatabase) -> BTreeSet<String> {
-    let resources = database.kubernetes.iter().map(|(name, all)| match &database.current_secrets {
-        Some(current) if name == "secrets" => current,
-        _ => all,
-    });
-    resources.flat_map(|storage| storage.encrypted.keys().cloned()).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::checks::testing::etcd_cluster;
-    use crate::facts::BackendKind;
+    use crate::facts::{BackendKind, MissingKey};
+    use crate::host::HostSpec;
+    use crate::service::ServiceManager;
     use crate::target::DeclaredMember;
 
     #[test]

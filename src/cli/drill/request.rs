@@ -6,6 +6,7 @@ use crate::cli::Context;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster};
 use crate::cli::settings::{find_config_file, load_config, parse_backend, read_target};
 use crate::drill::DrillRequest;
+use crate::drill::kubernetes_keys::list_nodes;
 use crate::drill::newest_backup::{BackupSearch, NewestBackup};
 use crate::drill::report::DrilledCluster;
 use crate::drill::scenarios::{Requirement, Scenario};
@@ -198,6 +199,14 @@ pub(super) fn prepare_drill(
     if nodes < scenario.nodes {
         return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));
     }
+    let kubernetes_nodes = match (&cluster, find_config_file(context)) {
+        (Some(own), Some(file))
+            if snapshot.is_some() && load_config(context)?.clusters.contains_key(&own.name) =>
+        {
+            list_nodes(&read_target(&file, &own.name, context)?)
+        }
+        _ => Vec::new(),
+    };
     let (id, hex) = name_drill(context)?;
     Ok(DrillRequest {
         id,
@@ -209,6 +218,7 @@ pub(super) fn prepare_drill(
         // Other users of this machine must not read the restored data.
         tls: args.tls || snapshot.is_some() || cluster.as_ref().is_some_and(|cluster| cluster.tls),
         cluster,
+        kubernetes_nodes,
         operator: context.name_operator(),
         note: args.note.clone(),
         by_hand: args.by_hand,

@@ -4,14 +4,17 @@
 use super::{Requirement, Scenario};
 use crate::drill::backup::describe_backup;
 use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
+use crate::drill::kubernetes_keys::{ApiServerKeys, list_needed_keys};
 use crate::drill::oracle::{ClientWrite, WriteOperation};
+use crate::drill::report::ExpectationResult;
 use crate::drill::seal_service::check_seal;
 use crate::drill::system::SnapshotKeys;
 use crate::drill::vault;
 use crate::drill::writer::PREFIX;
-use crate::facts::{FileFacts, FilesVerdict, Trouble, TroubleKind};
+use crate::facts::{FileFacts, FilesVerdict, MissingKey, Observed, Trouble, TroubleKind};
 use crate::files::FileSource;
 use crate::format::source::Damage;
+use crate::host::HOST_TIMEOUT;
 use crate::lab::state::LabMember;
 use crate::offline::{ReadOptions, SnapshotContent, SnapshotManifest, read_manifest};
 use crate::profile::Login;
@@ -34,6 +37,7 @@ const MAX_EXAMPLES: usize = 5;
 const OTHER_KEYS: [&str; 3] = ["quorate.", "/quorate.", "/zookeeper"];
 
 const STARTS: &str = "a server starts from the backup";
+const DECRYPTS: &str = "the API servers of Kubernetes have the keys that encrypt the objects of the backup";
 
 pub(super) const SCENARIO: Scenario = Scenario {
     slug: "restore",
@@ -72,6 +76,7 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
         }
     };
     drill.check_manifest(&saved);
+    drill.check_kubernetes_keys(&saved.files).await;
     let lab = drill.read_lab()?;
     check_version(&saved.files, &lab.version)?;
     let sealed = vault::find_data(&saved.files);
@@ -180,6 +185,33 @@ impl DrillContext<'_> {
                 content.sha256
             ),
         );
+    }
+
+    /// etcd restores and serves an encrypted object without its key, so no other step shows that the key is gone.
+    async fn check_kubernetes_keys(&self, files: &FileFacts) {
+        let FileFacts::Etcd(files) = files else { return };
+        let needed = files.database.as_ref().map(list_needed_keys).unwrap_or_default();
+        if needed.is_empty() {
+            return;
+        }
+        let present = ApiServerKeys::read(&self.request.kubernetes_nodes, HOST_TIMEOUT).await;
+        let names = Vec::from_iter(needed.iter().cloned()).join(", ");
+        let (held, found) = match present.find_missing(&needed) {
+            Some(Observed::Known(MissingKey { key, member })) => {
+                let found = format!(
+                    "the API server on the host of {member} lacks {key}; save a new backup: `quorate backup`"
+                );
+                (ExpectationResult::No, found)
+            }
+            Some(Observed::Unknown(why)) => (ExpectationResult::Unseen, why),
+            None if present.has_api_server() => (ExpectationResult::Yes, names),
+            None => {
+                return self.log(&format!(
+                    "the objects of the backup need {names}; no API server is known whose keys could be compared"
+                ));
+            }
+        };
+        self.record_expectation(DECRYPTS, held, found);
     }
 
     /// Returns whether there was an answer.
