@@ -20,9 +20,29 @@ pub struct DataDir {
     pub writable_by_others: Vec<String>,
     /// Why not all of it was seen; `None` when it was.
     pub not_all_seen: Option<String>,
+    #[serde(skip_serializing_if = "DirAccess::is_open")]
+    pub access: DirAccess,
     /// Other programs that write to its disk, the busiest first; `None` if that was not measured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub other_writers: Option<Vec<DiskWriter>>,
+}
+
+/// How much of a data directory this user may see. A healthy server keeps other users out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(rename_all = "kebab-case")]
+pub enum DirAccess {
+    #[default]
+    Open,
+    /// Only the free space is known. If a directory above is the closed one, `path` names that directory.
+    Closed,
+    /// Its disk is mounted below a closed directory, so not even the free space is known.
+    Hidden,
+}
+
+impl DirAccess {
+    pub fn is_open(&self) -> bool {
+        *self == DirAccess::Open
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,6 +6,7 @@ mod files;
 mod proc;
 mod tree;
 
+pub use files::has_mount_between;
 pub(super) use proc::send_signal;
 pub use proc::{list_stats, read_process};
 

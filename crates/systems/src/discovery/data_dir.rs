@@ -1,7 +1,8 @@
 //! Free space and permissions of the data directories of members that run on this machine according to the config file.
 
-use crate::facts::{DataDir, Facts, NativeFacts, Observed};
+use crate::facts::{DataDir, DirAccess, Facts, NativeFacts, Observed};
 use crate::host::HostSpec;
+use crate::host::local::has_mount_between;
 use crate::target::Target;
 use std::fs::Metadata;
 use std::io;
@@ -73,15 +74,38 @@ fn configured_data_dir(facts: &Facts, name: &str) -> Option<PathBuf> {
     (!dir.is_empty()).then(|| PathBuf::from(dir))
 }
 
-fn inspect_data_dir(dir: &Path) -> io::Result<DataDir> {
-    let dir = std::fs::canonicalize(dir)?;
-    let room = rustix::fs::statvfs(&dir).map_err(io::Error::from)?;
-    let found = DataDir {
+fn measure_disk(dir: &Path) -> io::Result<DataDir> {
+    let room = rustix::fs::statvfs(dir).map_err(io::Error::from)?;
+    Ok(DataDir {
         path: dir.display().to_string(),
         free_bytes: room.f_bavail.saturating_mul(room.f_frsize),
         total_bytes: room.f_blocks.saturating_mul(room.f_frsize),
         ..DataDir::default()
+    })
+}
+
+/// For a directory below one that this user may not enter, such as Debian's `/var/lib/etcd/default`.
+fn inspect_from_outside(dir: &Path, denied: io::Error) -> io::Result<DataDir> {
+    let not_all_seen = Some(format!("{}: {denied}", dir.display()));
+    let find_real = |above: &Path| Some((above.canonicalize().ok()?, dir.strip_prefix(above).ok()?));
+    let (closed, rest) = dir.ancestors().find_map(find_real).ok_or(denied)?;
+    Ok(match has_mount_between(&closed, &closed.join(rest)) {
+        Ok(false) => DataDir { access: DirAccess::Closed, not_all_seen, ..measure_disk(&closed)? },
+        Ok(true) | Err(_) => {
+            let path = dir.display().to_string();
+            DataDir { path, access: DirAccess::Hidden, not_all_seen, ..DataDir::default() }
+        }
+    })
+}
+
+fn inspect_data_dir(dir: &Path) -> io::Result<DataDir> {
+    let dir = match std::fs::canonicalize(dir) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            return inspect_from_outside(dir, error);
+        }
+        dir => dir?,
     };
+    let found = measure_disk(&dir)?;
     let above = dir.ancestors().skip(1).map(std::fs::metadata).collect::<io::Result<Vec<Metadata>>>()?;
     let reached = above.iter().all(|about| has_mode_bits(about, OTHERS_EXECUTE));
     let mut walk = DirWalk { root: dir.clone(), found, entries: 0, readable: Vec::new() };
@@ -141,6 +165,9 @@ impl DirWalk {
 
     fn record_unreadable(&mut self, path: &Path, error: &io::Error) {
         self.found.not_all_seen = Some(format!("{}: {error}", path.display()));
+        if error.kind() == io::ErrorKind::PermissionDenied {
+            self.found.access = DirAccess::Closed;
+        }
     }
 
     fn relative_path(&self, path: &Path) -> String {
@@ -186,5 +213,15 @@ mod tests {
         set_mode(outer.path(), 0o700);
         assert_eq!(readable(0o755, 0o755), (vec![], vec![]));
         assert!(inspect_data_dir(&outer.path().join("absent")).is_err());
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_closed_directory_above_gives_the_free_space_unless_a_mount_lies_below_it() {
+        let outer = tempfile::tempdir().expect("a directory");
+        let denied = io::ErrorKind::PermissionDenied;
+        let found = inspect_from_outside(&outer.path().join("not/entered"), denied.into()).expect("a disk");
+        assert_eq!((found.access, found.total_bytes > 0), (DirAccess::Closed, true));
+        assert!(has_mount_between(Path::new("/"), Path::new("/proc/self")).expect("mounts"));
     }
 }

@@ -70,8 +70,10 @@ fn check_data_dirs(facts: &CommonFacts) -> Tally {
         let what = "who can read its data";
         let Some(dir) = tally.need(what, dir, Severity::Critical) else { return };
         tally.add_problems(find_open_permissions(dir));
-        if let Some(why) = &dir.not_all_seen {
-            tally.add_gap(format!("{what}: {why}"), Severity::Critical);
+        match &dir.not_all_seen {
+            Some(why) if dir.access.is_open() => tally.add_gap(format!("{what}: {why}"), Severity::Critical),
+            Some(why) => tally.add_gap_out_of_sight(format!("{what}: {why}"), Severity::Critical),
+            None => {}
         }
     });
     tally.add_evidence("directories", facts.data_dirs.len());

@@ -1,5 +1,5 @@
 use crate::checks::NO_LOCAL_DISK;
-use crate::facts::{CommonFacts, DataDir, ZookeeperFacts};
+use crate::facts::{CommonFacts, DataDir, DirAccess, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -69,9 +69,17 @@ fn judge_data_dirs(facts: &CommonFacts, policy: &Policy) -> Tally {
     let mut tally = Tally::new();
     tally.judge_each(&facts.data_dirs, |(_, dir), tally| {
         let Some(dir) = tally.need("its free disk space", dir, Severity::Critical) else { return };
-        match low_space_problem(dir, policy) {
-            Some(problem) => tally.add_problem(problem),
-            None => tally.keep_nearest(-free_percent(dir), disk_values(dir)),
+        let why = dir.not_all_seen.as_deref().unwrap_or_default();
+        match (dir.access, low_space_problem(dir, policy)) {
+            (DirAccess::Hidden, _) => {
+                tally.add_gap_out_of_sight(format!("its free disk space: {why}"), Severity::Critical)
+            }
+            (_, Some(problem)) => tally.add_problem(problem),
+            (DirAccess::Closed, None) => {
+                let missing = format!("whether its disk has room for a copy of its data: {why}");
+                tally.add_gap_out_of_sight(missing, Severity::Warning);
+            }
+            (DirAccess::Open, None) => tally.keep_nearest(-free_percent(dir), disk_values(dir)),
         }
     });
     tally
@@ -114,7 +122,9 @@ mod tests {
     use crate::checks::testing::{
         TestFacts, assert_problems, assert_unknown, etcd_cluster, zookeeper_ensemble,
     };
+    use crate::checks::{Selection, evaluate_checks};
     use crate::facts::Observed;
+    use crate::finding::Status;
 
     #[test]
     fn a_separate_log_disk_is_checked() {
@@ -144,5 +154,20 @@ mod tests {
         let mut unseen = etcd_cluster(3);
         unseen.0.common.data_dirs.insert("n1".into(), Observed::unknown("permission denied"));
         assert_unknown(&CHECK, &unseen, Severity::Critical);
+    }
+
+    #[test]
+    fn a_closed_directory_fails_only_if_its_disk_is_full() {
+        let judge = |access, free_bytes| {
+            let mut sample = etcd_cluster(3);
+            let dir = DataDir { access, free_bytes, total_bytes: 1000, ..DataDir::default() };
+            sample.0.common.data_dirs.insert("n2".into(), Observed::Known(dir));
+            let findings = evaluate_checks(&sample.0, &Policy::default(), &[], &Selection::default());
+            let finding = findings.iter().find(|one| one.check.slug == CHECK.slug).expect("a finding");
+            (finding.status, finding.is_out_of_sight)
+        };
+        assert_eq!(judge(DirAccess::Closed, 500), (Status::Unknown, true));
+        assert_eq!(judge(DirAccess::Closed, 10), (Status::Fail, false));
+        assert_eq!(judge(DirAccess::Hidden, 0), (Status::Unknown, true));
     }
 }
