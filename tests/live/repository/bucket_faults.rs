@@ -201,3 +201,20 @@ fn a_shipper_starts_without_its_store_and_repeats_a_hung_upload() {
     shipper.wait_for("no answer for 20 s");
     shipper.stop();
 }
+
+#[test]
+fn shippers_share_no_history_in_a_store_that_ignores_conditions() {
+    let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
+    let proxy = FaultyProxy::start(&vault);
+    proxy.set_rule(|_| PassWithout("if-none-match"));
+    for _ in 0..2 {
+        let shipper = follow(&vault, &cluster, &proxy.url);
+        shipper.wait_for("shipping the changes");
+        shipper.wait_for("saved ");
+        shipper.stop();
+    }
+    let listing = vault.request("", "?delimiter=/&prefix=prod/quorate-changes/");
+    assert_eq!(listing.matches("<CommonPrefixes>").count(), 2, "{listing}");
+    finish(&mut verify(&vault)).exits(0);
+    finish(&mut vault.on(&cluster, &["snapshot", "prune", REPOSITORY, "--keep-last=1", "--yes"])).exits(0);
+}

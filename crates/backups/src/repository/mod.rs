@@ -184,6 +184,11 @@ trait Objects: Send + Sync {
         Ok(())
     }
 
+    /// Whether only one of two writers succeeds that create the same name at the same moment.
+    fn excludes_writers(&self) -> Result<bool, StoreError> {
+        Ok(true)
+    }
+
     /// Lists and tries to write, without waiting for a store that is away.
     fn try_briefly(&self) -> Result<(), StoreError> {
         self.list("").and_then(|_| self.try_write())

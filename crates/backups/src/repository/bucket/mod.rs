@@ -167,8 +167,8 @@ impl Bucket {
         let before = lock(&self.quirks).replace(quirks).unwrap_or_default();
         if quirks.lacks_conditions && !before.lacks_conditions {
             self.client.warn(&format!(
-                "{} does not honour If-None-Match. quorate checks each name before it writes, but two shippers that \
-                 write at the same moment can overwrite each other's changes",
+                "{} does not honour If-None-Match. Each start of a shipper therefore saves a full snapshot, and does not \
+                 ship the changes from before that start",
                 self.client.name_bucket()
             ));
         }
@@ -235,6 +235,10 @@ impl Objects for Bucket {
             self.keep_quirks(quirks);
         }
         Ok(())
+    }
+
+    fn excludes_writers(&self) -> Result<bool, StoreError> {
+        Ok(!self.learn_quirks(&self.client)?.lacks_conditions)
     }
 
     fn abort_upload(&self, name: &str, id: &str) -> Result<(), StoreError> {

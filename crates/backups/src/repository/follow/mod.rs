@@ -184,7 +184,7 @@ impl Follower {
     async fn lead(&self, progress: &Progress, outbox: &Outbox) -> Result<(), Failure> {
         let find_cursor = async {
             outbox.wait_until_empty().await;
-            self.find_cursor(progress).await
+            self.find_cursor(progress, outbox).await
         };
         let cursor = tokio::select! {
             cursor = find_cursor => cursor?,
@@ -260,13 +260,16 @@ impl Follower {
     }
 
     /// Where the last shipper of this cluster has stopped.
-    async fn find_cursor(&self, progress: &Progress) -> Result<Option<Cursor>, Failure> {
+    async fn find_cursor(&self, progress: &Progress, outbox: &Outbox) -> Result<Option<Cursor>, Failure> {
         let mut complaint = Complaint::default();
         loop {
             let found = match self.observe().await {
                 Ok(facts) => {
                     let (own, cluster) = (self.clone(), ClusterOrigin::from_facts(&facts, &self.machine));
-                    run_blocking(move || own.read_cursor(&cluster)).await?.map_err(|failure| failure.message)
+                    let written = outbox.last_history.borrow().clone();
+                    run_blocking(move || own.read_cursor(&cluster, written.as_deref()))
+                        .await?
+                        .map_err(|failure| failure.message)
                 }
                 Err(why) => Err(why),
             };
@@ -281,9 +284,11 @@ impl Follower {
         }
     }
 
+    /// `written` is the history to which this process has last written.
     fn read_cursor(
         &self,
         cluster: &ClusterOrigin,
+        written: Option<&str>,
     ) -> Result<(Option<SnapshotManifest>, Option<Cursor>), Failure> {
         self.repository.remove_abandoned_uploads();
         let recent =
@@ -303,6 +308,10 @@ impl Follower {
         let Some(name) = saved.as_ref().and_then(|saved| saved.history.clone()) else {
             return Ok((saved, None));
         };
+        // No lock stops an upload that is under way. So if the store lets it replace a segment, a history has only one writer.
+        if written != Some(&name) && !self.repository.objects.excludes_writers().unwrap_or(false) {
+            return Ok((saved, None));
+        }
         let history = self.repository.open_history(&name, Window::END)?;
         // One that is damaged, or newer, ends its history.
         let Some((last, _)) = history.find_last() else { return Ok((saved, None)) };

@@ -35,6 +35,8 @@ pub(super) struct Outbox {
     queue: RefCell<VecDeque<QueuedSegment>>,
     /// Runs out when no segment has left a queue that is not empty for too long.
     stalls_at: Cell<Option<Deadline>>,
+    /// That of the last segment that this process has made.
+    pub(super) last_history: RefCell<Option<String>>,
     pub(super) has_lock: Cell<bool>,
     /// Another shipper has written a segment of the queue first. Nothing more is collected until the queue is empty.
     pub(super) is_overtaken: Cell<bool>,
@@ -46,6 +48,7 @@ pub(super) struct Outbox {
 impl Outbox {
     pub(super) fn push(&self, segment: QueuedSegment) {
         self.stalls_at.set(self.stalls_at.get().or(Some(Deadline::after(STALL_TIME))));
+        self.last_history.replace(Some(segment.history.clone()));
         self.queue.borrow_mut().push_back(segment);
     }
 
