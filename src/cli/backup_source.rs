@@ -30,6 +30,15 @@ impl IdentityArgs {
         )
     }
 
+    /// As a later command has to name them. A pipe, such as `<(age -d FILE)`, cannot be read again.
+    pub(super) fn list_lasting_files(&self, context: &Context) -> Vec<String> {
+        let name = |path: &PathBuf| match path.is_file() {
+            true => context.cwd.join(path).display().to_string(),
+            false => "FILE".to_owned(),
+        };
+        self.identity.iter().map(name).collect()
+    }
+
     pub(super) fn is_given(&self, context: &Context) -> bool {
         !self.identity.is_empty() || context.var("QUORATE_IDENTITY").is_some()
     }
@@ -236,6 +245,10 @@ impl<'c> BackupReader<'c> {
             tolerance: Tolerance::default(),
             scratch: None,
         })
+    }
+
+    pub(super) fn list_public_keys(&self) -> Vec<String> {
+        self.identities.list_public_keys()
     }
 
     pub(super) fn fetch(&self, given: &Path, moment: Moment) -> Result<FetchedBackup, Failure> {

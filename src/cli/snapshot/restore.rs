@@ -1,11 +1,12 @@
 //! `quorate snapshot restore`: chosen keys of a backup go back into a cluster that serves.
 
 use super::key_args::KeyArgs;
+use crate::advice::{Advice, QuorateCommand};
 use crate::cli::accept::Acceptance;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
 use crate::cli::observed::ObservedCluster;
 use crate::cli::runs::{
-    UpkeepArgs, UpkeepRun, encrypt_plain_copies, has_encrypted_backups, journal_failure, offer_on_run,
+    UpkeepArgs, UpkeepRun, encrypt_plain_copies, has_encrypted_backups, journal_failure,
     read_back_key_restore, recheck_key_restore, require_none_deleted,
 };
 use crate::cli::settings::hide_argument;
@@ -20,7 +21,7 @@ use crate::plan::Purpose;
 use crate::plan::driver::Timeouts;
 use crate::plan::journal::JournalRecord;
 use crate::plan::keys::{KEY_FILE, KeyFate, KeyFile, read_fates};
-use crate::plan::plain_copies::find_copy;
+use crate::plan::plain_copies::{find_copy, store_recipients};
 use crate::report::keys::{KeyMoment, RestoreReport};
 use crate::repository::{ClusterFilter, ClusterKeys, KeyBackup, Tolerance};
 use crate::target::Target;
@@ -124,7 +125,9 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     refuse_other_prefix(args, &subject.target)?;
     let limits = Timeouts { ready: args.how.timeout, ..Timeouts::default() };
     let run = UpkeepRun::begin(&subject, Purpose::Keys, args.how.is_dry_run(), limits, context)?;
-    let (mut planned, moments) = make_plan(args, (&place, selectors), (&subject, &run), context)?;
+    let reader = BackupReader::new(&args.keys.identity, context)?;
+    let public_keys = reader.list_public_keys();
+    let (mut planned, moments) = make_plan(args, (&place, reader, selectors), (&subject, &run), context)?;
     planned.plan.encrypts_copies =
         has_encrypted_backups(&subject.target, context) || args.keys.identity.is_given(context);
     let mut report =
@@ -139,12 +142,18 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
         false => args.to_acceptance().settle_upkeep(&planned.plan, &subject, context).and_then(|plan| {
             match args.how.is_dry_run() {
                 true => Ok(()),
-                false => confirm_and_run(&run, (&plan, planned.file), args, &mut report, context),
+                false => {
+                    confirm_and_run(&run, (&plan, planned.file, &public_keys), args, &mut report, context)
+                }
             }
         }),
     };
-    let rollback =
-        context.phrase_advice(&offer_on_run("", "rollback", &planned.plan.run_id), &subject.target);
+    let identities = args.keys.identity.list_lasting_files(context).into_iter();
+    let rollback = identities
+        .fold(QuorateCommand::on_run("rollback", &planned.plan.run_id), |command, file| {
+            command.with("--identity", [file])
+        });
+    let rollback = context.phrase_advice(&Advice::offer("", rollback), &subject.target);
     let rollback = planned.plan.can_undo_keys().then_some(rollback.as_str());
     context.answer(format, &report, |page| {
         ended.iter().for_each(|()| render::keys::write_result(&report, rollback, page))
@@ -199,7 +208,7 @@ fn list_selectors(args: &RestoreArgs, keys: &[OsString]) -> Result<Vec<Selector>
 
 fn make_plan(
     args: &RestoreArgs,
-    (place, selectors): (&NamedPlace, Vec<Selector>),
+    (place, reader, selectors): (&NamedPlace, BackupReader<'_>, Vec<Selector>),
     (subject, run): (&ObservedCluster, &UpkeepRun<'_>),
     context: &Context,
 ) -> Result<(PlannedRestore, Vec<KeyMoment>), Failure> {
@@ -213,7 +222,8 @@ fn make_plan(
     };
     let mut restore = KeyRestore::begin(&run.upkeep, &cluster, &options)?;
     let own = DeclaredCluster::new(ClusterOrigin::from_target(&subject.target, &machine), context)?;
-    let mut reader = BackupReader::new(&args.keys.identity, context)?;
+    // Its filter borrows from this function.
+    let mut reader: BackupReader<'_> = reader;
     let filter = if place.is_cluster() { place.to_filter() } else { own.to_preference() };
     reader.cluster = args.keys.cluster.as_deref().map_or(filter, ClusterFilter::Named);
     reader.tolerance =
@@ -247,7 +257,7 @@ fn make_plan(
 
 fn confirm_and_run(
     run: &UpkeepRun<'_>,
-    (plan, file): (&crate::plan::Plan, KeyFile),
+    (plan, file, public_keys): (&crate::plan::Plan, KeyFile, &[String]),
     args: &RestoreArgs,
     report: &mut RestoreReport,
     context: &Context,
@@ -256,7 +266,7 @@ fn confirm_and_run(
     let count = file.keys.len();
     let consent = run
         .confirm(&format!("This writes {} into {}.", format_count(count, "key"), plan.cluster), &args.how)?;
-    file.store(run_dir).map_err(|error| {
+    store_recipients(run_dir, public_keys).and_then(|()| file.store(run_dir)).map_err(|error| {
         Failure::failed(format!("cannot write {}: {error}", run_dir.join(KEY_FILE).display()))
     })?;
     // The run reads it again.

@@ -225,6 +225,26 @@ fn upkeep_that_cannot_take_its_lock_is_refused() {
 }
 
 #[test]
+fn the_values_of_an_encrypted_backup_are_encrypted_without_a_key_in_the_config_file() {
+    let cluster = start("etcd", versions::etcd(), 1);
+    let (key, recipient) = make_key(&cluster);
+    let backup = cluster.home.path("backup.db.zst.age").display().to_string();
+    cluster.run(&["snapshot", "save", "--to", &backup, "--encrypt-to", &recipient]).exits(0);
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.does(&["del", "m-old"]);
+    let restore = ["snapshot", "restore", &backup, "--key=m-old", "--yes", "--identity", &key];
+    let said = cluster.run(&restore).exits(0).stdout;
+    let undo = said.split('`').find(|part| part.starts_with("quorate recover rollback")).expect("a command");
+    cluster.home.run(&undo.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>()).exits(0);
+    assert!(ctl.keys("m-").is_empty());
+    let restored = cluster.run(&[&restore[..], &["-o", "json"]].concat()).exits(0).json();
+    let encrypted = std::path::Path::new(restored["values_file"].as_str().expect("a path"));
+    assert!(encrypted.ends_with("keys.json.zst.age"), "{encrypted:?}");
+    let runs = std::fs::read_dir(encrypted.ancestors().nth(2).expect("the runs")).expect("a directory");
+    assert!(runs.flatten().all(|run| !run.path().join("keys.json").exists()));
+}
+
+#[test]
 fn the_values_of_a_key_restore_are_encrypted_and_still_roll_back() {
     let cluster = start("etcd", versions::etcd(), 1);
     let (key, recipient) = make_key(&cluster);

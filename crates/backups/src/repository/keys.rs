@@ -101,7 +101,10 @@ const KEY_HINT: &str = "`age-keygen -o key.txt` makes a private key, and prints 
 
 /// Private keys.
 #[derive(Default)]
-pub struct Identities(Vec<Box<dyn age::Identity + Send + Sync>>);
+pub struct Identities {
+    keys: Vec<Box<dyn age::Identity + Send + Sync>>,
+    public_keys: Vec<String>,
+}
 
 impl Identities {
     pub fn read(paths: &[PathBuf]) -> Result<Identities, Failure> {
@@ -110,10 +113,13 @@ impl Identities {
             let lines = read_lines(path, InputPurpose::Identity).map_err(|error| {
                 Failure::usage(format!("cannot read the identity {}: {error}", path.display()))
             })?;
-            let keys = IdentityFile::from_buffer(lines.join("\n").as_bytes())
-                .ok()
-                .and_then(|file| file.into_identities().ok());
-            all.0.extend(keys.filter(|keys| !keys.is_empty()).ok_or_else(|| {
+            let file = IdentityFile::from_buffer(lines.join("\n").as_bytes()).ok();
+            let mut public = Vec::new();
+            if file.as_ref().is_some_and(|file| file.write_recipients_file(&mut public).is_ok()) {
+                all.public_keys.extend(String::from_utf8_lossy(&public).lines().map(str::to_owned));
+            }
+            let keys = file.and_then(|file| file.into_identities().ok());
+            all.keys.extend(keys.filter(|keys| !keys.is_empty()).ok_or_else(|| {
                 Failure::usage(format!("{} is not a file of private keys of age", path.display()))
                     .hint("give the file of `age-keygen`; one with a passphrase as --identity <(age -d FILE)")
             })?);
@@ -121,9 +127,16 @@ impl Identities {
         Ok(all)
     }
 
+    /// To encrypt a copy that these identities open. age does not mix post-quantum keys with others.
+    pub fn list_public_keys(&self) -> Vec<String> {
+        let (strong, others): (Vec<_>, Vec<_>) =
+            self.public_keys.iter().cloned().partition(|key| key.parse::<age::pq::Recipient>().is_ok());
+        if strong.is_empty() { others } else { strong }
+    }
+
     /// Before anything large is fetched. `recipients` are those of its manifest.
     pub(super) fn require_any(&self, name: &str, recipients: &[String]) -> Result<(), Failure> {
-        match self.0.is_empty() {
+        match self.keys.is_empty() {
             true => Err(Failure::usage(format!("{name} is encrypted{}", name_recipients(recipients)))
                 .hint("give its private key: --identity FILE")),
             false => Ok(()),
@@ -137,7 +150,7 @@ impl Identities {
         input: R,
     ) -> Result<age::stream::StreamReader<R>, Failure> {
         self.require_any(name, recipients)?;
-        let keys = self.0.iter().map(|key| key.as_ref() as &dyn age::Identity);
+        let keys = self.keys.iter().map(|key| key.as_ref() as &dyn age::Identity);
         Decryptor::new(input).and_then(|decryptor| decryptor.decrypt(keys)).map_err(|error| match error {
             DecryptError::NoMatchingKeys => Failure::usage(format!(
                 "wrong key: the identity does not open {name}, which is encrypted{}",

@@ -13,6 +13,25 @@ use std::ffi::OsStr;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// In the directory of a run: the public keys of the identity with which its backup was read.
+const RECIPIENTS_FILE: &str = "recipients.txt";
+
+/// For a cluster without `encrypt_to`. Another process may end the run, and needs no identity for that.
+pub fn store_recipients(run_dir: &Path, public_keys: &[String]) -> io::Result<()> {
+    if public_keys.is_empty() {
+        return Ok(());
+    }
+    crate::private::create_private_dir(run_dir)?;
+    crate::private::write_private_file(&run_dir.join(RECIPIENTS_FILE), public_keys.join("\n").as_bytes())
+}
+
+fn read_recipients(run_dir: &Path) -> Result<Recipients, Failure> {
+    match crate::trust::read_text(run_dir.join(RECIPIENTS_FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Recipients::default()),
+        text => Recipients::parse(&text?.lines().map(str::to_owned).collect::<Vec<_>>()),
+    }
+}
+
 /// A run that has ended.
 struct EndedRun {
     plan: Plan,
@@ -63,13 +82,16 @@ pub fn encrypt_plain_copies(
     run_dirs: &RunDirs,
     target: &Target,
     own_run: &str,
-    recipients: &Recipients,
+    configured: &Recipients,
 ) -> Result<(), Failure> {
     let ids = run_dirs.list_runs()?;
     let runs: Vec<EndedRun> =
         ids.iter().filter_map(|id| read_ended_run(&run_dirs.run_dir(id), target)).collect();
     for run in &runs {
-        let (id, fate) = (&run.plan.run_id, decide_fate(run, &runs, !recipients.is_empty()));
+        let id = &run.plan.run_id;
+        let own = configured.is_empty().then(|| read_recipients(&run_dirs.run_dir(id))).transpose()?;
+        let recipients = own.as_ref().unwrap_or(configured);
+        let fate = decide_fate(run, &runs, !recipients.is_empty());
         // Another process may be rolling it back.
         if fate == CopyFate::Stays || id != own_run && run_dirs.find_busy_process(id, &run.plan, "").is_some()
         {
