@@ -1,9 +1,11 @@
 //! Adds to what the servers said what only machines know: data directories, backups, drills, the environment of servers, and logs.
 
 mod backup_keys;
+mod backup_seal;
 mod remote_backups;
 
 pub use backup_keys::add_missing_backup_key;
+pub use backup_seal::compare_root_keys;
 pub use remote_backups::add_remote_backup;
 
 use crate::backend::{ObserveOptions, open_backend};
@@ -16,11 +18,11 @@ use crate::discovery::environment::LocalEnvironments;
 use crate::drill::evidence::{EvidenceStore, StoredDrills};
 use crate::drill::facts::describe_drills;
 use crate::facts::{BackendKind, Baseline, Facts, MemberMachine, Observed, OpenRun, ServerActivity};
-use crate::offline::ClusterOrigin;
+use crate::offline::{ClusterOrigin, is_recovery_jump};
 use crate::plan::journal;
 use crate::plan::list_held_members;
 use crate::plan::runs::RunDirs;
-use crate::quorum::{mark_stopped_member, mark_vouched_members};
+use crate::quorum::{assess_quorum, mark_stopped_member, mark_vouched_members};
 use crate::recover::readiness::find_enclosing_member;
 use crate::repository::{Access, Recipients, observe_backups};
 use crate::service::LogSource;
@@ -79,7 +81,20 @@ impl FileSurvey {
                     .and_then(|newest| find_backup_damage(dir, &newest.file, self.most_verified_bytes, now))
                     .map(str::to_owned);
             }
+            mark_other_history(facts, position);
+            backup_seal::compare_seal_settings(facts);
         }
+    }
+}
+
+/// A recovery raises the position by more than any member lags. Without a quorum, the members may be those that it has left behind.
+fn mark_other_history(facts: &mut Facts, position: Option<i64>) {
+    let is_serving = assess_quorum(&facts.common).state.is_serving();
+    if let Some(Observed::Known(backups)) = &mut facts.common.backups
+        && let Some((saved, now)) = backups.position.zip(position)
+        && let Ok(lead) = u64::try_from(saved.saturating_sub(now))
+    {
+        backups.is_of_other_history |= is_serving && is_recovery_jump(facts.common.backend, lead);
     }
 }
 
@@ -413,5 +428,17 @@ mod tests {
         let earlier = b"1 refused\n2 refused\n";
         assert_eq!(keep_new_lines(earlier, earlier), b"");
         assert_eq!(keep_new_lines(earlier, b"fused\n2 refused\n3 refused\n"), b"3 refused\n");
+    }
+
+    #[test]
+    fn a_backup_is_of_another_history_if_a_recovery_lies_between_it_and_the_cluster() {
+        let is_marked = |mut facts: Facts, saved| {
+            let backups = crate::facts::Backups { position: Some(saved), ..Default::default() };
+            facts.common.backups = Some(Observed::Known(backups));
+            mark_other_history(&mut facts, Some(500));
+            matches!(facts.common.backups, Some(Observed::Known(backups)) if backups.is_of_other_history)
+        };
+        assert_eq!([1, 600, 1 << 40].map(|saved| is_marked(etcd_cluster(3).0, saved)), [false, false, true]);
+        assert!(!is_marked(etcd_cluster(3).stop_member("n1").stop_member("n2").0, 1 << 40));
     }
 }

@@ -4,7 +4,9 @@ use super::Context;
 use super::cluster_or_path::{CLUSTER_PREFIX, Operand, refuse_ambiguous_word};
 use super::settings::{explain_unknown_cluster, find_closed_file, find_declared_origin, load_config};
 use crate::failure::Failure;
-use crate::offline::ClusterOrigin;
+use crate::offline::{ClusterOrigin, read_manifest};
+use crate::plan::runs::RunDirs;
+use crate::plan::undone_restore::UndoneRestore;
 use crate::repository::{
     BackupRequest, ClusterFilter, FetchedBackup, Identities, Moment, Tolerance, open_backup,
 };
@@ -252,7 +254,20 @@ impl<'c> BackupReader<'c> {
     }
 
     pub(super) fn fetch(&self, given: &Path, moment: Moment) -> Result<FetchedBackup, Failure> {
-        self.with_request(given, |request| open_backup(given, &BackupRequest { moment, ..request }))
+        let fetched =
+            self.with_request(given, |request| open_backup(given, &BackupRequest { moment, ..request }))?;
+        match self.find_undone_restore(&fetched).filter(|_| moment == Moment::Newest) {
+            Some(undone) if self.tolerance == Tolerance::Exact => return Err(undone.refuse()),
+            Some(undone) => self.context.notify(&format!("warning: {}", undone.describe())),
+            None => {}
+        }
+        Ok(fetched)
+    }
+
+    fn find_undone_restore(&self, fetched: &FetchedBackup) -> Option<UndoneRestore> {
+        let moment = &fetched.rebuilt.as_ref()?.moment;
+        let manifest = read_manifest(fetched.backup.path()).ok()??;
+        UndoneRestore::find(&RunDirs::in_state_dir(self.context.state_dir()).ok()?, &manifest, moment)
     }
 
     /// The request is for the newest moment.

@@ -75,7 +75,8 @@ pub(super) struct CheckArgs {
     /// Also run expensive checks
     ///
     /// They compare data hashes, read all stored objects, try old TLS versions, read snapshots and logs of
-    /// ZooKeeper servers on this machine, and verify a newest backup of more than 256 MiB.
+    /// ZooKeeper servers on this machine, verify a newest backup of more than 256 MiB, and compare the root key of Vault with that of
+    /// its newest backup.
     #[arg(long)]
     deep: bool,
     /// Check if this member may restart now
@@ -268,6 +269,13 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
             }
             if checks::needs_backup_keys(&gate.selection) {
                 survey::add_missing_backup_key(target, &mut facts, args.deep, gate.find_timeout(target))?;
+                if args.deep {
+                    super::block_on(survey::compare_root_keys(
+                        target,
+                        &mut facts,
+                        gate.find_timeout(target),
+                    ))?;
+                }
             }
         }
         run.logs.extend((!logs.is_empty()).then_some((places[index], logs)));

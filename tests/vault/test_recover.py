@@ -159,12 +159,24 @@ class Recover(VaultTest):
         for more in ((), ("--skip-trial",)):
             self.quorate(*plan, *more, codes=[4], says=["hazard open-access", "1 token revoked", "policy app"])
 
+    def rekey(self, shares):
+        nonce = self.administer("sys/rekey/init", {"secret_shares": shares, "secret_threshold": shares})["nonce"]
+        self.keys = [self.administer("sys/rekey/update", {"key": key, "nonce": nonce}) for key in self.keys][-1]["keys"]
+
+    def test_check_finds_a_backup_from_before_a_rekey(self):
+        self.start_cluster()
+        check = ("check", "prod", "--only", "snapshot-age")
+        for options in ((), ("--deep",)):
+            self.quorate("backup")
+            self.quorate(*check, "--deep", "-v", says=["snapshot-age"])
+            self.rekey(4)
+            self.quorate(*check, *options, codes=[2], says=["before a rekey", "quorate backup"])
+
     def test_restores_a_backup(self):
         self.start_cluster()
         self.restore_twice()
         self.quorate("backup")
-        nonce = self.administer("sys/rekey/init", {"secret_shares": 1, "secret_threshold": 1})["nonce"]
-        self.keys = [self.administer("sys/rekey/update", {"key": key, "nonce": nonce}) for key in self.keys][-1]["keys"]
+        self.rekey(1)
         self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["rekey", "Nothing was stopped"])
         self.quorate("drill", "run", "readiness", "prod", codes=[2], says=["after a rekey"])
         self.quorate("backup")

@@ -117,6 +117,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         read_recipients: Arc::new(move || keys.read_recipients(&name, &own)),
         take_changed_credentials: Arc::new(move || files.lock().is_ok_and(|mut files| files.take_change())),
         read_login: Arc::new(move || read_login(&login.0, &login.1, &login.2)),
+        has_diverged: crate::checks::has_diverged,
         every: args.every.unwrap_or(usual),
         hash_every: args.hash_every,
         machine: context.host_name(),

@@ -225,6 +225,7 @@ fn save_cluster(
             api,
             facts: &facts,
             quorum,
+            is_diverged: crate::checks::has_diverged(&facts),
             origin,
             earlier: &earlier,
         };

@@ -3,7 +3,7 @@
 use crate::checks::{self, Selection};
 use crate::cli::Context;
 use crate::failure::Failure;
-use crate::finding::Status;
+use crate::finding::{Finding, Status};
 use crate::policy::Policy;
 use crate::render::escape;
 use crate::snapshot::save::SaveRun;
@@ -15,16 +15,15 @@ pub(super) fn check_one_cluster(run: &SaveRun<'_>, context: &Context) -> Result<
     if run.facts.common.cluster_ids.len() > 1 {
         return Ok(());
     }
-    let selection =
-        Selection { only: vec!["split-brain".into(), "revision-divergence".into()], ..Selection::default() };
+    let selection = Selection { only: vec!["split-brain".into()], ..Selection::default() };
     let findings = checks::evaluate_checks(run.facts, &Policy::default(), &[], &selection);
-    let find_failed = |slug| findings.iter().find(|one| one.status == Status::Fail && one.check.slug == slug);
-    let Some(split) = find_failed("split-brain") else {
-        if let Some(diverged) = find_failed("revision-divergence") {
-            let why = &diverged.summary;
-            context.notify(&escape(&format!(
-                    "warning: the members have different data: {why}. Keep the older snapshots, and save each member with --member."
-                )));
+    let is_split = |one: &&Finding| one.status == Status::Fail && one.check.slug == "split-brain";
+    let Some(split) = findings.iter().find(is_split) else {
+        if run.is_diverged {
+            context.notify(
+                "warning: the members have different data, so a prune keeps the last snapshot from before. Save each member with --member.",
+            );
+            context.notify(&escape(&format!("hint: {}", check_hint(run.target))));
         }
         return Ok(());
     };

@@ -59,3 +59,4 @@ mod stuck;
 mod killed_at_system_calls;
 mod killed_at_system_calls_lost;
 mod unapplied_entries;
+mod unfit_backups;

@@ -111,6 +111,11 @@ pub(crate) fn sort_into(
     }
     if let Some(newer) = manifest {
         backups.kubernetes_keys = Some(newer.content.encryption_keys.clone());
+        (backups.seal, backups.position) = (newer.content.seal.clone(), Some(newer.content.revision));
+        backups.is_diverged = newer.diverged;
+        // Its id is not the present one, which an earlier snapshot has: a rollback has brought that id back.
+        backups.is_of_other_history = newest_own.is_some_and(|own| !std::ptr::eq(own, newer))
+            && matches!(ClusterOrigin::from_manifest(newer).compare(cluster), OriginMatch::Different(_));
         // A wipe can also change the cluster id.
         let previous =
             at_its_address.windows(2).find(|pair| std::ptr::eq(pair[1], newer)).map(|pair| pair[0]);
@@ -211,6 +216,11 @@ mod tests {
         assert_eq!(sort(vec![saved("old", "x", 1)]), (0, true, false, false));
         assert_eq!(sort(vec![saved("old", "x", 1), saved("new", "x", 2)]), (2, false, false, false));
         assert_eq!(sort(vec![saved("old", "x", 1), saved("new", "y", 2)]), (1, false, true, true));
+        for (ids, is_rolled_back) in [(["old", "new"], false), (["new", "given-up"], true)] {
+            let mut backups = Backups::default();
+            sort_into(&mut backups, vec![saved(ids[0], "x", 1), saved(ids[1], "x", 2)], &cluster);
+            assert_eq!(backups.is_of_other_history, is_rolled_back);
+        }
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! Which snapshots of a directory may be deleted. One goes only if a newer one stays that is of the same cluster, is intact,
-//! and does not have much less. A snapshot that is found damaged takes no place in any rule.
+//! does not have much less, and was not saved while the members had different data. A snapshot that is found damaged takes no place in any rule.
 
 use super::fall::{describe_fall, has_gone_back, has_lower_position};
 use super::store::{SnapshotStore, StoredSnapshot, taken_at};
@@ -272,6 +272,8 @@ fn reason_not_replaced(
         // A lower position of the whole cluster without a fall is a rollback.
         (newer.manifest.content.revision >= own.content.revision || has_lower_position(own, newer.manifest))
             && describe_fall(own, newer.manifest).is_none()
+            // Any member may have had the only right data, and so may the last snapshot from before.
+            && (!newer.manifest.diverged || own.diverged && own.member_id == newer.manifest.member_id)
     };
     let replacing: Vec<usize> = staying.iter().filter(replaces).map(|newer| newer.at).collect();
     if replacing.iter().any(|at| is_intact(*at)) {
@@ -280,6 +282,9 @@ fn reason_not_replaced(
     Some(match staying.first().filter(|_| replacing.is_empty()) {
         Some(newest) => match describe_fall(own, newest.manifest) {
             Some(fall) => describe_last_before(&fall),
+            None if newest.manifest.diverged => {
+                format!("the members had different data when {} was saved", newest.file)
+            }
             None => format!("it has newer data than {}", newest.file),
         },
         None if is_intact(candidate.at) => "the newest that is intact".into(),

@@ -115,6 +115,8 @@ pub struct SaveRun<'r> {
     pub api: &'r dyn Snapshots,
     pub facts: &'r Facts,
     pub quorum: Quorum,
+    /// Whether the checks find different data on the members.
+    pub is_diverged: bool,
     pub origin: ClusterOrigin,
     /// The snapshots that were in the directory before this run, the newest first.
     pub earlier: &'r [StoredSnapshot],
@@ -333,6 +335,7 @@ impl SaveRun<'_> {
             behind_entries: newest.saturating_sub(content.raft_index.unwrap_or(member.applied)),
             others: others.collect(),
             quorum: self.quorum.state.name().to_owned(),
+            diverged: self.is_diverged,
             server_version: member.version.clone(),
             content,
             znodes: self.count_znodes(member),

@@ -22,6 +22,7 @@ mod consul_pools;
 mod consul_helpers;
 mod consul_snapshot;
 mod disk;
+mod diverged;
 mod prohibitions;
 mod longer_windows;
 mod membership;
@@ -58,6 +59,7 @@ pub(crate) use activity::{
 };
 pub use backup::snapshot_age::CRITICAL as SNAPSHOT_AGE_CRITICAL;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
+pub use diverged::has_diverged;
 use jiff::tz::TimeZone;
 pub use pods::chart_values::name_chart_value;
 pub use prohibitions::{ProhibitingProblem, Prohibitions};
@@ -124,7 +126,7 @@ pub fn needs_api_server_certificates(selection: &Selection) -> bool {
     selection.includes(&transport::certificate_expiry::CHECK)
 }
 
-/// Whether a selected check asks if the API servers can decrypt the newest backup.
+/// Whether a selected check asks if the keys of the newest backup are still those of the cluster.
 pub fn needs_backup_keys(selection: &Selection) -> bool {
     selection.includes(&backup::snapshot_age::CHECK)
 }

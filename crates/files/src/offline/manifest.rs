@@ -2,7 +2,7 @@
 
 use super::lineage::Lineage;
 use super::origin::ClusterTraits;
-use crate::facts::{BackendKind, EtcdDatabase, SalvageMark};
+use crate::facts::{BackendKind, EtcdDatabase, SalvageMark, SnapshotSeal};
 use crate::format::sha256::Sha256;
 use crate::profile::Consensus;
 use crate::stored::{NewerFormat, StoredFormat};
@@ -58,6 +58,9 @@ pub struct SnapshotManifest {
     pub others: Vec<OtherMember>,
     /// `healthy`, `degraded`, `at-risk`, `lost`, `unknown` at that moment.
     pub quorum: String,
+    /// Whether the members were known to have different data at that moment; absent if not. Any of them may have had the wrong data.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub diverged: bool,
     /// Version of the member's server.
     pub server_version: String,
     /// Whether digest, pages and records were verified.
@@ -151,6 +154,9 @@ pub struct SnapshotContent {
     pub keys: u64,
     /// Names of the keys that encrypt Kubernetes values in the file. They are required after a restore.
     pub encryption_keys: Vec<String>,
+    /// The seal of a snapshot of Vault; absent for other systems, and in older manifests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seal: Option<SnapshotSeal>,
     /// CRC-32C that `etcdutl snapshot status` prints; `null` for other systems.
     pub status_hash: Option<u32>,
     /// Length of the file, or of all files of a directory.
@@ -196,6 +202,7 @@ impl SnapshotContent {
             restorable_by: database.startable_by.clone(),
             keys: database.keys,
             encryption_keys: database.encryption_keys().into_iter().map(str::to_owned).collect(),
+            seal: None,
             status_hash: Some(database.status_hash),
             size_bytes: database.file_bytes,
             sha256: database.sha256.clone().unwrap_or_default(),
@@ -216,6 +223,7 @@ impl SnapshotContent {
             restorable_by: Vec::new(),
             keys: 0,
             encryption_keys: Vec::new(),
+            seal: None,
             status_hash: None,
             size_bytes: 0,
             sha256: String::new(),

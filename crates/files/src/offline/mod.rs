@@ -110,11 +110,12 @@ pub fn verify_archive(
     backend: BackendKind,
     source: &dyn Source,
 ) -> Result<(SnapshotContent, Landmarks), String> {
-    let (raft_index, raft_term, keys, landmarks) = match backend {
+    let (raft_index, raft_term, keys, seal, landmarks) = match backend {
         BackendKind::Consul => consul::verify_archive(source)
-            .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, read.landmarks))?,
-        BackendKind::Vault => vault::verify_archive(source)
-            .map(|read| (Some(read.index), read.term, read.entries.total.count, read.landmarks))?,
+            .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, None, read.landmarks))?,
+        BackendKind::Vault => vault::verify_archive(source).map(|read| {
+            (Some(read.index), read.term, read.entries.total.count, read.describe_seal(), read.landmarks)
+        })?,
         BackendKind::Etcd | BackendKind::Zookeeper => {
             return Err("this system has no such archives".to_owned());
         }
@@ -124,6 +125,7 @@ pub fn verify_archive(
             raft_index,
             raft_term,
             keys,
+            seal,
             ..SnapshotContent::new(backend, raft_index.unwrap_or_default())
         },
         landmarks,

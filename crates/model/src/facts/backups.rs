@@ -1,6 +1,6 @@
 //! Snapshots that are kept for a cluster, as the directory shows them.
 
-use super::Observed;
+use super::{Observed, SnapshotSeal};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -45,6 +45,21 @@ pub struct Backups {
     /// `None` if no API server is known to lack a key that the newest one needs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_key: Option<Observed<MissingKey>>,
+    /// The seal of the newest one. `None` for other systems than Vault, and if its manifest does not record the seal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seal: Option<SnapshotSeal>,
+    /// Whether Vault has got other keys since the newest one. `None` if its settings are the same, and its root key was not asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is_rekeyed: Option<Observed<bool>>,
+    /// The revision, raft index or zxid of the newest one. `None` if it has no manifest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub position: Option<i64>,
+    /// Whether the newest one was saved after a recovery, and the cluster has since gone back to other data.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_of_other_history: bool,
+    /// Whether the members had different data when the newest one was saved.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_diverged: bool,
     /// The public keys of `encrypt_to` in the config file; `None` without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configured_keys: Option<Observed<Vec<String>>>,

@@ -7,7 +7,8 @@
 //! - `operation/`, `condition/`: one file for each. `model/` says what each does to a model, on which generated histories look for lost
 //!   writes.
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
-//! - `plain_copies.rs`: what a run leaves of a cluster whose backups are encrypted.
+//! - `plain_copies.rs`: what a run leaves of a cluster whose backups are encrypted. `undone_restore.rs`: the backups of a cluster that
+//!   a rollback has given up.
 //! - `session.rs`: one process at work on a run, for the user that `operator.rs` describes.
 //! - The gates before each step: `upkeep_lock.rs`, and `shared/`, which keeps a copy of the journal with the cluster.
 //! - `supervisor.rs`: what upkeep needs of the checks. `watch.rs`: the cluster during a step. `safe_start.rs`: the last look before a
@@ -68,6 +69,7 @@ pub mod shared;
 pub mod shell;
 mod step;
 mod step_list;
+pub mod undone_restore;
 pub mod supervisor;
 pub mod upkeep_lock;
 mod variants;

@@ -57,6 +57,8 @@ pub struct Follower {
     pub take_changed_credentials: Arc<dyn Fn() -> bool + Send + Sync>,
     /// Reads the login of the target again. It may block.
     pub read_login: Arc<dyn Fn() -> Result<Option<Auth>, Failure> + Send + Sync>,
+    /// Asks the checks whether the members have different data.
+    pub has_diverged: fn(&Facts) -> bool,
     /// Between two full snapshots.
     pub every: Duration,
     /// Between two hashes of etcd.

@@ -264,6 +264,7 @@ impl Follower {
             api: backend.snapshots().ok_or_else(|| Failure::usage("this system has no snapshots"))?,
             facts,
             quorum: assess_quorum(&facts.common),
+            is_diverged: (self.has_diverged)(facts),
             origin: ClusterOrigin::from_facts(facts, &self.machine),
             earlier: &self.repository.read_recent(self.now())?,
         };

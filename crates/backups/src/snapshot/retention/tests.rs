@@ -256,3 +256,16 @@ fn a_recovered_cluster_replaces_only_the_snapshots_of_its_lineage_and_place() {
         "{wiped:?}"
     );
 }
+
+#[test]
+fn a_snapshot_of_members_that_differ_replaces_no_sound_one() {
+    let deleted = |newest_first: &[(&str, bool)]| {
+        let saved = |(place, &(member, diverged)): (usize, &(&str, bool))| {
+            let manifest = SnapshotManifest { diverged, member_id: member.into(), ..sample_manifest(5, 1) };
+            with_manifest(&place.to_string(), manifest)
+        };
+        deleted_files(newest_first.iter().enumerate().map(saved).collect(), ONE, |_| true)
+    };
+    assert_eq!(deleted(&[("a", true), ("a", true), ("b", true), ("a", false), ("a", false)]), ["1", "4"]);
+    assert_eq!(deleted(&[("b", false), ("a", true), ("a", false)]), ["1", "2"]);
+}

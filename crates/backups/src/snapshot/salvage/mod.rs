@@ -170,6 +170,7 @@ impl SalvageRequest<'_> {
             stored: None,
             history: None,
             fingerprint: None,
+            diverged: false,
             salvaged: Some(mark),
         }
     }

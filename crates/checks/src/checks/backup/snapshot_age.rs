@@ -31,6 +31,15 @@ const SHARE: &str = "Keep the backups in a bucket, or save them on this host too
 const KEEP_KEY: &str = "Save a new one now: `quorate backup`. Keep a copy of the old key for as long as you keep the \
                         backups that need it.";
 
+const KEEP_UNSEAL_KEYS: &str = "Save a new one now: `quorate backup`. Keep the earlier unseal keys for as long as you keep \
+                                the backups that need them.";
+
+const AFTER_ROLLBACK: &str = "After a rollback, save a new one now: `quorate backup`. If there was no rollback, the cluster \
+                              has lost data: keep this snapshot, and see the runbook.";
+
+const AFTER_REPAIR: &str =
+    "When all members have the same data again (`quorate check --deep`), save a new one: `quorate backup`.";
+
 const COMPARE: &str =
     "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
 
@@ -137,6 +146,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         tally.add_problem(problem.with_value("damage", damage).with_remedy(SAVE_ANOTHER));
     }
     check_missing_key(backups, &mut tally);
+    check_newest_is_current(backups, &mut tally);
     if let Some(member) = &backups.lost_with {
         let problem =
             Problem::new(Severity::Warning, "the snapshots in {dir} are lost with the data of {owner}");
@@ -234,6 +244,36 @@ fn check_missing_key(backups: &Backups, tally: &mut Tally) {
             let missing = format!("whether the API servers can decrypt the newest snapshot: {why}");
             tally.add_gap_out_of_sight(missing, Severity::Critical);
         }
+    }
+}
+
+/// A recent snapshot can still fail to bring back the cluster as it is now.
+fn check_newest_is_current(backups: &Backups, tally: &mut Tally) {
+    let Some(newest) = &backups.newest else { return };
+    let mut add_problem = |severity, message, remedy| {
+        let problem = Problem::new(severity, message).with_value("file", newest.file.as_str());
+        tally.add_problem(problem.with_remedy(remedy));
+    };
+    if backups.is_of_other_history {
+        let message =
+            "the newest snapshot ({file}) is from after a recovery, and the cluster no longer has that data";
+        add_problem(Severity::Critical, message, AFTER_ROLLBACK);
+    }
+    if backups.is_diverged {
+        let message = "the members had different data when the newest snapshot ({file}) was saved";
+        add_problem(Severity::Warning, message, AFTER_REPAIR);
+    }
+    match &backups.is_rekeyed {
+        Some(Observed::Known(true)) => {
+            let message = "the newest snapshot ({file}) is from before a rekey or a migration of the seal: the present \
+                           keys do not unseal it";
+            add_problem(Severity::Critical, message, KEEP_UNSEAL_KEYS);
+        }
+        Some(Observed::Unknown(why)) => {
+            let missing = format!("whether the present keys unseal the newest snapshot: {why}");
+            tally.add_gap_out_of_sight(missing, Severity::Critical);
+        }
+        Some(Observed::Known(false)) | None => {}
     }
 }
 
@@ -355,5 +395,22 @@ mod tests {
         assert_problems(&CHECK, &none, &[Severity::Critical, Severity::Warning]);
         none.0.common.backups = Some(Observed::unknown("no such directory"));
         assert_unknown(&CHECK, &none, Severity::Critical);
+    }
+
+    #[test]
+    fn a_recent_snapshot_may_not_bring_back_the_cluster() {
+        let change = |change: fn(&mut Backups)| {
+            let mut sample = with_newest_snapshot(1, None);
+            if let Some(Observed::Known(backups)) = &mut sample.0.common.backups {
+                change(backups);
+            }
+            sample
+        };
+        assert_problems(&CHECK, &change(|all| all.is_of_other_history = true), &[Severity::Critical]);
+        assert_problems(&CHECK, &change(|all| all.is_diverged = true), &[Severity::Warning]);
+        let rekeyed = change(|all| all.is_rekeyed = Some(Observed::Known(true)));
+        assert_problems(&CHECK, &rekeyed, &[Severity::Critical]);
+        let unread = change(|all| all.is_rekeyed = Some(Observed::unknown("no right")));
+        assert_unknown(&CHECK, &unread, Severity::Critical);
     }
 }

@@ -3,7 +3,7 @@
 use crate::facts::activity::KeyUse;
 use crate::facts::{ConsulLogStore, ConsulStoredServer, FilesVerdict, Landmarks, StoredDamage};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The data directory of one Vault server, or one snapshot.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, JsonSchema)]
@@ -60,7 +60,7 @@ pub struct VaultData {
 }
 
 /// The settings of the seal, which are stored in clear text.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StoredSeal {
     /// `shamir`, or the service that unseals it, such as `transit`.
     pub kind: String,
@@ -68,6 +68,22 @@ pub struct StoredSeal {
     pub shares: u64,
     /// How many of them it takes.
     pub threshold: u64,
+}
+
+/// Which keys open a snapshot of Vault.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SnapshotSeal {
+    #[serde(flatten)]
+    pub settings: StoredSeal,
+    /// SHA-256 of the encrypted root key, hex. A rekey changes it.
+    pub root_key_sha256: Option<String>,
+}
+
+impl VaultData {
+    pub fn describe_seal(&self) -> Option<SnapshotSeal> {
+        let root_key_sha256 = self.root_key_hash.map(|hash| crate::value::format_hex(&hash));
+        Some(SnapshotSeal { settings: self.seal.clone()?, root_key_sha256 })
+    }
 }
 
 impl StoredSeal {
