@@ -21,6 +21,7 @@ cases!(passes {} matrix {
     two_survivors("test_recover.Recover.test_takes_the_best_of_two_sealed_survivors"),
     left_out("test_recover.Recover.test_leaves_out_servers_without_a_host"),
     backup("test_recover.Recover.test_restores_a_backup"),
+    rekey("test_recover.Recover.test_check_finds_a_backup_from_before_a_rekey"),
     auto_unseal("test_recover.Recover.test_with_auto_unseal"),
     histories("test_recover.Histories"),
     operations_as_root("test_operate.Operate"),

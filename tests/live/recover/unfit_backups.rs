@@ -16,8 +16,12 @@ fn name_backups(cluster: &Cluster) -> (String, String) {
     (config_with(cluster, "saved.toml", &[("backend = ", &keys)]), backups)
 }
 
-fn a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest(backend: &str, version: &str) {
-    let cluster = start(backend, version, 1);
+fn a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest(
+    backend: &str,
+    version: &str,
+    members: usize,
+) {
+    let cluster = start(backend, version, members);
     let (config, backups) = name_backups(&cluster);
     let run = |words: &[&str]| with(&cluster, &config, words);
     let back_up = || {
@@ -46,8 +50,8 @@ fn a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest(backend: &str, v
 }
 
 cases!(a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest {
-    etcd("etcd", versions::etcd()),
-    zookeeper("zookeeper", versions::zookeeper()),
+    etcd("etcd", versions::etcd(), 1),
+    zookeeper("zookeeper", versions::zookeeper(), 3),
 });
 
 #[test]
@@ -96,6 +100,7 @@ fn the_restore_drill_fails_if_the_api_server_lacks_a_key_of_the_backup() {
         cluster.endpoints()[0]
     );
     let config = cluster.home.file("node.toml", &config).display().to_string();
+    std::fs::create_dir(cluster.home.path("backups")).expect("a directory");
     with(&cluster, &config, &["backup"]).exits(0);
     let drill = || with(&cluster, &config, &["drill", "run", "restore", "prod"]);
     drill().exits(3).says(&["NOT CHECKED: the API servers"]);

@@ -207,8 +207,13 @@ fn shippers_share_no_history_in_a_store_that_ignores_conditions() {
     let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
     let proxy = FaultyProxy::start(&vault);
     proxy.set_rule(|_| PassWithout("if-none-match"));
+    // A signature would cover the header.
+    vault.allow_anonymous(&WRITER_RIGHTS);
     for _ in 0..2 {
-        let shipper = follow(&vault, &cluster, &proxy.url);
+        let mut command =
+            vault.on(&cluster, &["snapshot", "follow", REPOSITORY, "--encrypt-to", &vault.recipient]);
+        command.envs([("AWS_ENDPOINT_URL", proxy.url.as_str()), ("AWS_SKIP_SIGNATURE", "true")]);
+        let shipper = vault.start_follower(&mut command);
         shipper.wait_for("shipping the changes");
         shipper.wait_for("saved ");
         shipper.stop();

@@ -30,9 +30,12 @@ impl UndoneRestore {
             let present = plan.find_present_copy().filter(|_| journal::is_rolled_back(&lines))?;
             let is_after_swap =
                 |id: &str| plan.steps.iter().any(|step| step.id == id && step.phase >= Phase::Start);
-            let is_restored = is_recovery_jump(saved.content.backend, moment.revision.cast_unsigned());
+            let (start, end) = find_seconds_served(&lines, is_after_swap)?;
+            // The old cluster may have saved one in the first or the last second. A standalone ZooKeeper makes no jump.
+            let is_raised = is_recovery_jump(saved.content.backend, moment.revision.cast_unsigned());
+            let seconds = if is_raised { start..end + 1 } else { start + 1..end };
             let began_at = lines.first()?.time;
-            (is_restored && was_serving(&lines, is_after_swap, moment.time)).then(|| UndoneRestore {
+            seconds.contains(&moment.time.as_second()).then(|| UndoneRestore {
                 run,
                 began_at,
                 present_copy: find_copy(present),
@@ -62,16 +65,14 @@ impl UndoneRestore {
 }
 
 /// From the start of the restored cluster until its data was taken away. A manifest has its time in whole seconds.
-fn was_serving(lines: &[JournalLine], is_after_swap: impl Fn(&str) -> bool, time: Timestamp) -> bool {
+fn find_seconds_served(lines: &[JournalLine], is_after_swap: impl Fn(&str) -> bool) -> Option<(i64, i64)> {
     let start = lines
         .iter()
-        .position(|line| matches!(&line.record, JournalRecord::Started { step } if is_after_swap(step)));
-    let Some(later @ [start, ..]) = start.map(|at| &lines[at..]) else { return false };
-    let end = later
+        .position(|line| matches!(&line.record, JournalRecord::Started { step } if is_after_swap(step)))?;
+    let end = lines[start..]
         .iter()
         .find(|line| matches!(&line.record, JournalRecord::Undoing { step } if !is_after_swap(step)));
-    end.or(later.last())
-        .is_some_and(|end| (start.time.as_second()..=end.time.as_second()).contains(&time.as_second()))
+    Some((lines[start].time.as_second(), end.or(lines.last())?.time.as_second()))
 }
 
 #[cfg(test)]
@@ -91,7 +92,6 @@ mod tests {
             JournalLine::new(1, Timestamp::constant(at * 10, 500), String::new(), record)
         };
         let lines: Vec<_> = records.into_iter().zip(0..).map(to_line).collect();
-        let served = |second| was_serving(&lines, |step| step == "start", Timestamp::constant(second, 0));
-        assert_eq!([9, 10, 25, 31].map(served), [false, true, true, false]);
+        assert_eq!(find_seconds_served(&lines, |step| step == "start"), Some((10, 30)));
     }
 }

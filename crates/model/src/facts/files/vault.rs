@@ -79,13 +79,6 @@ pub struct SnapshotSeal {
     pub root_key_sha256: Option<String>,
 }
 
-impl VaultData {
-    pub fn describe_seal(&self) -> Option<SnapshotSeal> {
-        let root_key_sha256 = self.root_key_hash.map(|hash| crate::value::format_hex(&hash));
-        Some(SnapshotSeal { settings: self.seal.clone()?, root_key_sha256 })
-    }
-}
-
 impl StoredSeal {
     pub fn is_automatic(&self) -> bool {
         self.kind != "shamir"
