@@ -218,8 +218,8 @@ fn shippers_share_no_history_in_a_store_that_ignores_conditions() {
         shipper.wait_for("saved ");
         shipper.stop();
     }
-    let listing = vault.request("", "?delimiter=/&prefix=prod/quorate-changes/");
-    assert_eq!(listing.matches("<CommonPrefixes>").count(), 2, "{listing}");
+    let listing = vault.request("", "");
+    assert_eq!(listing.matches("/000000000000.changes").count(), 2, "{listing}");
     finish(&mut verify(&vault)).exits(0);
     finish(&mut vault.on(&cluster, &["snapshot", "prune", REPOSITORY, "--keep-last=1", "--yes"])).exits(0);
 }
