@@ -23,6 +23,7 @@ cases!(passes {} matrix {
     backup("test_recover.Recover.test_restores_a_backup"),
     revoked_token("test_recover.Recover.test_a_revoked_token_does_not_return_unnamed"),
     renewed_lease("test_recover.Recover.test_a_renewed_lease_and_a_deleted_user_do_not_go_back_unnamed"),
+    rekey("test_recover.Recover.test_check_finds_a_backup_from_before_a_rekey"),
     auto_unseal("test_recover.Recover.test_with_auto_unseal"),
     histories("test_recover.Histories"),
     operations_as_root("test_operate.Operate"),

@@ -110,11 +110,12 @@ pub fn verify_archive(
     backend: BackendKind,
     source: &dyn Source,
 ) -> Result<(SnapshotContent, Landmarks), String> {
-    let (raft_index, raft_term, keys, landmarks) = match backend {
+    let (raft_index, raft_term, keys, seal, landmarks) = match backend {
         BackendKind::Consul => consul::verify_archive(source)
-            .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, read.landmarks))?,
-        BackendKind::Vault => vault::verify_archive(source)
-            .map(|read| (Some(read.index), read.term, read.entries.total.count, read.landmarks))?,
+            .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, None, read.landmarks))?,
+        BackendKind::Vault => vault::verify_archive(source).map(|read| {
+            (Some(read.index), read.term, read.entries.total.count, describe_seal(&read), read.landmarks)
+        })?,
         BackendKind::Etcd | BackendKind::Zookeeper => {
             return Err("this system has no such archives".to_owned());
         }
@@ -124,10 +125,16 @@ pub fn verify_archive(
             raft_index,
             raft_term,
             keys,
+            seal,
             ..SnapshotContent::new(backend, raft_index.unwrap_or_default())
         },
         landmarks,
     ))
+}
+
+fn describe_seal(data: &crate::facts::VaultData) -> Option<crate::facts::SnapshotSeal> {
+    let root_key_sha256 = data.root_key_hash.map(|hash| crate::value::format_hex(&hash));
+    Some(crate::facts::SnapshotSeal { settings: data.seal.clone()?, root_key_sha256 })
 }
 
 /// The same for two such archives between which no client has changed anything; `None` if it cannot be read.
