@@ -12,6 +12,7 @@ use crate::plan::{
 };
 use crate::profile::SnapshotFormat;
 use crate::quorum::{assess_quorum, list_serving_voters};
+use crate::site::SaslAccounts;
 use crate::site::startable::check_startable;
 use crate::site::steps::{free_space, path_exists};
 use std::path::{Path, PathBuf};
@@ -121,6 +122,7 @@ impl Situation {
         let why = format!("every change after {position} is undone, in all keys");
         plan.loss = Some(DataLoss::AtRisk { why, entries: vec![kept] });
         plan.open_hazards.extend(self.find_unproven_start(common));
+        plan.open_hazards.extend(self.find_untried_kdc(common));
         plan.notes.push("All members are stopped: no client is served until they start again.".to_owned());
         if self.leaves_when_stopped() {
             plan.notes.push(
@@ -144,6 +146,21 @@ impl Situation {
                 doubts.join("; "),
                 "Let quorate read the TLS files: run it as root, or add `sudo = true` to `host` in the config file. Otherwise \
                  prove with `quorate restart` that each member starts, and accept the hazard then.",
+            )
+        })
+    }
+
+    /// A ZooKeeper server logs in to its KDC when it starts. quorate asks a KDC only for a ticket of its own.
+    fn find_untried_kdc(&self, common: &CommonFacts) -> Option<Hazard> {
+        let mut configs = self.sites.values().filter_map(|site| site.zookeeper.config.known());
+        let uses_kerberos = configs.any(|config| matches!(config.sasl, Some(SaslAccounts::Kerberos(_))));
+        let is_untried = uses_kerberos && self.zookeeper.ticket.is_none();
+        (is_untried && assess_quorum(common).state.is_serving()).then(|| {
+            Hazard::new(
+                HazardName::UnprovenStart,
+                "the cluster serves, and may not start again after it is stopped",
+                "its servers need their KDC to start, and quorate has no Kerberos login with which to try it",
+                "Give a login with `--keytab`, or with `--kerberos` after `kinit`.",
             )
         })
     }

@@ -7,6 +7,7 @@ use crate::host::launch::manifest::parse_manifest;
 use crate::plan::{AnyOperation, Undo};
 use crate::recover::situation::Situation;
 use crate::recover::testing::{consul_situation, zookeeper_situation};
+use crate::site::SaslAccounts;
 
 fn list_hazards(situation: &Situation) -> Vec<HazardName> {
     plan_recovery(situation).expect("a plan").open_hazards.iter().map(Hazard::name).collect()
@@ -54,5 +55,21 @@ fn an_unread_liveness_probe_is_a_hazard_if_the_data_is_replaced() {
         situation.replaces_data = true;
         super::liveness::judge_unread_probes(&situation, &mut plan);
         assert_eq!(plan.open_hazards.first().map(Hazard::name), expected, "{command}");
+    }
+}
+
+#[test]
+fn servers_with_kerberos_are_not_all_stopped_before_the_kdc_has_answered() {
+    for (ticket, expected) in
+        [(None, Some(HazardName::UnprovenStart)), (Some(Ok("zookeeper".to_owned())), None)]
+    {
+        let mut situation = zookeeper_situation();
+        let mut plan = plan_recovery(&situation).expect("a plan");
+        super::tests::configure_server(&mut situation, "n1", "").sasl = Some(SaslAccounts::Kerberos(None));
+        (situation.zookeeper.ticket, situation.replaces_data) = (ticket, true);
+        let serving = quorate_checks::checks::testing::zookeeper_ensemble(3).0.common;
+        situation.describe_replacement(&mut plan, &serving, "zxid 0x1");
+        let kdc = plan.open_hazards.iter().find(|hazard| hazard.record.evidence.contains("KDC"));
+        assert_eq!(kdc.map(Hazard::name), expected);
     }
 }

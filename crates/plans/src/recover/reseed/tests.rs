@@ -191,7 +191,11 @@ fn a_silent_server_with_data_is_not_stopped() {
 }
 
 /// Gives it a `zoo.cfg` with these settings and the member list.
-fn configure_server<'a>(situation: &'a mut Situation, name: &str, settings: &str) -> &'a mut ServerConfig {
+pub(super) fn configure_server<'a>(
+    situation: &'a mut Situation,
+    name: &str,
+    settings: &str,
+) -> &'a mut ServerConfig {
     let members = situation.facts.common.members.iter();
     let list: String = members.map(|member| format!("server.{}={}:1:2\n", member.id, member.name)).collect();
     let owner = Ownership { uid: 0, gid: 0, mode: 0o755 };

@@ -62,7 +62,9 @@ impl Trial<'_> {
             .map_err(|why| why.to_string())
             .and_then(|present| Ok((read_data(&present.path)?, present.path)));
         let (present, path) = present.map_err(|why| {
-            Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped"))
+            Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped")).hint(
+                "Vault ends a snapshot early if its seal service fails: see `quorate check --only seal`",
+            )
         })?;
         match compare_access(files.backup.path(), &path) {
             Ok(hazards) => report.defects.extend(hazards),
