@@ -40,8 +40,6 @@ hazard_names! {
     EmptyVolumes = "empty-volumes",
     /// The backup is of another cluster.
     ForeignBackup = "foreign-backup",
-    /// The disk that a recovery uses may be of another cluster.
-    ForeignDisk = "foreign-disk",
     /// The backup was salvaged with a loss.
     IncompleteBackup = "incomplete-backup",
     /// The repository lacks the moment that was asked for.
