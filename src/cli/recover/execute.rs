@@ -18,6 +18,7 @@ use crate::plan::driver::Timeouts;
 use crate::plan::journal::{self, Journal, JournalLine, JournalRecord, StepProgress};
 use crate::plan::open_runs::{begin_journal, refuse_unfinished_recovery};
 use crate::plan::plain_copies::decrypt_key_file;
+use crate::plan::plain_copies::store_recipients;
 use crate::plan::runs::RunDirs;
 use crate::plan::{AnyOperation, Plan, Purpose};
 use crate::recover::narrowed_run::{NarrowedRun, drop_repeated_names};
@@ -43,6 +44,10 @@ pub(super) fn execute_new_run(
     let yes = answer.yes;
     let consent = ask_consent(&made.plan, RunMode::Run, ("", yes), context)?;
     declare_volumes(&mut made.target)?;
+    // The other copies are removed at the end, but the data from before is the way back.
+    if made.plan.find_present_copy().is_some() {
+        store_recipients(&run_dirs.run_dir(&made.plan.run_id), &made.public_keys)?;
+    }
     let mut journal = begin_journal(&made.plan, run_dirs, context.now())?;
     made.fetched.into_iter().for_each(OpenedBackup::leave_files);
     let driver = open_driver(&made.plan, &made.target, limits, context)?.with_backup_login(made.backup_login);

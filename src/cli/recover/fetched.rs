@@ -20,14 +20,14 @@ pub(super) fn find_copies_dir(target: &Target, context: &Context) -> Option<Path
     Some(context.state_dir()?.join("fetched").join(sanitise_name(&target.name)))
 }
 
-/// `None` if the plan reads the user's own file, or none.
+/// `None` if the plan reads the user's own file, or none. Also returns the public keys of the given identities.
 pub(super) fn fetch_backup(
     target: &Target,
     given: Option<&Path>,
     args: &PlanningArgs,
     purpose: PlanPurpose,
     context: &Context,
-) -> Result<Option<FetchedBackup>, Failure> {
+) -> Result<Option<(FetchedBackup, Vec<String>)>, Failure> {
     let Some(given) = given.filter(|given| args.moment.is_given() || needs_fetching(given, context.now()))
     else {
         return match args.moment.is_given() {
@@ -53,7 +53,7 @@ pub(super) fn fetch_backup(
     } else {
         Tolerance::Exact
     };
-    Ok(Some(reader.fetch(given, args.moment.to_moment(context)?)?))
+    Ok(Some((reader.fetch(given, args.moment.to_moment(context)?)?, reader.list_public_keys())))
 }
 
 pub(super) fn has_unfinished_run(target: &Target, context: &Context) -> bool {

@@ -24,6 +24,7 @@ use crate::recover::trial::TrialReport;
 use crate::repository::{Access, FetchedBackup, NewestMoment, Repository, is_bucket};
 use crate::snapshot::OpenedBackup;
 use crate::target::{Auth, Target};
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -36,6 +37,8 @@ pub(super) struct PlannedRecovery {
     pub(super) target: Target,
     /// The plain and the compacted copy of a backup, where the plan needs one.
     pub(super) fetched: Vec<OpenedBackup>,
+    /// Of the identities with which the backup was read.
+    pub(super) public_keys: Vec<String>,
     pub(super) backup_login: Option<Auth>,
     /// The plan has already recorded the hazards that it accepts.
     pub(super) acceptance: Acceptance,
@@ -88,12 +91,14 @@ pub(super) fn make_plan(
         run_dirs: &run_dirs,
         here: &here,
         context,
+        public_keys: RefCell::default(),
     };
     let (mut plan, fetched) = choose_plan(&target, (request, &replacements), &here, &work)?;
+    let public_keys = work.public_keys.into_inner();
     plan.encrypts_copies |= crate::cli::runs::has_encrypted_backups(&target, context)
         || !fetched.is_empty() && args.keys.is_given(context);
     let plan = commands::complete_commands_to_add(plan, &target, context).accept_hazards(&acceptance.names);
-    Ok(PlannedRecovery { plan, target, fetched, backup_login, acceptance })
+    Ok(PlannedRecovery { plan, target, fetched, public_keys, backup_login, acceptance })
 }
 
 struct CommandWork<'a> {
@@ -104,6 +109,7 @@ struct CommandWork<'a> {
     run_dirs: &'a RunDirs,
     here: &'a Surroundings<'a>,
     context: &'a Context,
+    public_keys: RefCell<Vec<String>>,
 }
 
 impl PlanningWork for CommandWork<'_> {
@@ -112,7 +118,10 @@ impl PlanningWork for CommandWork<'_> {
     }
 
     fn fetch_backup(&self, given: Option<&Path>) -> Result<Option<FetchedBackup>, Failure> {
-        fetch_backup(self.target, given, self.args, self.purpose, self.context)
+        let (fetched, keys) =
+            fetch_backup(self.target, given, self.args, self.purpose, self.context)?.unzip();
+        self.public_keys.replace(keys.unwrap_or_default());
+        Ok(fetched)
     }
 
     fn try_backup(&self, situation: &Situation) -> Result<TrialReport, Failure> {

@@ -225,6 +225,23 @@ fn upkeep_that_cannot_take_its_lock_is_refused() {
 }
 
 #[test]
+fn the_replaced_data_is_encrypted_without_a_key_in_the_config_file() {
+    let cluster = start("etcd", versions::etcd(), 1);
+    let (key, recipient) = make_key(&cluster);
+    let backup = cluster.home.path("backup.db.zst.age").display().to_string();
+    cluster.run(&["snapshot", "save", "--to", &backup, "--encrypt-to", &recipient]).exits(0);
+    wait("a write", || put(&cluster, "CANARY"));
+    let restore = ["recover", "run", "--yes", "--identity", &key, "--snapshot", &backup, "--replace-data"];
+    let said = cluster.run(&restore).exits(0).stdout;
+    let present = said.lines().find_map(|line| line.strip_prefix("Its data from before: ")).expect("a path");
+    assert!(
+        present.ends_with("present.db.zst.age")
+            && !std::path::Path::new(&present.replace(".zst.age", "")).exists()
+    );
+    cluster.run(&["snapshot", "get", present, "--identity", &key, "--all-keys"]).exits(0).prints(&["CANARY"]);
+}
+
+#[test]
 fn the_values_of_an_encrypted_backup_are_encrypted_without_a_key_in_the_config_file() {
     let cluster = start("etcd", versions::etcd(), 1);
     let (key, recipient) = make_key(&cluster);
