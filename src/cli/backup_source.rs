@@ -8,7 +8,7 @@ use crate::offline::{ClusterOrigin, read_manifest};
 use crate::plan::runs::RunDirs;
 use crate::plan::undone_restore::UndoneRestore;
 use crate::repository::{
-    BackupRequest, ClusterFilter, FetchedBackup, Identities, Moment, Tolerance, open_backup,
+    BackupRequest, ClusterFilter, FetchedBackup, Identities, Moment, RebuiltMoment, Tolerance, open_backup,
 };
 use crate::snapshot::OpenedBackup;
 use clap::Args;
@@ -256,7 +256,8 @@ impl<'c> BackupReader<'c> {
     pub(super) fn fetch(&self, given: &Path, moment: Moment) -> Result<FetchedBackup, Failure> {
         let fetched =
             self.with_request(given, |request| open_backup(given, &BackupRequest { moment, ..request }))?;
-        match self.find_undone_restore(&fetched).filter(|_| moment == Moment::Newest) {
+        let undone = self.find_undone_restore(&fetched.backup, fetched.rebuilt.as_ref());
+        match undone.filter(|_| moment == Moment::Newest) {
             Some(undone) if self.tolerance == Tolerance::Exact => return Err(undone.refuse()),
             Some(undone) => self.context.notify(&format!("warning: {}", undone.describe())),
             None => {}
@@ -264,10 +265,17 @@ impl<'c> BackupReader<'c> {
         Ok(fetched)
     }
 
-    fn find_undone_restore(&self, fetched: &FetchedBackup) -> Option<UndoneRestore> {
-        let moment = &fetched.rebuilt.as_ref()?.moment;
-        let manifest = read_manifest(fetched.backup.path()).ok()??;
-        UndoneRestore::find(&RunDirs::in_state_dir(self.context.state_dir()).ok()?, &manifest, moment)
+    pub(super) fn find_undone_restore(
+        &self,
+        backup: &OpenedBackup,
+        rebuilt: Option<&RebuiltMoment>,
+    ) -> Option<UndoneRestore> {
+        let manifest = read_manifest(backup.path()).ok()??;
+        UndoneRestore::find(
+            &RunDirs::in_state_dir(self.context.state_dir()).ok()?,
+            &manifest,
+            &rebuilt?.moment,
+        )
     }
 
     /// The request is for the newest moment.

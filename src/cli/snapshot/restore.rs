@@ -245,6 +245,12 @@ fn make_plan(
                 ..KeyQuery::new(selected.selectors.clone())
             };
             let saved = backup.read(&query, selected.moment)?;
+            if !args.keys.moment.is_given()
+                && reader.tolerance != Tolerance::Any
+                && let Some(undone) = reader.find_undone_restore(&saved.backup, saved.rebuilt.as_ref())
+            {
+                return Err(undone.refuse_keys());
+            }
             is_guessed |= selected.is_guessed;
             let has_keys = selected.require_keys(&saved.table, &saved.backup.name());
             moments.push(KeyMoment::new(&saved, selected.deletions.clone()));

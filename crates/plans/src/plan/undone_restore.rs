@@ -47,6 +47,14 @@ impl UndoneRestore {
         format!("the newest backup has the data that run {} restored, and that run was rolled back", self.run)
     }
 
+    /// For `snapshot restore`.
+    pub fn refuse_keys(&self) -> Failure {
+        let time = format_rfc3339(self.began_at);
+        Failure::refused(self.describe())
+            .hint(format!("to take the keys from the last backup before that run, add --to-time={time}"))
+            .hint("to take them from the newest backup all the same, add --allow-inexact")
+    }
+
     pub fn refuse(&self) -> Failure {
         let copy = self.present_copy.iter().map(|path| {
             let file = Repeat::with("--snapshot", [path.display().to_string()]);
