@@ -311,7 +311,7 @@ impl Follower {
             return Ok((saved, None));
         };
         // No lock stops an upload that is under way. So if the store lets it replace a segment, a history has only one writer.
-        if written != Some(&name) && !self.repository.objects.excludes_writers().unwrap_or(false) {
+        if written != Some(&name) && !self.repository.objects.excludes_writers()? {
             return Ok((saved, None));
         }
         let history = self.repository.open_history(&name, Window::END)?;
