@@ -72,7 +72,11 @@ fn parse_table(file: &Path, text: &[u8]) -> Vec<DeclaredMount> {
         if is_unit {
             return Some(line.strip_prefix(b"Where")?.trim_ascii().strip_prefix(b"=")?.trim_ascii().to_vec());
         }
-        line.split(u8::is_ascii_whitespace).filter(|field| !field.is_empty()).nth(1).map(unescape_octal)
+        let mut fields = line.split(u8::is_ascii_whitespace).filter(|field| !field.is_empty());
+        let (point, options) = (fields.nth(1)?, fields.nth(1).unwrap_or_default());
+        let has = |wanted: &[u8]| options.split(|byte| *byte == b',').any(|option| option == wanted);
+        let is_mounted_at_boot = !has(b"noauto") || has(b"x-systemd.automount");
+        is_mounted_at_boot.then(|| unescape_octal(point))
     };
     let lines =
         text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).filter(|line| !line.starts_with(b"#"));
@@ -104,6 +108,7 @@ mod tests {
         let (fstab, unit, at) = (root.join("fstab"), root.join("systemd/system/a.mount"), root.display());
         let lines = format!(
             "/dev/a / ext4 defaults\n/dev/b none swap sw\nproc /proc/ proc defaults\n\t#/dev/c {at}/old xfs defaults\n\
+             /dev/f {at}/old xfs rw,noauto 0 0\n\
              /dev/d\t {at}/my\\040disk/ xfs nofail 0 2\nproc {at}/alias proc defaults\n"
         );
         std::fs::write(&fstab, lines).expect("written");
