@@ -63,10 +63,10 @@ impl Context {
 
     fn spell_command(&self, command: &QuorateCommand, target: Option<&Target>) -> String {
         let mut line = command.to_line();
-        if command.options().iter().any(|option| option.name == "--run") {
-            if let Some(target) = target.filter(|_| command.operands().is_empty()) {
-                line = suggest_command(&line["quorate ".len()..], target, &[]);
-            }
+        if command.options().iter().any(|option| option.name == "--run")
+            && let Some(target) = target.filter(|_| command.operands().is_empty())
+        {
+            line = suggest_command(&line["quorate ".len()..], target, &[]);
         }
         let line = complete_command(&line, target, self.options.config.as_deref());
         if !command.verb().starts_with("recover ") {

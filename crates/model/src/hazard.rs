@@ -40,6 +40,8 @@ hazard_names! {
     EmptyVolumes = "empty-volumes",
     /// The backup is of another cluster.
     ForeignBackup = "foreign-backup",
+    /// The disks are of different clusters, and the data that is set aside may be the wanted one.
+    ForeignDisk = "foreign-disk",
     /// The backup was salvaged with a loss.
     IncompleteBackup = "incomplete-backup",
     /// The repository lacks the moment that was asked for.

@@ -1,6 +1,6 @@
 //! The world changes between the plan and a step.
 
-use super::helpers::Running;
+use super::helpers::{Running, with};
 use super::oracle::data_dir;
 use super::reseed::Store;
 use super::world::World;
@@ -97,7 +97,7 @@ fn leave_newer_disk(backend: &'static str) -> World {
     let dir = data_dir(&world.cluster, 1);
     std::fs::rename(dir.with_extension("lost"), &dir).expect("renamed");
     world.cluster.lab("start", &["n1"]);
-    world.options.push("--assume-dead=n2");
+    world.options.extend(["--assume-dead=n2", "--accept=newer-disk"]);
     wait("n1 answers", || world.recover("plan").code == 0);
     world
 }
@@ -105,6 +105,7 @@ fn leave_newer_disk(backend: &'static str) -> World {
 #[test]
 fn the_newer_disk_of_a_stopped_zookeeper_server_is_used() {
     let mut world = leave_newer_disk("zookeeper");
+    world.options.pop();
     std::fs::write(data_dir(&world.cluster, 1).join("version-2/currentEpoch"), "")
         .expect("as a full disk leaves it");
     let plan = world.recover("run").exits(0).stdout;
@@ -112,26 +113,39 @@ fn the_newer_disk_of_a_stopped_zookeeper_server_is_used() {
     world.assert_no_write_is_lost();
 }
 
-fn the_newer_disk_of_a_stopped_consul_server_is_used(backend: &'static str) {
+fn the_newer_disk_of_a_stopped_consul_server_is_a_hazard(backend: &'static str) {
     let mut world = leave_newer_disk(backend);
-    let plan = world.recover("run").exits(0).stdout;
-    assert!(plan.contains("The data is that of n2"), "{plan}");
+    let plan = world.recover("plan").exits(0).json();
+    assert!(
+        plan["loss"]["entries"].to_string().contains("The disk of n2 goes further, to term"),
+        "{}",
+        plan["loss"]
+    );
+    world.options.pop();
+    world.recover("run").exits(4).says(&["hazard newer-disk", "quorate snapshot salvage"]);
+    let rescued = world.cluster.home.path("rescued.snap").display().to_string();
+    let dir = data_dir(&world.cluster, 1).display().to_string();
+    world.cluster.home.run(&["snapshot", "salvage", &dir, &rescued]).exits(0);
+    world.options.push("--accept=newer-disk");
+    world.recover("run").exits(0);
+    with(&world.cluster, &world.config, &["snapshot", "restore", &rescued, "--all-keys", "--yes"]).exits(0);
     world.assert_no_write_is_lost();
 }
 
-cases!(the_newer_disk_of_a_stopped_consul_server_is_used { bolt_db("consul"), wal("consul_wal") });
+cases!(the_newer_disk_of_a_stopped_consul_server_is_a_hazard { bolt_db("consul"), wal("consul_wal") });
 
 #[test]
 fn a_newer_disk_that_is_damaged_is_a_hazard_and_can_be_rescued() {
     let mut world = leave_newer_disk("etcd");
+    world.options.pop();
     let dir = data_dir(&world.cluster, 1);
     let mut database = std::fs::read(dir.join("member/snap/db")).expect("readable");
     database[..2 * 4096].fill(0);
     std::fs::write(dir.join("member/snap/db"), database).expect("written");
-    world.recover("run").exits(4).says(&["hazard newer-disk", "quorate snapshot salvage", "--replace-data"]);
+    world.recover("run").exits(4).says(&["hazard newer-disk", "quorate snapshot salvage"]);
     let rescued = world.cluster.home.path("rescued.db").display().to_string();
     world.cluster.home.run(&["snapshot", "salvage", &dir.display().to_string(), &rescued]).exits(0);
-    world.options.extend([&*format!("--snapshot={rescued}").leak(), "--replace-data"]);
+    world.options.push(format!("--snapshot={rescued}").leak());
     world.recover("run").exits(0);
     world.assert_no_write_is_lost();
 }
@@ -146,6 +160,8 @@ fn a_disk_of_another_cluster_is_neither_started_nor_used(backend: &'static str) 
     std::fs::rename(data_dir(&other.cluster, 1), data_dir(&world.cluster, 1)).expect("renamed");
     world.recover("run").exits(4).says(&["the disks are of different clusters", "--assume-dead=n2"]);
     world.options.push("--assume-dead=n2");
+    world.recover("run").exits(4).says(&["hazard foreign-disk"]);
+    world.options.push("--accept=foreign-disk");
     world.recover("run").exits(0);
     world.assert_no_write_is_lost();
 }

@@ -160,10 +160,6 @@ impl SharedPast {
     pub fn proves_other_cluster(&self) -> bool {
         self.contradicted > 0 && self.agreed == 0 && !self.is_certain
     }
-
-    pub fn proves_one_history(&self) -> bool {
-        self.contradicted == 0 && (self.agreed > 0 || self.is_certain)
-    }
 }
 
 #[cfg(test)]
@@ -256,21 +252,20 @@ mod tests {
     #[test]
     fn disks_are_related_by_their_states_and_their_logs() {
         let own = fill("k", 20, "v");
-        for (case, other, is_one_history, is_other_cluster) in [
-            ("the same", own.clone(), true, false),
-            ("further", own.clone().with_keys("late", 30, "v"), true, false),
-            ("another uncommitted end", fill("k", 18, "v").with_keys("lost", 5, "v"), false, false),
-            ("empty", ModelStore::default(), false, false),
-            ("other names", fill("test", 50, "v"), false, true),
-            ("other values", fill("k", 10, "w"), false, true),
+        for (case, other, is_other_cluster) in [
+            ("the same", own.clone(), false),
+            ("further", own.clone().with_keys("late", 30, "v"), false),
+            ("another uncommitted end", fill("k", 18, "v").with_keys("lost", 5, "v"), false),
+            ("empty", ModelStore::default(), false),
+            ("other names", fill("test", 50, "v"), true),
+            ("other values", fill("k", 10, "w"), true),
         ] {
             let as_state = |store: &ModelStore| (store.to_landmarks(), KeyWrites::default());
             let as_log = |store: &ModelStore| (ModelStore::default().to_landmarks(), list_writes(store));
             for (one, two) in [(as_state(&own), as_state(&other)), (as_log(&own), as_log(&other))] {
                 for (one, two) in [(&one, &two), (&two, &one)] {
                     let past = SharedPast::compare_disks((&one.0, &one.1), (&two.0, &two.1));
-                    let found = (past.proves_one_history(), past.proves_other_cluster());
-                    assert_eq!(found, (is_one_history, is_other_cluster), "{case}");
+                    assert_eq!(past.proves_other_cluster(), is_other_cluster, "{case}");
                 }
             }
             let (state, log) = (as_state(&other), as_log(&own));

@@ -27,9 +27,12 @@ impl Situation {
         .and(self.offer_salvage("If not, rescue what this one has: ", site, use_salvaged_file(site)))
     }
 
-    /// For a disk with more than the others, whose data the rescued snapshot then replaces.
-    pub(super) fn advise_to_use_disk(&self, site: &Site) -> Advice {
-        self.offer_salvage("Rescue what it has: ", site, use_salvaged_file(site).and_switch("--replace-data"))
+    /// For a disk that goes further than the source. Without `--replace-data`, the rescued snapshot is used only if it is proven to
+    /// continue the data of the others.
+    pub(super) fn advise_to_try_disk(&self, site: &Site) -> Advice {
+        self.offer_salvage("Rescue what it has: ", site, use_salvaged_file(site)).and(
+            "If that is refused, accept this hazard, and take missing keys from the rescued snapshot afterwards.",
+        )
     }
 
     /// For a server that answers. Files that a server writes to can look damaged, so only the operator gives them up.
@@ -46,7 +49,10 @@ impl Situation {
                 site.service_command(ServiceVerb::Stop),
             )
             .say(". Then make the plan again."),
-            (false, _) => self.advise_to_use_disk(site),
+            (false, _) => {
+                let repeat = use_salvaged_file(site).and_switch("--replace-data");
+                self.offer_salvage("Rescue what it has: ", site, repeat)
+            }
         };
         Refusal::new(
             RefusalRule::NoSurvivor,

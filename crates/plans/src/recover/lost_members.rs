@@ -13,8 +13,9 @@ use crate::site::Site;
 use crate::site::gather::BOOT_TIME_S;
 use crate::start::{ExpectedData, StartProblem};
 
-/// Stored plans are recognised by it: it must not change.
+// Stored plans are recognised by these words: they must not change.
 pub(super) const STARTED_EMPTY: &str = "has started without its data";
+pub(super) const HAS_OTHER_DATA: &str = "has the data of another cluster";
 
 /// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
 pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) -> Vec<Statement> {
@@ -22,6 +23,9 @@ pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) 
         situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
         let says = match situation.given_up.contains(&name) {
+            true if situation.other_disks.names.contains(&name) => {
+                format!("{name} {HAS_OTHER_DATA}, which is set aside (--assume-dead)")
+            }
             true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
             false => format!("{name} is dead and will not start again (--assume-dead)"),
         };

@@ -1,38 +1,15 @@
-//! Disks of stopped members that may have more than the survivors. One that a recovery cannot use is a hazard.
+//! Disks that a recovery does not use, although they go further than its source. That does not prove that they have more: a disk
+//! from before a recovery by hand can have a higher term.
 
 use super::disks::DiskContent;
 use super::lost_members::advise_to_omit_backup;
 use super::situation::Situation;
 use crate::advice::Advice;
-use crate::facts::Member;
 use crate::hazard::{Hazard, HazardName};
-use crate::offline::SharedPast;
 use crate::plan::{DataLoss, Plan, Position};
 use crate::site::Site;
 
 impl Situation {
-    /// `--assume-dead` says that a server cannot start, and not that its disk is worthless. Whether that disk goes further than
-    /// those of all `survivors`, in their history. In containers, the option does give up the volume.
-    pub(super) fn continues_survivors(&self, named: &Member, survivors: &[&Member]) -> bool {
-        let is_usable = self.sites.get(&named.name).is_some_and(|site| !site.is_container());
-        let (Ok((state, log)), Some(end)) =
-            (self.find_landmarks(&named.name), self.find_position(&named.name))
-        else {
-            return false;
-        };
-        let is_behind = |member: &&Member| self.find_position(&member.name).is_some_and(|own| own < end);
-        let is_related = |member: &&Member| {
-            self.find_landmarks(&member.name).is_ok_and(|(own, own_log)| {
-                SharedPast::compare_disks((own, &own_log), (state, &log)).proves_one_history()
-            })
-        };
-        is_usable
-            && !self.replaces_run()
-            && self.files_backup.is_none()
-            && survivors.iter().all(is_behind)
-            && survivors.iter().any(is_related)
-    }
-
     /// `used`: where the data of the plan ends. A stopped member whose disk is proven to go further is a hazard.
     pub(super) fn weigh_unused_disks(&self, plan: &mut Plan, used: Option<Position>) {
         let (Some(DataLoss::AtRisk { entries, .. }), Some(used)) = (&mut plan.loss, used) else { return };
@@ -80,7 +57,7 @@ impl Situation {
                 Some(advise_to_omit_backup("Recover from the disks: "))
             }
             (DiskContent::Intact | DiskContent::Unread(_) | DiskContent::Damaged(_), _) => {
-                Some(self.advise_to_use_disk(site))
+                Some(self.advise_to_try_disk(site))
             }
         }
     }
@@ -89,8 +66,7 @@ impl Situation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::{KeyWrites, NativeFacts, Observed, RaftStats};
-    use crate::format::landmarks::testing::ModelStore;
+    use crate::facts::{NativeFacts, Observed, RaftStats};
     use crate::recover::plan_recovery;
     use crate::recover::testing::{consul_situation, give_disk};
 
@@ -109,25 +85,17 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_that_goes_further_and_may_be_of_another_history_is_a_hazard() {
+    fn a_disk_that_goes_further_is_a_hazard() {
         for (index, is_hazard) in [(19, false), (20, false), (21, true)] {
             let hazards = plan_recovery(&build_situation(index)).expect("a plan").open_hazards;
             let names: Vec<HazardName> = hazards.iter().map(Hazard::name).collect();
             assert_eq!(names, Vec::from_iter(is_hazard.then_some(HazardName::NewerDisk)), "{index}");
-            assert!(hazards.iter().all(|one| one.safe_way.to_string().contains("snapshot salvage /data/n2")));
+            for advice in hazards.iter().map(|one| one.safe_way.to_string()) {
+                assert!(
+                    advice.contains("snapshot salvage /data/n2") && !advice.contains("--replace-data"),
+                    "{advice}"
+                );
+            }
         }
-    }
-
-    #[test]
-    fn a_disk_that_continues_the_survivor_is_the_source() {
-        let mut situation = build_situation(21);
-        for (name, count) in [("n1", 20), ("n2", 21)] {
-            let landmarks = ModelStore::default().with_keys("k", count, "v").to_landmarks();
-            situation.sites.get_mut(name).expect("a site").raft.landmarks =
-                Some(Ok((landmarks, KeyWrites::default())));
-        }
-        let plan = plan_recovery(&situation).expect("a plan");
-        assert_eq!(plan.source.as_deref(), Some("The data is that of n2, up to index 21."));
-        assert_eq!(plan.open_hazards, []);
     }
 }

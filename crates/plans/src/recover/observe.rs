@@ -63,7 +63,7 @@ pub(super) async fn observe_situation(
     };
     if target.backend.profile().recovery.forgets_members_at_restart
         && facts.common.unconfirmed_membership_reason().is_some()
-        && let Some(members) = gather::read_raft_members(hosts, &mut sites).await
+        && let Some(members) = gather::read_raft_members(hosts, &mut sites, operator.dead).await
     {
         backend.remember_members(members, &ask);
         facts = backend.observe(&ask).await;
@@ -161,6 +161,7 @@ pub(super) async fn complete_situation(
         replacements: operator.replacements.to_vec(),
         abandoned: AbandonedRun::read(run_dirs, target, operator.dead, now),
         given_up: Vec::new(),
+        other_disks: Default::default(),
         ends_quorum: false,
         alone: operator.alone,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),

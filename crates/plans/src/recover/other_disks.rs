@@ -3,8 +3,9 @@
 
 use super::disks::DiskContent;
 use super::situation::Situation;
-use crate::advice::{ASSUME_DEAD, Advice, HostCommand, Repeat};
+use crate::advice::{ACCEPT, ASSUME_DEAD, Advice, HostCommand, Repeat};
 use crate::facts::{BackendKind, EtcdFiles, KeyWrites, Landmarks};
+use crate::hazard::{Hazard, HazardName};
 use crate::offline::SharedPast;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::assess_quorum;
@@ -13,6 +14,13 @@ use crate::service::ServiceVerb;
 use crate::site::Site;
 use std::cmp::Reverse;
 use std::path::PathBuf;
+
+/// The disks that are set aside because they are of another cluster.
+#[derive(Debug, Clone, Default)]
+pub struct OtherDisks {
+    pub(super) names: Vec<String>,
+    pub(super) hazard: Option<Hazard>,
+}
 
 /// What shows whose data a disk has.
 enum DiskEvidence<'a> {
@@ -147,20 +155,17 @@ impl Situation {
         }
     }
 
-    /// The members whose disks are of another cluster, and whom the operator has named.
-    pub(super) fn list_other_disks(&self) -> Result<Vec<String>, Refusal> {
+    /// `--assume-dead` alone does not choose between clusters: the operator may have given it without knowing of them.
+    pub(super) fn find_other_disks(&self) -> Result<OtherDisks, Refusal> {
         let groups = self.group_disks();
         if groups.len() < 2 || self.is_decided_by_answers() {
-            return Ok(Vec::new());
+            return Ok(OtherDisks::default());
         }
         let is_named = |group: &&RelatedDisks<'_>| {
             group.names.iter().all(|name| self.assumed_dead.contains(name) && !self.is_answering(name))
         };
         let (named, left): (Vec<_>, Vec<_>) = groups.iter().partition(is_named);
-        if left.len() == 1 || left.is_empty() && self.find_backup_path().is_some() {
-            return Ok(named.iter().flat_map(|group| group.names.iter().copied().cloned()).collect());
-        }
-        let offers = groups.iter().map(|wanted| {
+        let offer = |wanted: &RelatedDisks<'_>| {
             let all = groups.iter().flat_map(|group| group.names.iter().copied());
             let others: Vec<&String> = all.filter(|name| !wanted.names.contains(name)).collect();
             // The wanted members cannot start either, so the names no longer say which data is meant.
@@ -169,13 +174,31 @@ impl Situation {
             } else {
                 self.offer_names(wanted, &others)
             }
-        });
+        };
         let found: Vec<String> = groups.iter().map(RelatedDisks::describe).collect();
-        Err(Refusal::new(
-            RefusalRule::Undecided,
-            format!("the disks are of different clusters: {}", found.join("; ")),
-            offers.fold(Advice::default(), Advice::and),
-        ))
+        let evidence = format!("the disks are of different clusters: {}", found.join("; "));
+        let names: Vec<String> =
+            named.iter().flat_map(|group| group.names.iter().copied().cloned()).collect();
+        match left[..] {
+            [] if self.find_backup_path().is_some() => Ok(OtherDisks { names, hazard: None }),
+            [used] => {
+                let harm = format!(
+                    "the data of {} is set aside, and that of {} is kept",
+                    names.join(", "),
+                    used.join_names()
+                );
+                let choices = named.into_iter().map(offer).fold(Advice::default(), Advice::and);
+                let safe_way = Advice::by_hand("See with `quorate inspect` what each disk has.").and(choices);
+                Ok(OtherDisks {
+                    names,
+                    hazard: Some(Hazard::new(HazardName::ForeignDisk, harm, evidence, safe_way)),
+                })
+            }
+            _ => {
+                let choices = groups.iter().map(offer).fold(Advice::default(), Advice::and);
+                Err(Refusal::new(RefusalRule::Undecided, evidence, choices))
+            }
+        }
     }
 
     fn offer_renames(&self, wanted: &RelatedDisks<'_>, others: &[&String]) -> Advice {
@@ -195,7 +218,7 @@ impl Situation {
         let running = others.iter().filter(|name| self.is_answering(name));
         let stops = running.map(|name| self.sites[*name].service_command(ServiceVerb::Stop));
         let advice = stops.fold(start, |advice, stop| advice.then(stop).say(", and then "));
-        advice.then(Repeat::with(ASSUME_DEAD, dead)).say(".")
+        advice.then(Repeat::with(ASSUME_DEAD, dead).and(ACCEPT, [HazardName::ForeignDisk.as_str()])).say(".")
     }
 }
 
@@ -239,13 +262,13 @@ mod tests {
     #[test]
     fn the_operator_chooses_between_disks_of_unrelated_clusters() {
         let mut situation = build_situation(&["n2"]);
-        let refusal = situation.list_other_disks().expect_err("either can be meant");
-        let first = "To continue with the data of n1, and set the others aside: `quorate recover run --assume-dead=n2`";
+        let refusal = situation.find_other_disks().expect_err("either can be meant");
+        let first = "To continue with the data of n1, and set the others aside: `quorate recover run --assume-dead=n2 --accept=foreign-disk`";
         assert!(refusal.instead.to_string().starts_with(first), "{}", refusal.instead);
         situation.assumed_dead.push("n2".into());
-        assert_eq!(situation.list_other_disks(), Ok(vec!["n2".to_owned()]));
+        assert_eq!(situation.find_other_disks().expect("n2 is named").names, ["n2"]);
         situation.assumed_dead.push("n1".into());
-        let instead = situation.list_other_disks().expect_err("n1 cannot start either").instead.to_string();
+        let instead = situation.find_other_disks().expect_err("n1 cannot start either").instead.to_string();
         assert!(
             instead.contains("of n1, run `mv -nT /data/n2/member /data/n2/member.other-cluster` on"),
             "{instead}"
@@ -279,17 +302,19 @@ mod tests {
             let refusal = plan_recovery(&situation).expect_err("the operator has to choose");
             assert_eq!(refusal.why, "the disks are of different clusters: one on n1; one on n2");
             let instead = refusal.instead.to_string();
-            let first = "To continue with the data of n1, and set the others aside: `quorate recover run --assume-dead=n2`";
+            let first = "To continue with the data of n1, and set the others aside: `quorate recover run --assume-dead=n2 --accept=foreign-disk`";
             assert!(instead.starts_with(first) && instead.contains("systemctl stop"), "{instead}");
             situation.assumed_dead = vec!["n2".into()];
             let plan = plan_recovery(&situation).expect("a plan");
             assert!(plan.source.is_some_and(|source| source.starts_with("The data is that of n1")));
-            assert!(plan.open_hazards.iter().all(|hazard| hazard.name().as_str() != "newer-disk"));
+            assert!(plan.statements[0].says.starts_with("n2 has the data of another cluster"));
+            let names: Vec<&str> = plan.open_hazards.iter().map(|hazard| hazard.name().as_str()).collect();
+            assert!(names.contains(&"foreign-disk") && !names.contains(&"newer-disk"), "{names:?}");
         }
     }
 
     #[test]
     fn a_disk_from_before_a_recovery_is_related() {
-        assert_eq!(build_situation(&["n1", "n2"]).list_other_disks(), Ok(Vec::new()));
+        assert!(build_situation(&["n1", "n2"]).find_other_disks().expect("one cluster").names.is_empty());
     }
 }

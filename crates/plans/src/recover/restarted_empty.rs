@@ -27,7 +27,9 @@ impl Situation {
         if self.replaces_data || self.sites.values().any(Site::is_container) {
             return Ok(situation);
         }
-        self.list_other_disks()?.iter().for_each(|name| situation.give_up(name));
+        let other_disks = self.find_other_disks()?;
+        other_disks.names.iter().for_each(|name| situation.give_up(name));
+        situation.other_disks = other_disks;
         let serving = self.list_serving_names();
         let rivals = self.find_newest_idle(&serving).map(|best| (best, self.list_rivals(best, &serving)));
         if let Some((best, rivals)) = rivals.filter(|(_, rivals)| !rivals.is_empty()) {

@@ -3,6 +3,7 @@
 use super::abandoned_run::AbandonedRun;
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
+use super::other_disks::OtherDisks;
 use super::packed_backup::PackedBackup;
 use crate::facts::BackendKind;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
@@ -44,7 +45,9 @@ pub struct Situation {
     pub abandoned: Option<AbandonedRun>,
     /// Members that have started without their data. They are stopped first, and what they have is not used.
     pub given_up: Vec<String>,
-    /// Whether those serve, or answer as another cluster. Then no answer counts, and the plan is made from the disks.
+    /// Those of them whose disks are of another cluster.
+    pub other_disks: OtherDisks,
+    /// Whether the members in `given_up` serve, or answer as another cluster. Then no answer counts, and the plan is made from the disks.
     pub ends_quorum: bool,
     /// Whether a user with a password, or a client certificate, is given.
     pub has_login: bool,
@@ -212,7 +215,7 @@ impl Situation {
             kept: Vec::new(),
             statements: Vec::new(),
             hazards: Vec::new(),
-            open_hazards: Vec::new(),
+            open_hazards: self.other_disks.hazard.iter().cloned().collect(),
             encrypts_copies: false,
             members: Vec::new(),
             hosts: hosts.collect(),

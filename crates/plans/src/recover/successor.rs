@@ -2,7 +2,7 @@
 
 use super::abandoned_run::AbandonedRun;
 use super::fetched_files::describe_files;
-use super::lost_members::STARTED_EMPTY;
+use super::lost_members::{HAS_OTHER_DATA, STARTED_EMPTY};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::failure::Failure;
 use crate::hazard::{HazardName, accept_by_options};
@@ -97,7 +97,7 @@ fn has_only_given_up_disks(plan: &Plan, lines: &[JournalLine]) -> bool {
 
 fn has_given_up_disk(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool {
     let mut own = plan.statements.iter().filter(|one| one.member.as_ref() == Some(&member.name));
-    own.any(|one| one.says.contains(STARTED_EMPTY))
+    own.any(|one| one.says.contains(STARTED_EMPTY) || one.says.contains(HAS_OTHER_DATA))
         && !(journal::keeps_new_data(lines) && was_started(member, plan, lines))
 }
 
@@ -122,7 +122,7 @@ pub(super) fn review_successor(plan: Plan, abandoned: Option<&AbandonedRun>) -> 
     match sources.find(|member| has_given_up_disk(member, old, lines)) {
         Some(member) => Err(Refusal::new(
             RefusalRule::NoSurvivor,
-            format!("only {} has data, and it {STARTED_EMPTY}", member.name),
+            format!("only {} has data, and the abandoned run has given that up", member.name),
             Advice::offer("use a backup: ", Repeat::with("--snapshot", ["FILE"])),
         )),
         None => Ok(add_loss_of_run(plan, old, lines)),

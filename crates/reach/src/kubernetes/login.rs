@@ -396,7 +396,7 @@ mod tests {
             namespace: "jobs".to_owned(),
         };
         let around = Surroundings { env: &BTreeMap::new(), sudo_uid: None, has_terminal: false };
-        let Err(why) = log_in(&context, around) else { panic!("the program has failed") };
+        let Err(why) = log_in(&context, around) else { unreachable!("the program has failed") };
         assert!(why.ends_with("name unset, version own, token=REDACTED"), "{why}");
     }
 }

@@ -145,7 +145,7 @@ mod tests {
         sample.vars_mut("n1").cmdline.extend(["--plugin-key=hunter2", "--max-wals=7"].map(str::to_owned));
         let activity = serde_json::json!({ "began_at": sample.0.taken_at, "window_ms": 10_000 });
         sample.0.common.activity = Some(serde_json::from_value(activity).expect("valid"));
-        let Outcome::Judged { problems, .. } = sample.run_check(&CHECK) else { panic!("they differ") };
+        let Outcome::Judged { problems, .. } = sample.run_check(&CHECK) else { unreachable!("they differ") };
         let expected = [
             "max-wals differs: 7 on n1, not given on n2 and n3",
             "plugin-key differs: REDACTED on n1, not given on n2 and n3",

@@ -223,7 +223,7 @@ async fn observe_stored_members(
     ask: &ObserveOptions,
     scratch: &Path,
 ) -> Result<Option<Facts>, Failure> {
-    let Some(members) = gather::read_raft_members(hosts, sites).await else { return Ok(None) };
+    let Some(members) = gather::read_raft_members(hosts, sites, &[]).await else { return Ok(None) };
     let ask = ObserveOptions { state_dir: ask.state_dir.clone().or(Some(scratch.to_owned())), ..ask.clone() };
     let backend = open_backend(target)?;
     backend.remember_members(members, &ask);

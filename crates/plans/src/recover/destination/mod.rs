@@ -15,7 +15,7 @@ use super::restarted_empty::show_as_silent;
 use super::situation::Situation;
 use crate::address::Address;
 use crate::advice::Advice;
-use crate::facts::{CommonFacts, Member};
+use crate::facts::{CommonFacts, Member, StartMounts};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{PortsClosed, Step};
 use crate::site::Site;
@@ -291,13 +291,22 @@ impl Destination {
         Refusal::join(vacated.into_iter().chain(unaddressed).chain(missing).map(Err))
     }
 
-    /// Leaves out the places that have no room for `bytes`, unless none has. Returns their names. A cluster whose data
-    /// is only replaced keeps its size.
+    /// Leaves out the places that have no room for `bytes`, and the dead members whose disks are not mounted, unless no place would
+    /// be left. Returns their names. A cluster whose data is only replaced keeps its size.
     pub(super) fn leave_out_full(&mut self, situation: &Situation, bytes: u64) -> Vec<String> {
         let full =
             self.list_sites(situation).filter(|(_, site)| site.lacks_room(bytes) && !site.is_container());
         let full: Vec<(String, String)> =
             full.map(|(member, site)| (member.name.clone(), describe_lack(site, bytes))).collect();
+        let unmounted = self.list_sites(situation).filter_map(|(member, site)| match &site.start.mounts {
+            StartMounts::Missing { mount_point, .. }
+                if situation.is_assumed_dead(member) && !site.lacks_room(bytes) =>
+            {
+                Some((member.name.clone(), format!("its disk for {mount_point} is not mounted")))
+            }
+            StartMounts::Missing { .. } | StartMounts::Complete | StartMounts::Unread { .. } => None,
+        });
+        let full: Vec<(String, String)> = full.into_iter().chain(unmounted).collect();
         if full.len() == self.places.len() || situation.replaces_data {
             return Vec::new();
         }

@@ -10,7 +10,7 @@ use crate::facts::{CommonFacts, Member, Observed};
 use crate::plan::identify_cluster;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::{FINISHED, run_path};
-use crate::profile::{Consensus, JoinMethod};
+use crate::profile::JoinMethod;
 use crate::quorum;
 use crate::quote::shell_join;
 use crate::recover::destination::Destination;
@@ -167,12 +167,6 @@ fn check_quorum_lost<'a>(
         .into_iter()
         .chain(silent().filter(|member| situation.find_fetched(member).is_some()))
         .collect();
-    // `zookeeper.rs` compares the logs of all stopped servers itself.
-    let newer = named.iter().copied().filter(|member| {
-        common.backend.profile().consensus == Consensus::Raft
-            && situation.continues_survivors(member, survivors)
-    });
-    let unnamed: Vec<&Member> = unnamed.into_iter().chain(newer).collect();
     let has_other_source =
         !survivors.is_empty() || situation.files_backup.is_some() || find_observers(common).next().is_some();
     match (unnamed.is_empty(), has_other_source) {

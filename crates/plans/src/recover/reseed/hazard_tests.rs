@@ -1,7 +1,7 @@
 //! Dangers that a plan for ZooKeeper, Consul or Vault avoids, or names as a hazard.
 
 use super::plan_recovery;
-use crate::facts::{ListedMember, MembershipSource, Observed};
+use crate::facts::{ListedMember, MembershipSource, Observed, StartMounts};
 use crate::hazard::{Hazard, HazardName};
 use crate::host::launch::manifest::parse_manifest;
 use crate::plan::{AnyOperation, Undo};
@@ -72,4 +72,15 @@ fn servers_with_kerberos_are_not_all_stopped_before_the_kdc_has_answered() {
         let kdc = plan.open_hazards.iter().find(|hazard| hazard.record.evidence.contains("KDC"));
         assert_eq!(kdc.map(Hazard::name), expected);
     }
+}
+
+#[test]
+fn a_dead_member_without_its_disk_does_not_block_the_recovery() {
+    let mut situation = consul_situation(false);
+    situation.sites.get_mut("n3").expect("a site").start.mounts =
+        StartMounts::Missing { mount_point: "/data".into(), declared_in: "/etc/fstab".into() };
+    assert!(plan_recovery(&situation).expect_err("refused").why.contains("is not mounted"));
+    situation.assumed_dead = vec!["n3".into()];
+    let plan = plan_recovery(&situation).expect("a plan");
+    assert_eq!(plan.members[2].becomes, crate::plan::MemberOutcome::LeftOut);
 }

@@ -234,6 +234,7 @@ impl ReseedChoice<'_> {
                 Some(format!("All servers stop, and start as a cluster of {}.", names.join(", ")))
             }
             None if self.survivors.is_empty() || self.restarted.is_some() => None,
+            None if self.is_rebuilt => Some("All servers stop, and start with a copy of the source.".into()),
             None => Some(SURVIVORS_RUN.into()),
             Some(alone) if self.list_returning().next().is_some() => Some(format!(
                 "{} restarts as the only voter. The others then join it, empty.",

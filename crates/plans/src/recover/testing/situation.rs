@@ -95,6 +95,7 @@ pub(crate) fn sample_situation() -> Situation {
         replacements: Vec::new(),
         abandoned: None,
         given_up: Vec::new(),
+        other_disks: Default::default(),
         ends_quorum: false,
         has_login: false,
         has_certificate: false,

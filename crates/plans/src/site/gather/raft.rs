@@ -25,20 +25,29 @@ pub(super) async fn inspect_raft(
 
 /// The members in the files of the running servers, else of the stopped ones, if all of them have the same. With access control, a
 /// server that was restarted without a leader knows no token, and reports nothing. Each site keeps the list that was read.
-pub async fn read_raft_members(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) -> Option<ListedMembers> {
+/// The lists of the `dead` members count only if no other member has one.
+pub async fn read_raft_members(
+    hosts: &Hosts,
+    sites: &mut BTreeMap<String, Site>,
+    dead: &[String],
+) -> Option<ListedMembers> {
     let mut lists = Vec::new();
     for runs in [true, false] {
         let is_wanted =
             |site: &&mut Site| site.may_have_log() && (site.running.known() == Some(&true)) == runs;
-        for site in sites.values_mut().filter(is_wanted) {
+        for (name, site) in sites.iter_mut().filter(|(_, site)| is_wanted(site)) {
             site.raft.stored_members = read_stored_members(hosts, site).await.unwrap_or_default();
             // An empty server takes no part until it has joined.
-            lists.extend(Some(site.raft.stored_members.clone()).filter(|list| !list.is_empty()));
+            let list = Some(site.raft.stored_members.clone()).filter(|list| !list.is_empty());
+            lists.extend(list.map(|list| (dead.contains(name), list)));
         }
         if !lists.is_empty() {
             break;
         }
     }
+    let has_only_dead = lists.iter().all(|(is_dead, _)| *is_dead);
+    let mut lists: Vec<ListedMembers> =
+        lists.into_iter().filter(|(is_dead, _)| has_only_dead || !is_dead).map(|(_, list)| list).collect();
     lists.dedup_by(|one, other| one.keys().eq(other.keys()));
     let [mut members] = <[_; 1]>::try_from(lists).ok()?;
     for (name, site) in sites {
