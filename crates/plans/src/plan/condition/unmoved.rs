@@ -2,6 +2,7 @@ use crate::facts::BackendKind;
 use crate::plan::position::CopyReader;
 use crate::plan::prelude::*;
 use crate::plan::{Position, SeenCopy};
+use crate::profile::Consensus;
 use futures_util::future::try_join_all;
 
 /// The data of these members ends where it did when the plan was made: no quorum has written to it, and no disk was exchanged.
@@ -61,13 +62,35 @@ impl Unmoved {
             Position { term: 0, index: 0 } => "no data".to_owned(),
             _ => format!("data up to {}", position.describe(backend)),
         };
+        let is_raft = backend.profile().consensus == Consensus::Raft;
         match (copy.position, now) {
             (_, Some(now)) if self.own_term.is_some_and(|own| now.term >= own) => CheckResult::Yes,
+            // An empty server that starts, as after a reboot, writes its member list in term 1. A leader has a later term.
+            (Some(then), Some(now)) if is_raft && then.term.max(now.term) <= 1 => CheckResult::Yes,
             (Some(then), Some(now)) => met_or(then == now, || {
                 format!("{name} has {}; the plan saw {}", describe(now), describe(then))
             }),
             (Some(_), None) => CheckResult::Unknown(format!("the log of {name} cannot be read")),
             (None, _) => CheckResult::No(format!("the log of {name} was changed")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_start_of_an_empty_server_writes_no_data() {
+        let at = crate::recover::testing::sample_situation().sites["n3"].copy_dirs();
+        let empty =
+            SeenCopy { member: "n3".into(), at, position: Some(Position::default()), stamp: String::new() };
+        let unmoved = Unmoved { copies: Vec::new(), own_term: None };
+        for (backend, term, expected) in
+            [(BackendKind::Etcd, 1, true), (BackendKind::Etcd, 2, false), (BackendKind::Zookeeper, 1, false)]
+        {
+            let found = unmoved.judge(&empty, Some(Position { term, index: 3 }), backend);
+            assert_eq!(found == CheckResult::Yes, expected, "{backend:?} {term}");
         }
     }
 }
