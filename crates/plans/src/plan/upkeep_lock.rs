@@ -61,11 +61,17 @@ pub async fn find_missing_lock(backend: &dyn Backend, facts: &Facts) -> Option<H
 
 /// `why` is a clause.
 pub fn describe_missing_lock(why: &str, backend: &str) -> Hazard {
+    let cure = match BackendKind::from_name(backend) {
+        Some(BackendKind::Vault) => {
+            "Enable its engine with `vault secrets enable -path=quorate kv-v2`, and use"
+        }
+        Some(BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) | None => "Use",
+    };
     Hazard::new(
         HazardName::NoUpkeepLock,
         "another operator could change the cluster at the same time",
         GateError::NoLock(why.to_owned()).to_string(),
-        Advice::from(format!("Use a login that may write {MARK_KEY}:")).and(Advice::offer(
+        Advice::from(format!("{cure} a login that may write {MARK_KEY}:")).and(Advice::offer(
             "the rights are in ",
             crate::advice::QuorateCommand::new("runbook show").operand(format!("{backend}-hardening")),
         )),
