@@ -850,7 +850,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -1732,7 +1732,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -4890,7 +4890,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5118,7 +5118,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5314,7 +5314,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5424,7 +5424,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5542,7 +5542,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5648,7 +5648,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -6112,7 +6112,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --service-timeout)
@@ -6366,7 +6366,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --host-timeout)
@@ -6788,7 +6788,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --host-timeout)
@@ -6944,7 +6944,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -7210,7 +7210,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --allow-host)
@@ -7498,7 +7498,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --every)
@@ -8056,7 +8056,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -8212,7 +8212,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)

@@ -93,6 +93,28 @@ fn a_user_or_a_right_that_was_removed_does_not_return_unnamed() {
 }
 
 #[test]
+fn a_changed_password_does_not_go_back_unnamed_while_there_is_no_quorum() {
+    let cluster = start("etcd", versions::etcd(), 3);
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.does(&["user", "add", "root:pw"]);
+    ctl.does(&["user", "grant-role", "root", "root"]);
+    ctl.does(&["auth", "enable"]);
+    let password = cluster.home.file("password", "pw");
+    std::fs::set_permissions(&password, PermissionsExt::from_mode(0o600)).expect("a mode");
+    let password = format!("--password-file={}", password.display());
+    let run = |words: &[&str]| cluster.run(&[words, &["--user=root", &password]].concat());
+    let backup = cluster.home.path("backup").display().to_string();
+    run(&["snapshot", "save", "--to", &backup]).exits(0);
+    cluster.lab("kill", &["n2", "n3"]);
+    take_disks(&cluster, &[1, 2]);
+    cluster.wait_for_quorum_state("lost");
+    let refusal = run(&["recover", "run", "--yes", "--snapshot", &backup, "--replace-data"]).exits(4);
+    let refusal = refusal.says(&["hazard open-access", "while there is no quorum"]).stderr;
+    let offered = refusal.split('`').find(|part| part.starts_with("quorate recover run")).expect("a command");
+    cluster.home.run(&offered.split(' ').skip(1).collect::<Vec<_>>()).exits(0);
+}
+
+#[test]
 fn a_terminal_asks_about_each_hazard() {
     let (cluster, options) = start_with_two_hazards();
     let mut words = vec!["recover", "run", "--config", cluster.config()];

@@ -99,7 +99,9 @@ fn the_only_zookeeper_that_runs_is_salvaged_if_its_log_is_damaged() {
     cluster.run(&["recover", "run", "--yes"]).exits(4).says(&[&salvage, "--snapshot=rescued --replace-data"]);
     let rescued = cluster.home.path("rescued").display().to_string();
     cluster.home.run(&["snapshot", "salvage", &dir, &rescued]).exits(1);
-    cluster.run(&["recover", "run", "--yes", "--snapshot", &rescued, "--replace-data"]).exits(0);
+    let restore = ["recover", "run", "--yes", "--snapshot", &rescued, "--replace-data"];
+    cluster.run(&restore).exits(4).says(&["hazard incomplete-backup"]);
+    cluster.run(&[&restore[..], &["--accept=incomplete-backup"]].concat()).exits(0);
     has_keys(&cluster, &[]);
 }
 

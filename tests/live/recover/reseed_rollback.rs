@@ -31,7 +31,7 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
     cluster.lab("start", &["n1"]);
     let runs = KilledRuns { config: cluster.config().to_owned(), cluster };
     let cluster = &runs.cluster;
-    let dead = ["--assume-dead=n2", "--assume-dead=n3"];
+    let dead = ["--assume-dead=n2", "--assume-dead=n3", "--accept=newer-disk"];
     // A running Consul server notes each election in its log.
     let compared = usize::from(backend == "consul")..3;
     let read_disks =

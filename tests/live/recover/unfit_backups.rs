@@ -40,6 +40,9 @@ fn a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest(
     cluster.wait_for_quorum_state("healthy");
     run(&check).exits(2).prints(&["after a recovery", "quorate backup"]);
 
+    run(&["snapshot", "restore", &backups, "--all-keys", "--yes"])
+        .exits(4)
+        .says(&["was rolled back", "--to-time"]);
     let refusal = run(&restore).exits(4).says(&["was rolled back", "--to-time", "--allow-inexact"]).stderr;
     let offered = refusal.split('`').find(|part| part.starts_with("quorate recover run")).expect("a command");
     let words: Vec<&str> = offered.split(' ').skip(1).collect();
@@ -111,4 +114,20 @@ fn the_restore_drill_fails_if_the_api_server_lacks_a_key_of_the_backup() {
         cluster.home.file("keys.yaml", &keys);
         drill().exits(code).says(&[words]);
     }
+}
+
+#[test]
+fn an_older_file_does_not_pass_over_the_newest_backup() {
+    let cluster = start("etcd", versions::etcd(), 1);
+    let (config, backups) = name_backups(&cluster);
+    let run = |words: &[&str]| with(&cluster, &config, words);
+    let older = cluster.home.path("older.db").display().to_string();
+    run(&["snapshot", "save", "--to", &older]).exits(0);
+    wait("a write", || put(&cluster, "later"));
+    run(&["backup"]).exits(0);
+    cluster.lab("kill", &["n1"]);
+    super::oracle::take_disks(&cluster, &[0]);
+    run(&["recover", "run", "--yes", "--snapshot", &older]).exits(4).says(&["hazard newer-backup", &backups]);
+    run(&["recover", "run", "--yes", "--snapshot", &backups]).exits(0);
+    assert!(super::oracle::Ctl::new(&cluster, 0).keys("").iter().any(|key| key.contains("later")));
 }

@@ -85,6 +85,27 @@ pub(super) fn weigh_repository<'a>(
     Some(NewerBackup { place, comparison, follows_undone_run })
 }
 
+/// For a backup that the operator has named. Only `--replace-data` says that the cluster is to go back in time.
+pub(super) fn find_later_moment(
+    situation: &Situation,
+    place: &Path,
+    read_end: impl FnOnce() -> Result<Option<NewestMoment>, Failure>,
+) -> Option<Hazard> {
+    let given = situation.describe_backup()?.contents().end?;
+    if situation.replaces_data || situation.is_copy() || situation.has_backup_of_abandoned_run() {
+        return None;
+    }
+    // The store can be lost with the cluster, and the given backup the only one.
+    let NewestMoment { end, last_write } = read_end().ok()??;
+    let has_more = end.revision.cast_unsigned() > given && last_write.is_none_or(|position| position > given);
+    has_more.then(|| {
+        describe_unused(
+            place,
+            format!("{} goes up to {}, beyond the given backup", place.display(), describe_end(&end)),
+        )
+    })
+}
+
 pub(super) fn describe_unused(backup: &Path, evidence: String) -> Hazard {
     let use_it = Repeat::with("--snapshot", [backup.display().to_string()]);
     let harm = "writes that only an unused backup has may be lost";

@@ -2,7 +2,7 @@
 //! be compacted, and where the repository turns out to be newer than every disk.
 
 use super::given_backup::find_saving_plan;
-use super::newer_backup::{describe_unused, weigh_repository};
+use super::newer_backup::{describe_unused, find_later_moment, weigh_repository};
 use super::planning::{OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution};
 use super::request::{PlanPurpose, RecoveryRequest};
 use super::situation::{Replacement, Situation};
@@ -64,6 +64,9 @@ pub fn choose_plan(
             Err(failure) => newer.pass_over(&mut plan, failure, planner.refusal.as_ref())?,
         }
     }
+    if let Some(place) = target.snapshots.as_deref().filter(|_| !request.has_moment) {
+        plan.open_hazards.extend(find_later_moment(&situation, place, || work.read_newest_moment(place)));
+    }
     if let Some(dir) = request.snapshot.filter(|given| given.is_dir() && !request.has_moment) {
         plan.open_hazards.extend(find_passed_backup(dir, work.find_unlisted_backup()));
     }
@@ -74,6 +77,17 @@ fn find_passed_backup(given: &Path, unlisted: Option<PathBuf>) -> Option<Hazard>
     let resolve = |path: Option<&Path>| path?.canonicalize().ok();
     let newer = unlisted.filter(|file| resolve(file.parent()) == resolve(Some(given)))?;
     Some(describe_unused(&newer, format!("another program has saved a newer backup, {}", newer.display())))
+}
+
+/// A salvage does not know the addresses of its cluster, but records the directory that it has read. Other clusters can have the
+/// same path, so that is not enough to stop one that serves.
+fn is_rescued_from_member(situation: &Situation) -> bool {
+    let manifest = situation.find_backup_path().and_then(|path| offline::read_manifest(path).ok()?);
+    let is_of_member =
+        |source: &String| situation.sites.values().any(|site| site.data_dir == Path::new(source));
+    manifest.and_then(|manifest| manifest.salvaged).is_some_and(|mark| mark.sources.iter().any(is_of_member))
+        && situation.find_present_source(&situation.facts.common).is_none()
+        && !situation.is_copy()
 }
 
 /// Without the option, such a moment is refused when it is fetched.
@@ -126,7 +140,9 @@ impl Planner<'_> {
                 // The data from before `--replace-data` may lack a manifest, but its run says whose it is.
                 let saving =
                     backup.and_then(|path| find_saving_plan(&self.here.cwd.join(path).canonicalize().ok()?));
-                if saving.is_some_and(|saving| saving.is_of(target)) {
+                if saving.is_some_and(|saving| saving.is_of(target))
+                    || is_rescued_from_member(&planned.situation)
+                {
                     planned.plan.open_hazards.retain(|hazard| hazard.name() != HazardName::ForeignBackup);
                 }
                 return Ok((planned, fetched.into_iter().chain(compacted).collect()));

@@ -16,7 +16,7 @@ mod vault;
 mod zookeeper;
 
 use super::situation::Situation;
-use crate::advice::Advice;
+use crate::advice::{Advice, Repeat};
 use crate::consent::Consent;
 use crate::facts::{BackendKind, FileFacts};
 use crate::failure::Failure;
@@ -24,6 +24,7 @@ use crate::hazard::{Hazard, HazardName};
 use crate::lab::servers::ServerSearch;
 use crate::offline::{EtcdFiles, read_manifest};
 use crate::plan::{DataLoss, Plan, Statement};
+use crate::quote::command_line;
 use crate::snapshot::{ClearTextDir, OpenedBackup};
 use crate::target::{Auth, Target};
 use std::cell::OnceCell;
@@ -81,14 +82,19 @@ impl Trial<'_> {
     pub async fn run(&self) -> Result<TrialReport, Failure> {
         let mut report = TrialReport::default();
         let Some(path) = self.situation.find_backup_path() else { return Ok(report) };
-        if let Some(mark) = read_manifest(path).ok().flatten().and_then(|manifest| manifest.salvaged) {
+        let salvaged = read_manifest(path).ok().flatten().and_then(|manifest| manifest.salvaged);
+        let is_salvaged = salvaged.is_some();
+        if let Some(mark) = salvaged {
             report.notes.push(mark.describe());
             report.defects.extend((!mark.loss.is_empty()).then(|| {
                 Hazard::new(
                     HazardName::IncompleteBackup,
                     "keys may be missing, or have old values",
                     "the snapshot was salvaged with a loss",
-                    "Compare it with the newest backup, and use the better one: `quorate snapshot diff`.",
+                    Advice::by_hand(format!(
+                        "If you have a backup, compare the two, and use the better one: `{}`.",
+                        command_line("quorate snapshot diff", &["BACKUP", &path.display().to_string()])
+                    )),
                 )
             }));
         }
@@ -107,6 +113,7 @@ impl Trial<'_> {
             Some(self.try_backup(path, &mut report).await?)
         };
         if !self.situation.has_backup_of_abandoned_run() {
+            report.hazards.extend(self.doubt_access_without_quorum().filter(|_| !is_salvaged));
             report.hazards.extend(self.find_running_applications(files.as_ref()));
             self.check_secrets(files.as_ref(), &mut report).await;
         }
@@ -162,6 +169,46 @@ impl Trial<'_> {
                 "the backup may have weaker access control than the present data",
                 format!("the two could not be compared ({why})"),
                 Advice::by_hand("Solve that problem, and try again."),
+            )
+        })
+    }
+
+    /// A member without a quorum still has the present logins and rights, but sends no snapshot to compare. A salvaged snapshot
+    /// is made of such data.
+    fn doubt_access_without_quorum(&self) -> Option<Hazard> {
+        let situation = self.situation;
+        let common = &situation.facts.common;
+        let has_logins = match self.target.backend {
+            BackendKind::Etcd => etcd_accounts::has_authentication(situation) == Some(true),
+            BackendKind::Zookeeper | BackendKind::Consul => self.target.auth.is_some(),
+            BackendKind::Vault => true,
+        };
+        let is_uncompared = situation.replaces_data && situation.find_present_source(common).is_none();
+        let survivor = common.members.iter().find(|member| situation.answers_with_data(member))?;
+        let without_backup = [
+            "--snapshot",
+            "--replace-data",
+            "--skip-trial",
+            "--to-time",
+            "--to-revision",
+            "--allow-foreign-snapshot",
+            "--backup-user",
+            "--backup-password-file",
+            "--backup-token-file",
+        ];
+        let without_backup = without_backup.into_iter().fold(Repeat::default(), Repeat::and_without);
+        (has_logins && is_uncompared).then(|| {
+            Hazard::new(
+                HazardName::OpenAccess,
+                "the backup may bring back logins or rights that were revoked",
+                format!(
+                    "it cannot be compared with the data of {} while there is no quorum",
+                    survivor.label()
+                ),
+                Advice::offer(
+                    "First recover from that member, and then restore the backup: ",
+                    without_backup,
+                ),
             )
         })
     }
