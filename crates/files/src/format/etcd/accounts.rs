@@ -61,6 +61,9 @@ pub struct Accounts {
     /// With their permissions, as stored.
     pub roles: BTreeMap<String, Vec<u8>>,
     pub leases: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// Up to 3.4, each member hashes a new password with a salt of its own. Then this is the revision of the accounts, which
+    /// every change of a user or a role raises.
+    pub salted_revision: Option<Vec<u8>>,
 }
 
 /// `authpb.Role`.
@@ -72,6 +75,18 @@ struct Role {
 }
 
 impl Accounts {
+    /// Takes the hashes of `other` if the two are the same accounts on different members.
+    pub fn with_hashes_of(mut self, other: &Accounts) -> Accounts {
+        if self.salted_revision.is_some() && self.salted_revision == other.salted_revision {
+            for (name, account) in &mut self.users {
+                if let Some(same) = other.users.get(name) {
+                    account.hash.clone_from(&same.hash);
+                }
+            }
+        }
+        self
+    }
+
     /// Through all roles of the user. A role that cannot be decoded counts as one permission.
     pub fn list_permissions(&self, user: &Account) -> BTreeSet<Vec<u8>> {
         let decode = |role: &Vec<u8>| {
@@ -88,10 +103,12 @@ pub fn read_accounts(database: &Database<'_>) -> Result<Accounts, Damage> {
         let account = Account::decode(&record[..]);
         users.insert(text(&name), account.map_err(|_| Damage::new(Location::File, "a user cannot be read"))?);
     }
+    let mut settings = read_bucket(database, b"auth")?;
+    let version = read_bucket(database, b"cluster")?.remove(&b"clusterVersion"[..]);
+    let has_own_salts = version.is_some_and(|version| version.starts_with(b"3.4."));
     Ok(Accounts {
-        is_enabled: read_bucket(database, b"auth")?
-            .get(&b"authEnabled"[..])
-            .is_some_and(|value| value[..] == [1]),
+        salted_revision: settings.remove(&b"authRevision"[..]).filter(|_| has_own_salts),
+        is_enabled: settings.get(&b"authEnabled"[..]).is_some_and(|value| value[..] == [1]),
         users,
         roles: read_bucket(database, b"authRoles")?
             .into_iter()

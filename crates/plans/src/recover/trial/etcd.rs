@@ -180,7 +180,7 @@ impl Trial<'_> {
             let keys = |path| FileSource::open(path).map(EtcdKeys);
             let count = present.keys.max(database.keys);
             let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
-            let present = read_file_accounts(&present.path)?;
+            let present = read_file_accounts(&present.path)?.with_hashes_of(accounts);
             is_on_now = Some(present.is_enabled);
             report.defects.extend(find_revoked_users(&present, accounts, self.name_backup_user()));
             Ok([changes?, compare_accounts(&present, accounts)].concat())
@@ -208,11 +208,9 @@ impl Trial<'_> {
         backup: &Path,
         present: &Path,
     ) -> Result<Option<Hazard>, Box<dyn Error>> {
-        Ok(find_revoked_users(
-            &read_file_accounts(present)?,
-            &read_file_accounts(backup)?,
-            self.name_backup_user(),
-        ))
+        let backup = read_file_accounts(backup)?;
+        let present = read_file_accounts(present)?.with_hashes_of(&backup);
+        Ok(find_revoked_users(&present, &backup, self.name_backup_user()))
     }
 }
 

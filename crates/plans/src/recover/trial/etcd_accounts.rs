@@ -167,6 +167,21 @@ mod tests {
     /// Of the password `U*U`.
     const HASH: &str = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
 
+    #[test]
+    fn the_salts_of_two_members_of_etcd_3_4_are_no_change_of_a_password() {
+        for (revisions, is_changed) in
+            [([Some(4), Some(4)], false), ([Some(4), Some(5)], true), ([None, None], true)]
+        {
+            let [backup, present] =
+                [("one", revisions[0]), ("other", revisions[1])].map(|(hash, revision)| Accounts {
+                    salted_revision: revision.map(|revision| vec![revision]),
+                    ..build_accounts(&[("root", hash, "root")])
+                });
+            let hazard = find_revoked_users(&present.with_hashes_of(&backup), &backup, None);
+            assert_eq!(hazard.is_some(), is_changed, "{revisions:?}");
+        }
+    }
+
     fn build_accounts(users: &[(&str, &str, &str)]) -> Accounts {
         let users = users.iter().map(|(name, hash, role)| ((*name).to_owned(), Account::new(hash, &[role])));
         Accounts { is_enabled: true, users: users.collect(), ..Accounts::default() }
