@@ -83,7 +83,14 @@ fn servers_that_were_off_for_weeks_are_restored_into_their_wal() {
     let files = [0, 1, 2].map(|member| data_dir(&cluster, member).join("server_metadata.json"));
     files.iter().for_each(|file| fs::write(file, WEEKS_AGO).expect("written"));
     cluster.run(&["recover", "plan", "--snapshot=backup.snap"]).exits(4).says(&["server_rejoin_age_max"]);
-    let restore = ["recover", "run", "--yes", "--snapshot=backup.snap", "--assume-dead=n1,n2,n3"];
+    let restore = [
+        "recover",
+        "run",
+        "--yes",
+        "--snapshot=backup.snap",
+        "--assume-dead=n1,n2,n3",
+        "--accept=newer-disk",
+    ];
     cluster.run(&restore).exits(0);
     cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
     assert!(files.iter().all(|file| fs::read_to_string(file).is_ok_and(|text| text == WEEKS_AGO)));

@@ -233,7 +233,7 @@ cases!(no_plain_copy_of_an_encrypted_backup_stays {
 });
 
 #[test]
-fn upkeep_that_cannot_take_its_lock_is_refused() {
+fn upkeep_of_zookeeper_that_cannot_take_its_lock_is_refused() {
     let cluster = start("zookeeper", versions::zookeeper(), 3);
     cluster.wait_for_quorum_state("healthy");
     Store::open(cluster.endpoints()[0]).forbid_new_nodes();

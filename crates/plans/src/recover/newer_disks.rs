@@ -10,10 +10,11 @@ use crate::plan::{DataLoss, Plan, Position};
 use crate::site::Site;
 
 impl Situation {
-    /// `used`: where the data of the plan ends. A stopped member whose disk is proven to go further is a hazard.
+    /// `used`: where the data of the plan ends. The stopped member whose disk goes furthest beyond that is a hazard.
     pub(super) fn weigh_unused_disks(&self, plan: &mut Plan, used: Option<Position>) {
         let (Some(DataLoss::AtRisk { entries, .. }), Some(used)) = (&mut plan.loss, used) else { return };
         let backend = self.facts.common.backend;
+        let mut hazards = Vec::new();
         for (name, copy) in &self.copies {
             let Some(site) = self.sites.get(name).filter(|site| site.running.known() == Some(&false)) else {
                 continue;
@@ -27,19 +28,21 @@ impl Situation {
                 Some(position) if position > used => {
                     let end = position.describe(backend);
                     entries.push(format!("The disk of {name} goes further, to {end}, and is not used. {inspect}"));
-                    plan.open_hazards.extend(self.find_way_to_disk(name, site, &plan.cluster_id).map(|safe_way| {
-                        Hazard::new(
+                    hazards.extend(self.find_way_to_disk(name, site, &plan.cluster_id).map(|safe_way| {
+let hazard = Hazard::new(
                             HazardName::NewerDisk,
                             format!("writes that only {name} has are lost"),
                             format!("its disk goes up to {end}, and the source up to {}", used.describe(backend)),
                             safe_way,
-                        )
+);
+(position, hazard)
                     }));
                 }
                 Some(_) => {}
                 None => entries.push(format!("The log of {name} in {dir} cannot be read, and may go further.")),
             }
         }
+        plan.open_hazards.extend(hazards.into_iter().max_by_key(|(end, _)| *end).map(|(_, hazard)| hazard));
     }
 
     /// `None` if nothing more of this cluster can be had from the disk.
