@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn the_first_start_of_an_empty_server_writes_no_data() {
-        let at = crate::recover::testing::sample_situation().sites["n3"].copy_dirs();
+        let at = crate::plan::MemberDirs { host: "n3".into(), dir: "/data".into(), wal_dir: None };
         let empty =
             SeenCopy { member: "n3".into(), at, position: Some(Position::default()), stamp: String::new() };
         let unmoved = Unmoved { copies: Vec::new(), own_term: None };
