@@ -70,7 +70,9 @@ class Recover(VaultTest):
                     file.write(bytes(16))
         self.quorate(*RECOVER, codes=[4], says=["n3", "its database is damaged", "snapshot salvage", "--replace-data"])
         self.quorate(*RECOVER, "--snapshot", "a.snap", "--replace-data", codes=[4], says=["--skip-trial"])
-        run = self.spawn(*RECOVER, "--snapshot", "a.snap", "--replace-data", "--skip-trial")
+        restore = (*RECOVER, "--snapshot", "a.snap", "--replace-data", "--skip-trial")
+        self.quorate(*restore, codes=[4], says=["hazard open-access", "If its files are damaged"])
+        run = self.spawn(*restore, "--accept=open-access")
         self.read_until(run, "is sealed")
         self.holds_keys = True
         self.assertEqual(run.wait(240), 0, run.stderr.read())

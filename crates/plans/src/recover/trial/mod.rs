@@ -208,6 +208,9 @@ impl Trial<'_> {
                 Advice::offer(
                     "First recover from that member, and then restore the backup: ",
                     without_backup,
+                )
+                .say(
+                    ". If its files are damaged, keep clients away until you have revoked such access again.",
                 ),
             )
         })
