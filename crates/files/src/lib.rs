@@ -10,7 +10,7 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
-use quorate_model::{address, facts, failure, profile, quorum, quote, start, stored, text, value};
+use quorate_model::{address, copies, facts, failure, profile, quorum, quote, start, stored, text, value};
 
 pub mod os;
 pub mod trust;

@@ -5,6 +5,7 @@
 //! - `address`, `quote`, `text`, `value`: addresses, shell lines, text as editors save it, and values with units
 //! - `profile`: the systems, and how they differ
 //! - `facts`: what was observed
+//! - `copies`: whose data a copy is, and how new
 //! - `quorum`, `membership`, `start`: whether a cluster serves, what a change of members does, and what a start will do
 //! - `policy`: thresholds, whose defaults are in their checks
 //! - `stored`: format versions of stored files
@@ -20,6 +21,7 @@ pub mod advice;
 pub mod text;
 pub mod profile;
 pub mod facts;
+pub mod copies;
 pub mod quorum;
 pub mod membership;
 pub mod start;

@@ -1,7 +1,7 @@
 //! Collects [`Landmarks`] from a stream of writes, in bounded memory: the oldest keys, which last longest, and those with the
 //! lowest hashes, which are spread over all times. Manifests contain these hashes, so they must never change.
 
-use crate::facts::{ApplicationKeys, Landmark, Landmarks, SampleLimits};
+use crate::facts::{ApplicationKeys, Landmark, Landmarks, LogTrail, SampleLimits};
 use std::collections::BTreeMap;
 
 /// How many keys a sample keeps.
@@ -80,6 +80,7 @@ pub struct LandmarkSampler {
     marks: BTreeMap<(KeyHash, u64), Landmark>,
     last_write: u64,
     pub(super) applications: ApplicationKeys,
+    pub(super) trail: LogTrail,
 }
 
 impl Default for LandmarkSampler {
@@ -89,6 +90,7 @@ impl Default for LandmarkSampler {
             marks: BTreeMap::new(),
             last_write: 0,
             applications: ApplicationKeys::default(),
+            trail: LogTrail::default(),
         }
     }
 }
@@ -135,6 +137,7 @@ impl LandmarkSampler {
             has_other_data: false,
             last_write: Some(self.last_write),
             applications: self.applications,
+            trail: self.trail,
         }
     }
 }
@@ -159,6 +162,7 @@ pub fn lower_limits<'a>(
 #[doc(hidden)]
 pub mod testing {
     use super::*;
+    use crate::facts::{LogPosition, TrailContent, TrailEntry};
 
     /// A store of etcd.
     #[derive(Debug, Clone, Default)]
@@ -166,24 +170,43 @@ pub mod testing {
         pub position: u64,
         /// As ZooKeeper has it for each node.
         pub time: Option<u64>,
-        created: BTreeMap<String, u64>,
+        /// Its log, with an entry for each position. It is no part of its landmarks.
+        pub trail: LogTrail,
+        term: u64,
+        /// The position, and a hash of the first value, which stands for the moment of that write.
+        created: BTreeMap<String, (u64, u32)>,
         sampler: LandmarkSampler,
     }
 
     impl ModelStore {
-        pub fn put(&mut self, key: &str, value: &str) {
+        fn append(&mut self, content: TrailContent) {
             self.position += 1;
-            let created = *self.created.entry(key.to_owned()).or_insert(self.position);
+            let at = LogPosition { term: self.term.max(1), index: self.position };
+            self.trail.add_raft_entry(TrailEntry { at, content });
+        }
+
+        pub fn with_election(mut self, term: u64) -> ModelStore {
+            self.term = term;
+            self.append(TrailContent::Consensus);
+            self
+        }
+
+        pub fn put(&mut self, key: &str, value: &str) {
+            self.append(TrailContent::Write(crc32c::crc32c(format!("{key}={value}").as_bytes())));
+            let (created, moment) = *self
+                .created
+                .entry(key.to_owned())
+                .or_insert((self.position, crc32c::crc32c(value.as_bytes())));
             let Some(hash) = KeyHash::new(key.as_bytes()) else { return };
             let mut mark = hash.to_landmark(created, self.position);
             mark.value = Some(checksum_value(value.as_bytes(), value.len() as u64));
-            mark.tag = self.time.map_or(mark.tag, |time| hash.to_unique_tag(time));
+            mark.tag = self.time.map_or(mark.tag, |time| hash.to_unique_tag(time << 32 | u64::from(moment)));
             self.sampler.note_write(self.position);
             self.sampler.put(hash, mark);
         }
 
         pub fn delete(&mut self, key: &str) {
-            self.position += 1;
+            self.append(TrailContent::Write(crc32c::crc32c(key.as_bytes())));
             self.created.remove(key);
             self.sampler.delete(KeyHash::new(key.as_bytes()).expect("a key of a client"));
         }
@@ -198,6 +221,9 @@ pub mod testing {
         }
     }
 }
+
+#[cfg(test)]
+mod relation_tests;
 
 #[cfg(test)]
 mod tests {

@@ -1,25 +1,11 @@
 //! Whether one state of a cluster is the past of another. In one history, a key that is alive in the later state and was created
 //! before the earlier one is in the earlier one too, and a position has one write.
 
+use crate::copies::RECOVERY_JUMP;
 use crate::facts::{KeyWrites, Landmark, Landmarks};
-use crate::profile::{BackendKind, Consensus};
 
 /// If so many keys are newer than all that both states have, and the later state has none of them, it may never have had them.
 const MOST_UNCONFIRMED_KEYS: usize = 2;
-
-/// Half of what a recovery adds to the position. A new epoch of ZooKeeper adds more.
-pub const RECOVERY_JUMP: u64 = 500_000_000;
-
-/// Half of what a recovery adds to the epoch of ZooKeeper.
-const RECOVERY_EPOCHS: u64 = 500;
-
-/// Whether a position has grown by more than writes and elections add.
-pub fn is_recovery_jump(backend: BackendKind, distance: u64) -> bool {
-    match backend.profile().consensus {
-        Consensus::Zab => distance >> 32 >= RECOVERY_EPOCHS,
-        Consensus::Raft => distance >= RECOVERY_JUMP,
-    }
-}
 
 /// What two samples say about each other.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -66,6 +66,9 @@ pub fn read_etcd_files(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles,
     completeness::check_log_start(records.as_ref(), scan.as_ref(), snap.as_ref(), &mut facts);
     completeness::compare_writes(&parts, &mut facts);
     startable::limit_versions(scan.as_ref(), &mut facts);
+    if let Some((database, scan)) = facts.database.as_mut().zip(scan) {
+        database.landmarks.trail = scan.trail.continuing(database.consistent_index.unwrap_or_default());
+    }
     // No server runs on a snapshot.
     if let Err(why) = holder
         && facts.kind != EtcdFilesKind::Snapshot

@@ -21,7 +21,8 @@ pub mod consul;
 pub mod vault;
 pub mod zookeeper;
 
-pub use ancestry::{Ancestry, RECOVERY_JUMP, SharedPast, is_recovery_jump, judge_ancestry};
+pub use crate::copies::{RECOVERY_JUMP, is_recovery_jump};
+pub use ancestry::{Ancestry, SharedPast, judge_ancestry};
 pub use etcd::{
     ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, EtcdMemberFiles, Playback, PossibleLoss, RankError,
     RankedCopy, Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files,

@@ -1,9 +1,9 @@
 //! Landmarks of Consul: its keys, and the root certificates of its CA, whose ids no other cluster has. The entries of a log do
 //! not say whether they took effect, so they are kept as writes beside the landmarks of the snapshot.
 
-use super::kinds::{CA_ROOT, KEY_VALUE, REGISTER};
+use super::kinds::{CA_ROOT, DEREGISTER, KEY_VALUE, REGISTER};
 use super::log_queries::{ConsulWrite, parse_write};
-use crate::facts::{ApplicationKeys, KeyWrites, Landmark};
+use crate::facts::{ApplicationKeys, KeyWrites, Landmark, Landmarks, LogTrail, TrailContent};
 use crate::format::applications::{ValueShape, forget_tree, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, VALUE_HEAD_BYTES, checksum_value};
 use crate::format::raft::log_entries::StoredEntry;
@@ -13,6 +13,8 @@ use crate::format::raft::msgpack::{MsgpackError, MsgpackReader, Token};
 
 /// Longer keys are cut; Consul has no limit of its own.
 pub(super) const MAX_KEY_BYTES: usize = 4096;
+const SESSION: u8 = 3;
+const COORDINATES: u8 = 6;
 const TRANSACTION: u8 = 8;
 /// Tokens of both kinds, prepared queries, transactions, intentions, config entries and peerings.
 const CLIENT_KINDS: [u8; 7] = [4, 17, 7, TRANSACTION, 12, 22, 35];
@@ -50,15 +52,22 @@ pub(super) fn sample_root(sampler: &mut LandmarkSampler, id: &[u8], created: u64
     }
 }
 
-/// The entries after an index; `applications` is brought up to date with them. Fails if the log is damaged.
-pub fn read_log_keys(
-    store: &LogStore<'_>,
-    after: u64,
-    applications: &mut ApplicationKeys,
-) -> Result<KeyWrites, UnreadLog> {
+/// The entries after a state, whose trail and applications are brought up to date with them. Fails if the log is damaged.
+pub fn read_log_keys(store: &LogStore<'_>, state: &mut Landmarks) -> Result<KeyWrites, UnreadLog> {
+    let after = state.position;
     let mut found = KeyWrites { after, ..KeyWrites::default() };
-    let log = read_sound_log(store, after, &mut |entry| add_entry(&mut found, applications, entry))
-        .map_err(UnreadLog::Damaged)?;
+    let mut trail = LogTrail::default();
+    let log = read_sound_log(store, 0, &mut |entry| {
+        entry.add_to_trail(&mut trail, |hash| classify_command(entry, hash));
+        if entry.index > Some(after) {
+            add_entry(&mut found, &mut state.applications, entry);
+        }
+    })
+    .map_err(UnreadLog::Damaged)?;
+    let trail = trail.continuing(after);
+    if trail.find_end().is_some() {
+        state.trail = trail;
+    }
     if !log.holes.iter().all(|(_, to)| *to <= after) || log.first > Some(after.saturating_add(1)) {
         return Err(UnreadLog::Incomplete { after });
     }
@@ -72,6 +81,25 @@ pub enum UnreadLog {
     /// As after a snapshot that was taken while the files were read.
     #[error("its log does not have all entries after index {after}")]
     Incomplete { after: u64 },
+}
+
+/// A leader registers the servers in the catalog by itself, and sets up its CA. Its other first commands are alike in all clusters.
+fn classify_command(entry: &StoredEntry, hash: u32) -> TrailContent {
+    let kind = entry.command.first().map_or(0, |kind| kind & 0x7f);
+    let is_write = match parse_write(entry) {
+        Some(ConsulWrite::Keys(keys)) => keys.iter().any(|key| KeyHash::new(key.as_bytes()).is_some()),
+        Some(ConsulWrite::Other(_)) => {
+            entry.chunk || [KEY_VALUE, REGISTER, DEREGISTER].contains(&kind) || is_client_data(kind)
+        }
+        Some(ConsulWrite::Node { .. }) | None => false,
+    };
+    match kind {
+        _ if is_write => TrailContent::Write(hash),
+        KEY_VALUE | TRANSACTION | REGISTER | CA_ROOT | SESSION | COORDINATES => {
+            TrailContent::Housekeeping(hash)
+        }
+        _ => TrailContent::Consensus,
+    }
 }
 
 fn add_entry(found: &mut KeyWrites, applications: &mut ApplicationKeys, entry: &StoredEntry) {

@@ -7,7 +7,10 @@ use super::kinds::{
     LEGACY_ACL, PEERING_SECRET, REGISTER, kind_label, kind_name,
 };
 use super::landmarks::{MAX_KEY_BYTES, is_client_data, read_value, sample_root};
-use crate::facts::{ConsulCatalog, ConsulMeshCa, ConsulRecords, ConsulSecrets, ConsulSnapshot, Landmark};
+use crate::facts::{
+    ConsulCatalog, ConsulMeshCa, ConsulRecords, ConsulSecrets, ConsulSnapshot, Landmark, LogPosition,
+    LogTrail,
+};
 use crate::format::applications::note_key;
 use crate::format::landmarks::{KeyHash, LandmarkSampler};
 use crate::format::raft::msgpack::{FieldHandler, MsgpackError, MsgpackReader, Token};
@@ -317,6 +320,9 @@ impl StateSummary {
     /// Adds everything to the facts of a snapshot, whose servers are known.
     pub(super) fn fill_snapshot(mut self, snapshot: &mut ConsulSnapshot) {
         snapshot.landmarks = self.sampler.into_landmarks(snapshot.index.unwrap_or_default());
+        if let Some((term, index)) = snapshot.term.zip(snapshot.index) {
+            snapshot.landmarks.trail = LogTrail::from_snapshot(LogPosition { term, index });
+        }
         snapshot.landmarks.has_other_data = self.catalog.services > self.server_names.len() as u64
             || self.records.keys().any(|kind| is_client_data(*kind));
         for server in &mut snapshot.servers {

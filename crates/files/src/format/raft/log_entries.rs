@@ -1,7 +1,7 @@
 //! Entries of raft's log, whichever store they come from, and the facts that they add up to.
 
 use super::msgpack::MsgpackReader;
-use crate::facts::ConsulLog;
+use crate::facts::{ConsulLog, LogPosition, LogTrail, TrailContent, TrailEntry};
 use crate::format::consul::kinds::{KEY_VALUE, kind_label};
 use crate::format::source::{Damages, printable_key};
 
@@ -38,6 +38,20 @@ pub(in crate::format) struct StoredEntry {
 }
 
 impl StoredEntry {
+    /// `classify` gets the hash of a command.
+    pub(in crate::format) fn add_to_trail(
+        &self,
+        trail: &mut LogTrail,
+        classify: impl FnOnce(u32) -> TrailContent,
+    ) {
+        let is_command = self.kind == 0 && !self.command.is_empty();
+        let content =
+            if is_command { classify(crc32c::crc32c(&self.command)) } else { TrailContent::Consensus };
+        if let Some((term, index)) = self.term.zip(self.index) {
+            trail.add_raft_entry(TrailEntry { at: LogPosition { term, index }, content });
+        }
+    }
+
     pub(in crate::format) fn name_kind(&self) -> String {
         match (self.kind, self.command.first()) {
             (0, _) if self.chunk => COMMAND_PART.to_owned(),

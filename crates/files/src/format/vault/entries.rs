@@ -1,6 +1,6 @@
 //! What the stored entries of a snapshot or a database add up to.
 
-use crate::facts::{Landmark, Landmarks, SampleLimits, StoredSeal, VaultData};
+use crate::facts::{Landmark, Landmarks, LogPosition, LogTrail, SampleLimits, StoredSeal, VaultData};
 use crate::format::prefixes::{KeyChange, PrefixTally};
 use crate::format::sha256::Sha256;
 
@@ -107,6 +107,7 @@ impl EntryTally {
                 limits: SampleLimits::ALL,
                 marks: self.origin.map(mark).into_iter().collect(),
                 has_other_data: self.has_keyring,
+                trail: LogTrail::from_snapshot(LogPosition { term, index }),
                 ..Landmarks::default()
             },
             ..self.data

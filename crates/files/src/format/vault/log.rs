@@ -1,7 +1,7 @@
 //! The commands in Raft's log: puts and deletes of stored entries.
 
 use super::entries::{RESEALED, is_housekeeping, shorten_path};
-use crate::facts::ConsulLog;
+use crate::facts::{ConsulLog, KeyWrites, Landmarks, LogTrail, TrailContent};
 use crate::format::consul::{COMMAND_PART, ConsulChange, ConsulEntry};
 use crate::format::raft::log_entries::StoredEntry;
 use crate::format::raft::log_store::{LogCopy, LogStore, read_log_entries, read_sound_log, scan_log_entries};
@@ -55,9 +55,35 @@ pub fn read_log_writes(
         operations
             .iter()
             .map(|one| String::from_utf8_lossy(&one.key))
-            .filter(|path| !is_housekeeping(path) && !RESEALED.contains(&path.as_ref()))
+            .filter(|path| is_client_path(path))
             .for_each(|path| each(term, shorten_path(&path)));
     })
+}
+
+fn is_client_path(path: &str) -> bool {
+    !is_housekeeping(path) && !RESEALED.contains(&path)
+}
+
+/// Gives a state the trail of its log, and returns whether clients have written after it. Each value is encrypted with a random
+/// nonce, so no other cluster has the same entry. A log that is damaged proves nothing.
+pub fn add_log_trail(store: &LogStore<'_>, state: &mut Landmarks) -> KeyWrites {
+    let mut trail = LogTrail::default();
+    let (_, damages) = read_log_entries(store, 0, &mut |entry| {
+        let is_write = list_operations(entry).is_none_or(|operations| {
+            operations.iter().any(|one| is_client_path(&String::from_utf8_lossy(&one.key)))
+        });
+        entry.add_to_trail(&mut trail, |hash| match is_write {
+            true => TrailContent::Write(hash),
+            false if entry.command == CHECKPOINT => TrailContent::Consensus,
+            false => TrailContent::Housekeeping(hash),
+        });
+    });
+    let trail = trail.continuing(state.position);
+    let has_data = !damages.is_empty() || trail.list_from(state.position + 1).any(|entry| entry.is_write());
+    if damages.is_empty() && trail.find_end().is_some() {
+        state.trail = trail;
+    }
+    KeyWrites { has_data, ..KeyWrites::default() }
 }
 
 /// The entries after the index, in order, with their whole paths.

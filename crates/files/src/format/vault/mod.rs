@@ -16,7 +16,7 @@ pub use database::{
     AppliedPosition, DATABASE_FILE, build_database, is_database, read_database, read_position,
 };
 pub use entries::{AUDIT_TABLES, PROBE_KEY, is_housekeeping};
-pub use log::{append_empty_command, play_back_entries, read_log_writes, scan_recent_entries};
+pub use log::{add_log_trail, append_empty_command, play_back_entries, read_log_writes, scan_recent_entries};
 pub use salvage::VaultSalvage;
 pub use settings::{JoinTarget, SealBlock, TcpListener, VaultSettings};
 pub use snapshot::read_archive;

@@ -4,7 +4,7 @@ use super::log::LogRecord;
 use super::nodes::is_session;
 use super::snapshot::SnapshotNode;
 use super::txn::{TxnHeader, TxnKind, TxnOperation};
-use crate::facts::Landmark;
+use crate::facts::{Landmark, LogPosition, TrailContent, TrailEntry};
 use crate::format::applications::{ValueShape, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, SHIPPER_LOCK_PREFIX};
 
@@ -23,12 +23,40 @@ pub(super) fn sample_node(sampler: &mut LandmarkSampler, node: &SnapshotNode<'_>
         note_key(&mut sampler.applications, node.path, Some(ValueShape::classify(node.value)));
         let mark = key.to_landmark(node.created.0, node.modified.0.cast_unsigned());
         sampler.note_write(mark.modified);
-        sampler.put(key, Landmark { tag: key.to_unique_tag(node.created_ms.cast_unsigned()), ..mark });
+        let tag = key.to_unique_tag(node.created_ms.cast_unsigned());
+        sampler.put(key, Landmark { tag, value: hash_time(node.modified_ms), ..mark });
     }
 }
 
-/// A fuzzy snapshot may have its effect already.
+/// Two sides of a fork can write one node at the same zxid, but not at the same time.
+fn hash_time(time_ms: i64) -> Option<u32> {
+    Some(crc32c::crc32c(&time_ms.to_le_bytes()))
+}
+
+/// Sessions and their nodes are no data that a recovery keeps.
+fn changes_data(operation: &TxnOperation) -> bool {
+    match operation.kind {
+        TxnKind::Delete | TxnKind::SetAcl => hash_path(&operation.path).is_some(),
+        TxnKind::Multi => operation.more_parts > 0 || operation.parts.iter().any(changes_data),
+        TxnKind::Unknown => true,
+        _ => may_write_node(operation),
+    }
+}
+
+fn to_trail_entry(record: &LogRecord) -> TrailEntry {
+    let TxnHeader { session, zxid, time_ms, .. } = record.header;
+    let hash = crc32c::crc32c_append(crc32c::crc32c(&session.to_le_bytes()), &time_ms.to_le_bytes());
+    let is_write = record.txn.as_ref().is_none_or(|txn| changes_data(&txn.operation));
+    TrailEntry {
+        at: LogPosition { term: zxid.0 >> 32, index: zxid.0 },
+        content: if is_write { TrailContent::Write(hash) } else { TrailContent::Housekeeping(hash) },
+    }
+}
+
+/// For each transaction after the snapshot. A fuzzy snapshot may have its effect already. Earlier transactions prove nothing: the
+/// admin command `restore` undoes them, and leaves them in the log.
 pub fn sample_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
+    sampler.trail.append(to_trail_entry(record));
     if record.txn.as_ref().is_none_or(|txn| may_write_node(&txn.operation)) {
         sampler.note_write(record.header.zxid.0);
     }
@@ -56,12 +84,13 @@ fn sample_operation(sampler: &mut LandmarkSampler, operation: &TxnOperation, hea
             note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
             let tag = key.to_unique_tag(header.time_ms.cast_unsigned());
             sampler.delete(key);
-            sampler.put(key, Landmark { tag, ..key.to_landmark(zxid, zxid) });
+            sampler
+                .put(key, Landmark { tag, value: hash_time(header.time_ms), ..key.to_landmark(zxid, zxid) });
         }
         TxnKind::SetData => {
             note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
-            if let Some(mark) = sampler.find_mut(key) {
-                mark.modified = mark.modified.max(zxid);
+            if let Some(mark) = sampler.find_mut(key).filter(|mark| mark.modified < zxid) {
+                (mark.modified, mark.value) = (zxid, hash_time(header.time_ms));
             }
         }
         TxnKind::Delete | TxnKind::DeleteContainer => {

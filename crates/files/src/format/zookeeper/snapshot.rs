@@ -52,6 +52,7 @@ pub(super) struct SnapshotNode<'a> {
     pub(super) created: Zxid,
     /// When, in milliseconds since 1970.
     pub(super) created_ms: i64,
+    pub(super) modified_ms: i64,
     /// Session, container or time to live.
     pub(super) owner: i64,
     /// The transaction that wrote the value, and when.
@@ -228,6 +229,7 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
             children_changed: stat.pzxid,
             created: Zxid(stat.czxid as u64),
             created_ms: stat.ctime,
+            modified_ms: stat.mtime,
             owner: stat.owner,
             modified: (stat.mzxid, stat.mtime),
             checksum: crc.sum(),

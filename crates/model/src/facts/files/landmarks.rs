@@ -1,7 +1,7 @@
 //! A bounded sample of the keys in some files, by which two states of a cluster are recognised as one history. Its marks have
 //! hashes and positions, and no key or value. A position is a revision, a zxid or a raft index.
 
-use super::ApplicationKeys;
+use super::{ApplicationKeys, LogTrail};
 use std::collections::BTreeSet;
 
 /// A live key.
@@ -13,7 +13,7 @@ pub struct Landmark {
     pub modified: u64,
     /// Other bits of that hash, which decide whether it is in a sample. An upper bound if it is from a manifest.
     pub rank: u32,
-    /// A checksum of its value. It is never stored.
+    /// A checksum of its value; for ZooKeeper, of the time of its last write. It is never stored.
     pub value: Option<u32>,
     /// Whether it ends by itself, with a lease.
     pub is_leased: bool,
@@ -57,6 +57,8 @@ pub struct Landmarks {
     pub last_write: Option<u64>,
     /// Among all keys, not only those of the sample. They are never stored.
     pub applications: ApplicationKeys,
+    /// The end of the log that leads to this state, and goes on after it. It is never stored.
+    pub trail: LogTrail,
 }
 
 impl Landmarks {

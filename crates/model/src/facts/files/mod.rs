@@ -8,6 +8,7 @@ mod etcd_database;
 mod etcd_log;
 mod landmarks;
 mod salvage;
+mod trail;
 mod vault;
 mod zookeeper;
 
@@ -19,6 +20,7 @@ pub use etcd_database::*;
 pub use etcd_log::*;
 pub use landmarks::*;
 pub use salvage::*;
+pub use trail::*;
 pub use vault::*;
 pub use zookeeper::*;
 

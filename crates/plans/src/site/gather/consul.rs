@@ -134,11 +134,8 @@ async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks,
         state = snapshot.facts.landmarks;
     }
     let files = open_consul_log(host.as_ref(), &raft_dir).await?;
-    let log = read_log_keys(
-        &files.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?,
-        state.position,
-        &mut state.applications,
-    );
+    let store = files.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?;
+    let log = read_log_keys(&store, &mut state);
     match log {
         Ok(log) => Ok((state, log)),
         Err(UnreadLog::Damaged(why)) => Err(UnusableData::Damaged(why)),

@@ -3,7 +3,7 @@ use super::Hosts;
 use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks, Observed};
 use crate::format::bbolt::Database;
 use crate::format::landmarks::LandmarkSampler;
-use crate::format::vault::{DATABASE_FILE, read_database, read_last_configuration};
+use crate::format::vault::{DATABASE_FILE, add_log_trail, read_database, read_last_configuration};
 use crate::host::{FileKind, Host};
 use crate::plan::Ownership;
 use crate::plan::consul_log::open_consul_log;
@@ -48,21 +48,25 @@ pub(super) async fn read_stored_servers(
 /// Of each server that has a log.
 pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
     for site in sites.values_mut().filter(|site| site.may_have_log()) {
-        site.raft.landmarks =
-            Some(read_landmarks(hosts, site).await.map(|state| (state, KeyWrites::default())));
+        site.raft.landmarks = Some(read_landmarks(hosts, site).await);
     }
 }
 
-async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<Landmarks, UnusableData> {
+async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), UnusableData> {
     let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
     read_stored_servers(host.as_ref(), site).await.map_err(|why| format!("its member list: {why}"))?;
     if read_applied(host.as_ref(), &site.data_part()).await?.index == 0 {
-        return Ok(LandmarkSampler::default().into_landmarks(0));
+        return Ok((LandmarkSampler::default().into_landmarks(0), KeyWrites::default()));
     }
     let source = open_host_file(host.as_ref(), &site.data_dir.join(DATABASE_FILE)).await?;
     let (data, damages) =
         read_database(&Database::open(&source).map_err(|damage| UnusableData::Damaged(damage.to_string()))?);
-    damages.first.first().map_or(Ok(data.landmarks), |damage| {
-        Err(UnusableData::Damaged(format!("its database is damaged: {damage}")))
-    })
+    if let Some(damage) = damages.first.first() {
+        return Err(UnusableData::Damaged(format!("its database is damaged: {damage}")));
+    }
+    let mut state = data.landmarks;
+    let log = open_consul_log(host.as_ref(), &site.data_part()).await?;
+    let store = log.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?;
+    let later_writes = add_log_trail(&store, &mut state);
+    Ok((state, later_writes))
 }

@@ -12,6 +12,7 @@ mod writer;
 mod rewrite;
 mod reader;
 mod scan;
+mod trail;
 mod replay;
 mod operation;
 pub(super) mod request;

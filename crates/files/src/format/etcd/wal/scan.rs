@@ -3,6 +3,8 @@
 use super::operation::is_custom_v2_request;
 use super::reader::{LogSegment, RecordPosition, WalEnding, WalReader};
 use super::record::{EntryKind, HardState, LogIdentity, RaftEntry, SnapshotRecord, WalRecord};
+use super::trail::to_trail_entry;
+use crate::facts::LogTrail;
 use crate::format::source::{Damage, Damages, Location};
 use serde::Serialize;
 use std::collections::VecDeque;
@@ -33,6 +35,8 @@ pub struct LogScan {
     /// Entries that count, as runs of one term: the index of each run's first entry. The last 4096 runs.
     #[serde(skip)]
     pub terms: VecDeque<EntryId>,
+    #[serde(skip)]
+    pub trail: LogTrail,
     #[serde(skip)]
     pub(super) overwrites: Overwrites,
     /// What there is in each file that was read.
@@ -147,6 +151,7 @@ impl LogScanner {
             damages: Damages::default(),
             v2_requests: V2Requests::default(),
             terms: VecDeque::new(),
+            trail: LogTrail::default(),
             overwrites: Overwrites::default(),
             contents: Vec::new(),
         };
@@ -228,6 +233,7 @@ impl LogScanner {
             }
         }
         self.add_term(EntryId { term: entry.term, index: entry.index });
+        self.scan.trail.add_raft_entry(to_trail_entry(entry));
         let first = self.scan.first_index.get_or_insert(entry.index);
         *first = (*first).min(entry.index);
         self.scan.last = Some(EntryId { term: entry.term, index: entry.index });
@@ -298,6 +304,7 @@ impl LogScanner {
             self.scan.damages.push(Damage::new(Location::File, "the log has no identity"));
         }
         self.scan.ending = ending;
+        self.scan.trail.committed = self.scan.commit_index();
         self.scan.overwrites.compute_smallest();
         self.scan
     }
