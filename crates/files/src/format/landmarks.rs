@@ -81,6 +81,8 @@ pub struct LandmarkSampler {
     last_write: u64,
     pub(super) applications: ApplicationKeys,
     pub(super) trail: LogTrail,
+    /// The id of the last session that a ZooKeeper log has created, and the zxid of that.
+    pub(super) newest_session: Option<(u64, u64)>,
 }
 
 impl Default for LandmarkSampler {
@@ -91,6 +93,7 @@ impl Default for LandmarkSampler {
             last_write: 0,
             applications: ApplicationKeys::default(),
             trail: LogTrail::default(),
+            newest_session: None,
         }
     }
 }

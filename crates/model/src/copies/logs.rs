@@ -64,8 +64,10 @@ impl SharedLog {
         let lacking = trail.list_from(first_lacking).filter(|entry| entry.is_write()).count();
         let is_dropped = self.split.is_some_and(|split| !split.is_fork) && holder.has_later_leader(wanted);
         match (lacking, self.shared_until) {
-            (0, Some(shared)) => Has::Yes(Proof::SharedEntry(shared)),
-            (0, None) => Has::Open,
+            (0, Some(shared)) if holder.find_trail().is_some_and(|own| own.doubtful_until < shared) => {
+                Has::Yes(Proof::SharedEntry(shared))
+            }
+            (0, _) => Has::Open,
             _ if is_dropped => Has::Uncommitted,
             _ => Has::No(Lack::Entries(lacking)),
         }

@@ -123,12 +123,11 @@ impl<'a> DataCopy<'a> {
 
     /// The index up to which its log is known to be committed. A ZooKeeper server enters an epoch only with the history of its leader.
     fn find_committed_index(&self) -> u64 {
+        let known = self.committed.max(self.find_trail().map_or(0, |trail| trail.committed));
         match (self.log_end, self.backend.profile().consensus) {
             (None, _) => u64::MAX,
-            (Some(end), Consensus::Zab) => end.term << 32,
-            (Some(_), Consensus::Raft) => {
-                self.committed.max(self.find_trail().map_or(0, |trail| trail.committed))
-            }
+            (Some(end), Consensus::Zab) => known.max(end.term << 32),
+            (Some(_), Consensus::Raft) => known,
         }
     }
 

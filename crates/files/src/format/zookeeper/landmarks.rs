@@ -53,10 +53,29 @@ fn to_trail_entry(record: &LogRecord) -> TrailEntry {
     }
 }
 
-/// For each transaction after the snapshot. A fuzzy snapshot may have its effect already. Earlier transactions prove nothing: the
-/// admin command `restore` undoes them, and leaves them in the log.
-pub fn sample_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
+/// For a transaction before the snapshot. It shows a fork, and proves nothing else: the admin command `restore` undoes transactions,
+/// and leaves them in the log.
+pub fn trace_old_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
+    trace_transaction(sampler, record);
+    sampler.trail.doubtful_until = record.header.zxid.0;
+}
+
+/// A client sends a request only when its session is established, so the creation of that session is committed.
+fn trace_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
     sampler.trail.append(to_trail_entry(record));
+    let TxnHeader { session, zxid, .. } = record.header;
+    match (record.txn.as_ref().map(|txn| txn.operation.kind), sampler.newest_session) {
+        (Some(TxnKind::CreateSession), _) => sampler.newest_session = Some((session, zxid.0)),
+        // A leader ends a session by itself.
+        (Some(TxnKind::CloseSession), _) => {}
+        (_, Some((newest, created))) if newest == session => sampler.trail.committed = created,
+        _ => {}
+    }
+}
+
+/// A fuzzy snapshot may have its effect already.
+pub fn sample_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
+    trace_transaction(sampler, record);
     if record.txn.as_ref().is_none_or(|txn| may_write_node(&txn.operation)) {
         sampler.note_write(record.header.zxid.0);
     }

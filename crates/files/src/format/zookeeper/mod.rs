@@ -23,7 +23,7 @@ pub use empty_snapshot::build_empty_snapshot;
 pub use fuzzy::FuzzySnapshot;
 pub(super) use key_replay::replay_transaction;
 pub use key_replay::{decode_lifetime, load_snapshot, replay_log};
-pub use landmarks::{may_write_node, sample_transaction};
+pub use landmarks::{may_write_node, sample_transaction, trace_old_transaction};
 pub use log::{
     FILE_HEADER_BYTES, LOG_HEADER, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES,
 };

@@ -6,7 +6,9 @@ use super::snapshots::LoadedSnapshot;
 use super::{FileReader, file_name, format_zxid};
 use crate::facts::{ZookeeperLogFile, ZookeeperLogGap, ZookeeperReplay};
 use crate::format::landmarks::LandmarkSampler;
-use crate::format::zookeeper::{LogRecord, TxnKind, TxnOperation, Zxid, can_follow, sample_transaction};
+use crate::format::zookeeper::{
+    LogRecord, TxnKind, TxnOperation, Zxid, can_follow, sample_transaction, trace_old_transaction,
+};
 use crate::offline::recognise::{Unrecognised, unreadable_path};
 use crate::start::zookeeper::{StartRefusal, settings as start_settings};
 use std::io;
@@ -132,7 +134,7 @@ impl StartReplay {
         let zxid = record.header.zxid;
         // The log may begin before the snapshot.
         if self.start.transactions == 0 && zxid <= self.last {
-            return;
+            return trace_old_transaction(&mut self.sampler, record);
         }
         if !can_follow(self.last, zxid) {
             self.add_gap(Some(zxid), file);

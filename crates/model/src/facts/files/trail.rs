@@ -38,12 +38,15 @@ pub struct LogTrail {
     entries: VecDeque<TrailEntry>,
     /// Entries up to this index are known to be committed.
     pub committed: u64,
+    /// The state may lack the entries up to this index, although the log has them.
+    pub doubtful_until: u64,
 }
 
 impl LogTrail {
     /// For a snapshot of Raft, which has only the term and the index of its last entry.
     pub fn from_snapshot(at: LogPosition) -> LogTrail {
-        LogTrail { entries: [TrailEntry { at, content: TrailContent::Unread }].into(), committed: at.index }
+        let entries = [TrailEntry { at, content: TrailContent::Unread }].into();
+        LogTrail { entries, committed: at.index, doubtful_until: 0 }
     }
 
     /// An entry of Raft replaces those at its index and above, and one after a gap replaces all.

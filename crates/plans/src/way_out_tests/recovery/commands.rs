@@ -104,6 +104,7 @@ impl Quorate {
         let world = &mut self.world;
         self.remembered_before_run.clone_from(&world.remembered);
         world.story.push(format!("  plan {}: {:?}", plan.run_id, plan.loss));
+        world.story.extend(plan.source.iter().map(|source| format!("  {source}")));
         if matches!(plan.loss, Some(DataLoss::AtRisk { .. })) {
             let is_used =
                 |path: &&PathBuf| plan.steps.iter().any(|step| step.what.contains(&*path.to_string_lossy()));

@@ -100,18 +100,24 @@ fn play(seed: u64, world: World, change_plan: fn(&mut Plan)) -> History {
 fn assert_operator_arrives(backend: BackendKind, count: u64) {
     let mut counts = BTreeMap::<Ending, u64>::new();
     let mut stories = BTreeMap::<(Ending, Emergency), Vec<String>>::new();
+    let mut record = String::new();
     for History { seed, ending, quorate } in play_seeds(backend, 0..count, |_| {}) {
+        let World { emergency, story, .. } = quorate.world;
+        let told = format!("## {backend:?} {emergency:?}, seed {seed}: {ending:?}\n{}\n", story.join("\n"));
+        record += &told;
         *counts.entry(ending).or_default() += 1;
         if matches!(ending, Ending::Fault(_)) {
-            let World { emergency, story, .. } = quorate.world;
-            let told = format!("## {backend:?} {emergency:?}, seed {seed}: {ending:?}\n{}", story.join("\n"));
             stories.entry((ending, emergency)).or_default().push(told);
         }
     }
     println!("{backend:?}: {counts:?}");
+    // For comparing all plans and refusals before and after a change of the planner.
+    if let Some(dir) = std::env::var_os("QUORATE_RECORD_HISTORIES") {
+        std::fs::write(std::path::Path::new(&dir).join(backend.name()), record).expect("a directory");
+    }
     let shortest = stories.into_values().filter_map(|all| all.into_iter().min_by_key(String::len));
     let shortest: Vec<String> = shortest.collect();
-    assert!(shortest.is_empty(), "the shortest history of each kind:\n{}", shortest.join("\n\n"));
+    assert!(shortest.is_empty(), "the shortest history of each kind:\n{}", shortest.join("\n"));
     let serving = counts.iter().filter(|(ending, _)| matches!(ending, Ending::Serves(_)));
     let serving: u64 = serving.map(|(_, found)| found).sum();
     assert!(serving * 4 >= count * 3, "too few histories prove anything: {counts:?}");
@@ -155,7 +161,7 @@ macro_rules! test_each_system {
     };
 }
 
-test_each_system!(SAMPLE);
+test_each_system!(if std::env::var_os("QUORATE_RECORD_HISTORIES").is_some() { 900 } else { SAMPLE });
 
 #[cfg(feature = "slow")]
 mod matrix {
