@@ -25,6 +25,7 @@ mod membership;
 mod nagios;
 mod page;
 mod prometheus;
+mod plan_copies;
 pub mod recover;
 pub mod upkeep;
 pub mod runbook;

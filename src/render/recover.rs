@@ -30,6 +30,7 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     if let Some(sentence) = &plan.source {
         write_line(page, "", sentence);
     }
+    super::plan_copies::write_copies(plan, page);
     for same in plan.members.chunk_by(|one, other| one.becomes == other.becomes) {
         let names: Vec<&str> = same.iter().map(|member| member.name.as_str()).collect();
         let outcome = describe_outcome(same[0].becomes);

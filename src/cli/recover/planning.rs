@@ -130,7 +130,7 @@ impl PlanningWork for CommandWork<'_> {
 
     fn read_newest_moment(&self, place: &Path) -> Result<Option<NewestMoment>, Failure> {
         if !is_bucket(place) && !place.exists() {
-            return Ok(None);
+            return Err(Failure::failed("there is no such directory; it may not be mounted"));
         }
         let access = Access { time_limit: Some(STORE_TIMEOUT), ..self.context.repository_access() };
         let cluster = ClusterOrigin::from_target(self.target, &self.context.host_name());

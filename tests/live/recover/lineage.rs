@@ -128,7 +128,12 @@ fn a_survivor_is_not_replaced_by_its_predecessor(backend: &str, version: &str) {
     let given = with(&cluster, &config, &["recover", "plan", "--snapshot", &old]);
     given.exits(4).says(&["does not continue the data of n1", "--replace-data"]);
     let run = with(&cluster, &config, &["recover", "run", "--yes"]);
-    run.exits(0).prints_phrase("It is not used, because the backup does not continue the data of n1");
+    run.exits(4).says(&[
+        "hazard newer-backup",
+        "It is not used, because the backup does not continue the data of n1",
+    ]);
+    let run = with(&cluster, &config, &["recover", "run", "--yes", "--accept=newer-backup"]);
+    run.exits(0).prints_phrase("NOT USED: other data");
     cluster.wait_for_quorum_state("healthy");
     assert_eq!((count_keys(&cluster, "new"), count_keys(&cluster, "old")), (10, 0));
     assert_eq!(lineage(&save(&cluster, &own)), lineage(&before));

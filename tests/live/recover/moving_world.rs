@@ -1,6 +1,6 @@
 //! The world changes between the plan and a step.
 
-use super::helpers::{Running, with};
+use super::helpers::Running;
 use super::oracle::data_dir;
 use super::reseed::Store;
 use super::world::World;
@@ -113,26 +113,17 @@ fn the_newer_disk_of_a_stopped_zookeeper_server_is_used() {
     world.assert_no_write_is_lost();
 }
 
-fn the_newer_disk_of_a_stopped_consul_server_is_a_hazard(backend: &'static str) {
+fn the_newer_disk_of_a_stopped_consul_server_is_used(backend: &'static str) {
     let mut world = leave_newer_disk(backend);
-    let plan = world.recover("plan").exits(0).json();
-    assert!(
-        plan["loss"]["entries"].to_string().contains("The disk of n2 goes further, to term"),
-        "{}",
-        plan["loss"]
-    );
     world.options.pop();
-    world.recover("run").exits(4).says(&["hazard newer-disk", "quorate snapshot salvage"]);
-    let rescued = world.cluster.home.path("rescued.snap").display().to_string();
-    let dir = data_dir(&world.cluster, 1).display().to_string();
-    world.cluster.home.run(&["snapshot", "salvage", &dir, &rescued]).exits(0);
-    world.options.push("--accept=newer-disk");
+    let copies = world.recover("plan").exits(0).json()["copies"].take();
+    let row = |at: usize| (copies[at]["name"].as_str(), copies[at]["standing"].as_str());
+    assert_eq!([row(0), row(1)], [(Some("n2"), Some("source")), (Some("n1"), Some("contained"))], "{copies}");
     world.recover("run").exits(0);
-    with(&world.cluster, &world.config, &["snapshot", "restore", &rescued, "--all-keys", "--yes"]).exits(0);
     world.assert_no_write_is_lost();
 }
 
-cases!(the_newer_disk_of_a_stopped_consul_server_is_a_hazard { bolt_db("consul"), wal("consul_wal") });
+cases!(the_newer_disk_of_a_stopped_consul_server_is_used { bolt_db("consul"), wal("consul_wal") });
 
 #[test]
 fn a_newer_disk_that_is_damaged_is_a_hazard_and_can_be_rescued() {

@@ -55,21 +55,23 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
         );
         finish(vault.on(&cluster, &["recover"]).args(args).env("QUORATE_CONFIG", config))
     };
-    recover(&vault, &early, &["plan"]).exits(0).prints_phrase("is not used: it goes only up to");
+    recover(&vault, &early, &["plan"]).exits(0).prints_phrase("not newer than the source");
     recover(&vault, REPOSITORY, &["run", "--yes"]).exits(4).says(&[
         "newer than every disk",
         "--identity",
         "--ignore-repository",
     ]);
-    recover(&vault, &old, &["plan"]).exits(4).says(&["hazard newer-backup", "it is older than a day"]);
-    recover(&vault, &old, &["plan", "--accept=newer-backup"]).exits(0);
-    if backend == "zookeeper" {
-        recover(&vault, &old, &["plan", "--snapshot", &old]).exits(4).says(&["may have newer data"]);
-    }
+    recover(&vault, &old, &["plan"]).exits(0).prints_phrase("newer than every disk, and is used");
+    let unmounted = cluster.home.path("unmounted").display().to_string();
+    recover(&vault, &unmounted, &["plan"]).exits(4).says(&["hazard newer-backup", "no such directory"]);
     let ignoring = recover(&vault, REPOSITORY, &["plan", "--ignore-repository"]).exits(0);
     assert!(!ignoring.stdout.contains(REPOSITORY), "{}", ignoring.stdout);
     vault.server = None;
-    recover(&vault, REPOSITORY, &["plan"]).exits(0).prints_phrase("may have newer data, and was not read");
+    recover(&vault, REPOSITORY, &["plan"]).exits(4).says(&[
+        "hazard newer-backup",
+        "was not read",
+        "--ignore-repository",
+    ]);
     vault.start_server();
 
     recover(&vault, REPOSITORY, &["run", "--yes", "--identity", &vault.identity])

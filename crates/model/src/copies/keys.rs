@@ -183,8 +183,8 @@ impl Question<'_, '_> {
         if sample.has_other_data || self.wanted.has_later_writes || !has_all_deletions {
             return None;
         }
-        let has_all_keys =
-            is_whole(sample) && self.found.confirmed == sample.marks.len() && self.kin == Kinship::Proven;
+        let is_kin = self.kin == Kinship::Proven || sample.marks.is_empty();
+        let has_all_keys = is_whole(sample) && self.found.confirmed == sample.marks.len() && is_kin;
         (self.found.has_newest_write.then_some(Proof::NewestWrite)).or(has_all_keys.then_some(Proof::AllKeys))
     }
 }

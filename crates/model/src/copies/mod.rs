@@ -205,10 +205,9 @@ struct Question<'q, 'a> {
 impl Question<'_, '_> {
     fn answer(&self) -> Has {
         let (holder, wanted) = (self.holder, self.wanted);
-        // A copy whose keys were all deleted has those deletions.
+        // A copy whose keys were all deleted has those deletions, unless they were of other keys.
         let has_no_data = wanted.is_without_data()
-            && (wanted.last_write.unwrap_or_default() == 0
-                || self.kin != Kinship::Proven && wanted.end <= holder.end);
+            && (wanted.last_write.unwrap_or_default() == 0 || self.kin == Kinship::Foreign);
         if has_no_data {
             return Has::Yes(Proof::NoData);
         }
@@ -249,7 +248,19 @@ fn find_order(one: &DataCopy<'_>, other: &DataCopy<'_>, answers: (Has, Has)) -> 
         (Some(is_unwritten), ..) => is_unwritten.then_some(Ordering::Less),
         (_, Some(is_unwritten), _) => is_unwritten.then_some(Ordering::Greater),
         (None, None, Some((own, theirs))) => Some(own.cmp(&theirs)),
-        (None, None, None) => one.end.zip(other.end).map(|(own, theirs)| own.cmp(&theirs)),
+        (None, None, None) => {
+            // In one history, no entry of a later term comes before a committed one.
+            let denies = |early: &DataCopy<'_>, late: &DataCopy<'_>| {
+                let terms = early.find_last_term().zip(late.find_last_term());
+                early.backend.profile().consensus == Consensus::Raft
+                    && early.counts_log_entries()
+                    && late.log_end.is_none()
+                    && early.end < late.end
+                    && terms.is_some_and(|(early, late)| early > late)
+            };
+            let ends = one.end.zip(other.end).filter(|_| !denies(one, other) && !denies(other, one));
+            ends.map(|(own, theirs)| own.cmp(&theirs))
+        }
     };
     match (answers, order?) {
         ((Has::No(_), _), Ordering::Greater | Ordering::Equal)

@@ -108,6 +108,7 @@ impl Upkeep<'_> {
             statements: Vec::new(),
             hazards: Vec::new(),
             open_hazards: Vec::new(),
+            copies: Vec::new(),
             encrypts_copies: false,
             members: self.order_members().into_iter().map(describe).collect(),
             hosts: hosts.map(|host| (host.name(), host)).collect(),

@@ -91,7 +91,7 @@ pub(crate) use identity::parse_run_time;
 pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;
 pub use operation::*;
-pub use outcome::{DataLoss, MemberOutcome, MemberPlan, Statement};
+pub use outcome::{CopyKind, CopyStanding, DataLoss, MemberOutcome, MemberPlan, PlannedCopy, Statement};
 pub use places::{MemberDirs, Ownership, ProcessSpec, ServiceSpec};
 pub use purpose::Purpose;
 pub use step::{Phase, Step, Undo};
@@ -144,6 +144,9 @@ pub struct Plan {
     /// Which data the cluster continues with, as a sentence. For a new member: how to start its server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
+    /// Every copy of the data that a recovery knows of, the one that it uses first. Empty if the data is replaced.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub copies: Vec<PlannedCopy>,
     /// Until when the run can be rolled back, as a sentence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollback_limit: Option<String>,

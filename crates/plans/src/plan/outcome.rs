@@ -39,6 +39,62 @@ impl DataLoss {
     }
 }
 
+/// A copy of the data, and how it is related to the one that the recovery uses.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PlannedCopy {
+    /// Name of the member, or place of the backup.
+    pub name: String,
+    /// What it is.
+    pub kind: CopyKind,
+    /// How far it goes, as a phrase; null if that is not known, or if it is empty.
+    pub end: Option<String>,
+    /// Why it is used, or is not.
+    pub standing: CopyStanding,
+}
+
+/// What a copy is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CopyKind {
+    /// A member whose server is running.
+    Running,
+    /// The data directory of a member whose server is not known to run.
+    Disk,
+    /// A snapshot or a repository.
+    Backup,
+}
+
+/// How a copy is related to the source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CopyStanding {
+    /// The recovery uses it.
+    Source,
+    /// The source is proven to have all its writes.
+    Contained,
+    /// It is of the same history, with no sign of a fork, and goes no further by the system's own order.
+    Behind,
+    /// The source lacks only its last entries, which a later leader has dropped.
+    Uncommitted,
+    /// A backup that ends no later than the source. Its content was not compared.
+    Older,
+    /// It goes further than the source, and is not used.
+    Further,
+    /// It has a common past with the source, and each has writes that the other lacks.
+    Forked,
+    /// It has the data of another cluster.
+    Unrelated,
+    /// It has no data.
+    Empty,
+    /// No server starts on it.
+    Damaged,
+    /// It could not be read.
+    Unread,
+    /// Nothing shows how it is related to the source.
+    Unknown,
+}
+
 /// A fact that the operator confirmed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -22,7 +22,7 @@ impl Situation {
 
     /// Also those that the recovery does not use: an application that only they have loses all its keys.
     pub(super) fn list_read_states(&self) -> Vec<&Landmarks> {
-        let mut states = Vec::from_iter(self.find_backup_landmarks());
+        let mut states = Vec::from_iter(self.read_backup_copy().and_then(|backup| backup.keys));
         for site in self.sites.values() {
             let copy = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known());
             states.extend(copy.and_then(|copy| Some(&copy.database.as_ref()?.landmarks)));

@@ -4,102 +4,81 @@
 use super::lost_members::{advise_to_omit_backup, advise_to_replace_data};
 use super::situation::Situation;
 use crate::advice::Advice;
-use crate::facts::{EtcdFiles, KeyWrites, Landmarks, Member};
-use crate::offline::{Ancestry, judge_ancestry};
+use crate::copies::{DataCopy, Kinship, Relation};
+use crate::facts::Member;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::site::UnusableData;
+
+/// How the given backup stands to the members that are left.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum BackupRank {
+    /// A member goes as far, or it is not known how far it goes.
+    NotFurther,
+    /// It continues the data of each. `is_kin`: whether that proves it to be of their cluster; members without data prove nothing.
+    Newest { is_kin: bool },
+}
 
 fn advise_on_lineage() -> Advice {
     advise_to_omit_backup("To continue with the data of the members, leave out --snapshot: ")
         .and(advise_to_replace_data())
 }
 
-/// What a member has.
-pub(super) struct MemberData<'a> {
-    pub(super) name: String,
-    /// With the writes in its log after them. The error is a phrase.
-    pub(super) landmarks: Result<(&'a Landmarks, KeyWrites), String>,
-}
-
-impl<'a> MemberData<'a> {
-    /// `has_unapplied_writes`: whether its log has keys that its database lacks.
-    pub(super) fn from_etcd(name: String, copy: Option<&'a EtcdFiles>, has_unapplied_writes: bool) -> Self {
-        let whole = copy.filter(|copy| copy.has_readable_database());
-        let database =
-            whole.and_then(|copy| copy.database.as_ref()).filter(|database| database.is_complete("key"));
-        let log = KeyWrites { has_data: has_unapplied_writes, ..KeyWrites::default() };
-        let landmarks = database.map(|database| (&database.landmarks, log));
-        MemberData { name, landmarks: landmarks.ok_or_else(|| "its database was not read".to_owned()) }
-    }
-}
-
 impl Situation {
-    /// Of a server of ZooKeeper, Consul or Vault.
-    pub(super) fn find_member_data(&self, member: &Member) -> MemberData<'_> {
-        MemberData {
-            name: member.label(),
-            landmarks: self.find_landmarks(&member.name).map_err(|why| why.to_string()),
-        }
-    }
-
-    /// The sample of the keys on its disk, and the writes in its log after that.
-    pub(super) fn find_landmarks(&self, name: &str) -> Result<(&Landmarks, KeyWrites), UnusableData> {
-        let of_raft = self.sites.get(name).and_then(|site| site.raft.landmarks.as_ref());
-        match (self.zookeeper.server_files.get(name), of_raft) {
-            (Some(files), _) => match files.known() {
-                Some(files) if files.find_harmful_damage().is_some() => {
-                    Err(UnusableData::Damaged("its files are damaged".to_owned()))
-                }
-                Some(files) => Ok((&files.landmarks, KeyWrites::default())),
-                None => Err(UnusableData::Unread(files.reason().unwrap_or_default().to_owned())),
-            },
-            (None, Some(read)) => {
-                read.as_ref().map(|(state, log)| (state, log.clone())).map_err(Clone::clone)
+    /// Refuses a backup that goes further than all these members, and is not proven to continue their data. `saved_index`: the last
+    /// entry of their log that a snapshot of etcd has, if it is of that log.
+    pub(super) fn rank_backup(
+        &self,
+        members: &[&Member],
+        saved_index: Option<u64>,
+    ) -> Result<BackupRank, Refusal> {
+        let Some(backup) = self.read_backup_copy() else { return Ok(BackupRank::NotFurther) };
+        let mut copies = Vec::new();
+        for member in members {
+            let mut copy = self.read_member_copy(&member.name);
+            // The end of a member of etcd is an upper limit: entries that it has not applied may add no revision.
+            let has_lower_index = copy.log_end.zip(saved_index).is_some_and(|(end, saved)| end.index < saved)
+                && copy.keys.is_some_and(|keys| Some(keys.position) <= backup.end);
+            if has_lower_index {
+                copy.end = copy.end.min(backup.end);
+            } else if !(copy.is_without_data() || copy.end.is_some() && copy.end < backup.end) {
+                return Ok(BackupRank::NotFurther);
             }
-            (None, None) => Err(UnusableData::Unread(self.explain_no_site(name))),
+            copies.push((member, copy));
         }
-    }
-
-    pub(super) fn find_backup_landmarks(&self) -> Option<&Landmarks> {
-        match &self.etcd.backup {
-            Some(given) => Some(&given.copy.database.as_ref()?.landmarks),
-            None => self.files_backup.as_ref()?.files.contents().landmarks,
-        }
-    }
-
-    /// For a backup with a higher position than all these members.
-    pub(super) fn check_backup_continues(&self, members: &[MemberData<'_>]) -> Result<(), Refusal> {
-        let refusals = members.iter().filter_map(|member| self.check_ancestor(member).err());
+        let results: Vec<_> =
+            copies.iter().map(|(member, copy)| self.check_continued(&backup, member, copy)).collect();
         // What is proven comes first.
-        refusals.min_by_key(|refusal| refusal.rule != RefusalRule::OtherLineage).map_or(Ok(()), Err)
+        let refusals = results.iter().filter_map(|result| result.as_ref().err());
+        match refusals.min_by_key(|refusal| refusal.rule != RefusalRule::OtherLineage) {
+            Some(refusal) => Err(refusal.clone()),
+            None => Ok(BackupRank::Newest { is_kin: results.contains(&Ok(Kinship::Proven)) }),
+        }
     }
 
-    fn check_ancestor(&self, member: &MemberData<'_>) -> Result<(), Refusal> {
-        let name = &member.name;
-        let refuse_unproven = |why: &str| {
-            let why = format!("it is not proven that the backup continues the data of {name}: {why}");
-            Refusal::new(RefusalRule::UnprovenLineage, why, advise_on_lineage())
-        };
-        let (state, log) = member.landmarks.as_ref().map_err(|why| refuse_unproven(why))?;
-        let backup =
-            self.find_backup_landmarks().ok_or_else(|| refuse_unproven("the backup was not read"))?;
-        let no_revisions = KeyWrites::default();
-        let old_revisions = self.etcd.backup.as_ref().map_or(&no_revisions, |given| &given.old_revisions);
-        let is_restored = self.is_raised_by_undone_run(state.position.max(log.until), backup.position);
-        match judge_ancestry((*state, log), (backup, old_revisions), is_restored) {
-            Ancestry::Ancestor => Ok(()),
-            Ancestry::Unknown => Err(refuse_unproven("they have too few keys in common")),
-            Ancestry::Forked => {
-                Err(refuse_unproven("they have a common past, but their later writes differ"))
-            }
-            Ancestry::Unrelated => Err(Refusal::new(
-                RefusalRule::OtherLineage,
-                format!(
+    fn check_continued(
+        &self,
+        backup: &DataCopy<'_>,
+        member: &Member,
+        copy: &DataCopy<'_>,
+    ) -> Result<Kinship, Refusal> {
+        let (name, verdict) = (member.label(), self.relate_copies(backup, copy));
+        let why = match (verdict.relation, self.read_disk(&member.name)) {
+            _ if verdict.supersedes() => return Ok(verdict.kin),
+            (Relation::Unrelated, _) => {
+                let why = format!(
                     "the backup does not continue the data of {name}: they have different writes at the same positions, as \
                      after a wipe"
-                ),
-                advise_on_lineage(),
-            )),
-        }
+                );
+                return Err(Refusal::new(RefusalRule::OtherLineage, why, advise_on_lineage()));
+            }
+            (Relation::Forked, _) => "they have a common past, but their later writes differ".to_owned(),
+            (_, Err(why)) => why.to_string(),
+            _ if copy.keys.is_none() => "its database was not read".to_owned(),
+            _ if verdict.kin == Kinship::Proven => {
+                "they have a common past, but a recovery lies between them".to_owned()
+            }
+            _ => "they have too few keys in common".to_owned(),
+        };
+        let why = format!("it is not proven that the backup continues the data of {name}: {why}");
+        Err(Refusal::new(RefusalRule::UnprovenLineage, why, advise_on_lineage()))
     }
 }

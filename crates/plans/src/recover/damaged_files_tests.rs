@@ -1,11 +1,11 @@
 //! The way out of damaged files.
 
-use super::reseed::plan_recovery;
 use super::situation::Situation;
 use super::testing::{consul_situation, zookeeper_situation};
 use crate::advice::NextStep;
 use crate::facts::{Observed, StatefulSet, StoredDamage, Workload, ZookeeperFiles};
 use crate::host::HostSpec;
+use crate::recover::planner::build_plan;
 use crate::service::ServiceVerb;
 use crate::site::UnusableData;
 
@@ -19,7 +19,7 @@ fn damage_survivor(situation: &mut Situation) {
 fn a_survivor_that_runs_on_damaged_files_is_salvaged_or_stopped() {
     let mut situation = zookeeper_situation();
     damage_survivor(&mut situation);
-    let only = plan_recovery(&situation).expect_err("refused");
+    let only = build_plan(&situation).expect_err("refused");
     assert_eq!(only.why, "the files of n1 are damaged: log.1: a checksum is wrong");
     let advice = only.instead.to_string();
     assert!(
@@ -42,7 +42,7 @@ fn a_consul_server_that_runs_on_a_damaged_log_is_not_the_source() {
     let mut situation = consul_situation(false);
     let damage = UnusableData::Damaged("raft.db: page 7 is zeroed".into());
     situation.sites.get_mut("n1").expect("a site").raft.landmarks = Some(Err(damage));
-    let refusal = plan_recovery(&situation).expect_err("refused");
+    let refusal = build_plan(&situation).expect_err("refused");
     assert_eq!(refusal.why, "the files of n1 are damaged: raft.db: page 7 is zeroed");
     assert!(refusal.instead.to_string().contains("snapshot salvage"), "{refusal}");
 }

@@ -3,7 +3,7 @@
 use crate::facts::Observed;
 use crate::host::cgroup::ProcessOrigin;
 use crate::plan::refusal::Refusal;
-use crate::recover::etcd::plan_recovery;
+use crate::recover::planner::build_plan;
 use crate::recover::testing::sample_situation;
 use crate::service::ServiceManager;
 use crate::site::{ServiceMismatch, Site};
@@ -11,7 +11,7 @@ use crate::site::{ServiceMismatch, Site};
 fn refused(name: &str, change: impl Fn(&mut Site)) -> Refusal {
     let mut situation = sample_situation();
     change(situation.sites.get_mut(name).expect("a site"));
-    plan_recovery(&situation).expect_err("the config file is wrong")
+    build_plan(&situation).expect_err("the config file is wrong")
 }
 
 #[test]

@@ -2,9 +2,11 @@
 
 use super::backup_origin::BackupOrigin;
 use super::etcd;
+use super::newer_backup::BackupEnd;
 use super::packed_backup::PackedBackup;
 use super::planning::Surroundings;
 use super::situation::{GivenBackup, Situation};
+use crate::copies::DataCopy;
 use crate::facts::{BackendKind, FileFacts, FilesVerdict, KeyWrites, ZookeeperFilesKind};
 use crate::failure::{Failure, FailureKind};
 use crate::files::FileSource;
@@ -90,6 +92,16 @@ impl ReadBackup {
             member_ids,
         });
         Ok(backup)
+    }
+
+    pub(super) fn find_end(&self) -> Option<BackupEnd> {
+        let of_etcd = self.etcd.as_ref().map(|given| DataCopy::from_etcd_files(&given.copy));
+        let copy = of_etcd.or_else(|| Some(DataCopy::from_backup(&self.files.as_ref()?.files)))?;
+        Some(BackupEnd {
+            position: copy.end?,
+            last_write: copy.last_write,
+            time: self.origin.as_ref()?.taken_at,
+        })
     }
 
     pub(super) fn is_packed(&self) -> bool {

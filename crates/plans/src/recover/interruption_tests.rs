@@ -1,7 +1,6 @@
 //! Runs that are cut, killed and lied to at every place: all of them must come to the same end.
 
 use super::earlier_runs::UnfinishedRun;
-use super::etcd;
 use super::testing::SampleLayout;
 use crate::plan::executor::{CheckResult, Driver, ExecutionError, Executor};
 use crate::plan::journal::Journal;
@@ -405,7 +404,7 @@ fn a_lost_journal_is_noticed_as_long_as_the_run_is_unfinished() {
                     found.map(|(run, left)| UnfinishedRun { member: name.into(), run, left, mark: None });
                 situation.earlier_runs.unfinished.extend(found);
             }
-            let planned = etcd::plan_recovery(&situation);
+            let planned = crate::recover::planner::build_plan(&situation);
             let marked = state.paths.contains_key(&layout.beside("n1", "quorate-r1.begun"));
             if marked && limit < plan.steps.len() {
                 let refusal = planned.expect_err("its data may be newer");

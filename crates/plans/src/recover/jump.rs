@@ -4,7 +4,6 @@
 
 use super::situation::Situation;
 use crate::format::consul::TERM_JUMP;
-use crate::offline::is_recovery_jump;
 use crate::plan::parse_run_time;
 use crate::profile::Consensus;
 use jiff::Timestamp;
@@ -50,20 +49,15 @@ impl Situation {
         seen.saturating_add(choose_jump(until_limit, TERM_JUMP, true).distance)
     }
 
-    /// Whether a recovery lies between two revisions, zxids or indexes.
-    pub(super) fn is_raised_by_recovery(&self, earlier: u64, later: u64) -> bool {
-        self.is_raised_by_undone_run(earlier, later)
-            || is_recovery_jump(self.facts.common.backend, later.saturating_sub(earlier))
-    }
-
-    /// Soon after another recovery, a run jumps only as far as the clock has gone on. Its id says where that was.
-    pub(super) fn is_raised_by_undone_run(&self, earlier: u64, later: u64) -> bool {
+    /// The positions to which the runs that were rolled back have raised the data. Soon after another recovery, a run jumps only as
+    /// far as the clock has gone on. Its id says where that was.
+    pub(super) fn list_undone_jumps(&self) -> Vec<u64> {
         let times = self.earlier_runs.rolled_back.iter().filter_map(|run| parse_run_time(run));
-        let mut limits = times.map(|time| match self.facts.common.backend.profile().consensus {
+        let limits = times.map(|time| match self.facts.common.backend.profile().consensus {
             Consensus::Zab => find_clock_limit(time, ELECTIONS_PER_SECOND) << 32,
             Consensus::Raft => find_clock_limit(time, WRITES_PER_SECOND),
         });
-        limits.any(|limit| earlier < limit && limit <= later)
+        limits.collect()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Why members that do not answer are not taken for lost.
 
+use super::disks::DiskContent;
 use super::situation::is_called;
 use super::situation::{Replacement, Situation};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
@@ -24,7 +25,7 @@ pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) 
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
         let says = match situation.given_up.contains(&name) {
             true if situation.other_disks.names.contains(&name) => {
-                format!("{name} {HAS_OTHER_DATA}, which is set aside (--assume-dead)")
+                format!("{name} {HAS_OTHER_DATA} or history, which is set aside (--assume-dead)")
             }
             true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
             false => format!("{name} is dead and will not start again (--assume-dead)"),
@@ -47,10 +48,8 @@ pub(super) fn check_quorum_state(situation: &Situation, common: &CommonFacts) ->
         _ if situation.replaces_data => Ok(()),
         QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => {
             let replace = Advice::from("If a member is lost, replace it: `quorate member replace`.");
-            let more = situation
-                .backup_origin
-                .as_ref()
-                .map_or("No data is lost.".into(), |_| advise_to_replace_data());
+            let more =
+                situation.backup_origin.as_ref().map_or_else(Advice::default, |_| advise_to_replace_data());
             Err(Refusal::new(
                 RefusalRule::HasQuorum,
                 format!("the cluster has a quorum: {}", quorum.why),
@@ -217,16 +216,18 @@ pub(super) fn check_no_unmanaged_server(situation: &Situation, common: &CommonFa
 pub(super) fn refuse_silent_server(situation: &Situation, name: &String, site: Option<&Site>) -> Refusal {
     if let Some(site) = site.filter(|site| site.is_container()) {
         let why = format!("{} does not answer, and its volume has data", site.host);
-        let instead = Advice::from("`quorate check` says why. If it answers again, no data is lost.")
+        let instead = Advice::from("`quorate check` says why. If it answers again, its data can be used.")
             .and(Advice::offer("To continue without its data: ", situation.repeat_with_dead([&site.host])));
         return Refusal::new(RefusalRule::RunsSilent, why, instead.say("."));
     }
     let confirm = situation.repeat_with_dead([name]);
     if let Some(site) = site.filter(|site| site.is_in_crash_loop()) {
         let why = format!("{} of {name} is on, but its server does not stay up", site.service.describe());
-        let instead = Advice::from("`quorate check` says why. If it starts again, no data is lost.").and(
-            Advice::offer("If it cannot start, confirm that, and the recovery stops its service: ", confirm),
-        );
+        let instead = Advice::from("`quorate check` says why. If it starts again, its data can be used.")
+            .and(Advice::offer(
+                "If it cannot start, confirm that, and the recovery stops its service: ",
+                confirm,
+            ));
         return Refusal::new(RefusalRule::RunsSilent, why, instead.say("."));
     }
     let mut unlisted = situation.facts.common.unlisted.iter();
@@ -240,7 +241,7 @@ pub(super) fn refuse_silent_server(situation: &Situation, name: &String, site: O
     }
     let why = format!("the server of {name} is running on its host, but it does not answer this machine");
     let mut instead = Advice::by_hand(
-        "Check its network, its certificates and its disk. If it answers again, no data is lost.",
+        "Check its network, its certificates and its disk. If it answers again, its data can be used.",
     );
     if let Some(site) = site {
         instead = match site.backend {
@@ -293,7 +294,28 @@ pub(super) fn refuse_starting_server(
     )
 }
 
-fn advise_to_start(situation: &Situation, names: &[&String]) -> Advice {
+/// What an election between the members that are left does to their data, as a phrase.
+fn describe_election(situation: &Situation, old: &CommonFacts) -> String {
+    let has_data = |member: &&Member| {
+        let disk = situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
+        member.reachable
+            || disk.is_some_and(|site| {
+                matches!(
+                    situation.judge_disk(&member.name, site),
+                    DiskContent::Intact | DiskContent::Unread(_)
+                )
+            })
+    };
+    let left: Vec<&Member> = old.voters().filter(has_data).collect();
+    let winner = left.iter().max_by_key(|member| situation.read_member_copy(&member.name).log_end);
+    let contains_all = winner.is_some_and(|winner| {
+        let mut others = left.iter().filter(|other| other.name != winner.name);
+        others.all(|other| situation.relate_members(&winner.name, &other.name).forward.is_yes())
+    });
+    if contains_all { "no data is lost" } else { "continues with the log that goes furthest" }.to_owned()
+}
+
+fn advise_to_start(situation: &Situation, old: &CommonFacts, names: &[&String]) -> Advice {
     let common = &situation.facts.common;
     let (it, its) = if names.len() == 1 { ("it", "its server") } else { ("they", "their servers") };
     let (mut warnings, mut starts, mut obstacles) = (Advice::default(), Advice::default(), Advice::default());
@@ -322,7 +344,8 @@ fn advise_to_start(situation: &Situation, names: &[&String]) -> Advice {
     );
     warnings
         .and(Advice::by_hand(format!(
-            "{start} {its} first: then the cluster may have a quorum again, and no data is lost."
+            "{start} {its} first: then the cluster may have a quorum again, and {}.",
+            describe_election(situation, old)
         )))
         .and(starts)
         .and(confirm.say("."))
@@ -332,10 +355,11 @@ fn advise_to_start(situation: &Situation, names: &[&String]) -> Advice {
 /// Stopped members, each with the reason why its data was not read, if it was not.
 pub(super) fn check_startable_members(
     situation: &Situation,
+    old: &CommonFacts,
     members: &[(String, Option<String>)],
 ) -> Result<(), Refusal> {
     let refuse = |why: String, names: &[&String]| {
-        Err(Refusal::new(RefusalRule::CanBeStarted, why, advise_to_start(situation, names)))
+        Err(Refusal::new(RefusalRule::CanBeStarted, why, advise_to_start(situation, old, names)))
     };
     let intact: Vec<&String> =
         members.iter().filter(|(_, unread)| unread.is_none()).map(|(name, _)| name).collect();

@@ -1,10 +1,13 @@
 //! Why a cluster is recovered, and with which steps: **situation → plan**. `plan` carries it out. `etcd` makes a new cluster,
 //! `reseed` gives lost members of ZooKeeper or Consul new data.
 //!
-//! - `request.rs`: the options. `source_choice.rs` weighs disks against backups. `planning.rs` observes, and `planner.rs` plans.
-//! - `destination/`: the cluster that is declared. `lost_members.rs`: the proof that old members are off.
+//! - `request.rs`: the options. `source_choice.rs` weighs disks against backups. `planning.rs` observes, and `planner.rs` is the
+//!   pipeline of all systems.
+//! - `destination/`: the cluster that is declared. `classify.rs`: the proof that old members are off, with its refusals in
+//!   `lost_members.rs`.
 //! - `reseed/shape.rs` chooses between the old places and a rebuilt cluster. `reseed/vault/` starts one voter, which the others join.
-//! - `other_disks.rs`: disks of another cluster. `newer_disks.rs`, `newer_backup.rs`: copies that go further than the source.
+//! - `member_copies.rs` gives members and backups to the relation of copies. It is asked about forked and foreign disks
+//!   (`other_disks.rs`), backups (`backup_ancestry.rs`, `newer_backup.rs`), and for the table of the plan (`copy_table.rs`).
 //! - `position_guards.rs` ties each step to the data that the plan saw. `containers/` puts a hold around either plan.
 //! - `present_data.rs`: a backup in the place of newer data. `trial/` proves that a backup serves, and says what it changes.
 //! - `narrowed_run.rs`, `successor.rs`: a run that has lost a host, and the plan after it. `shared_runs.rs`: runs of other machines.
@@ -13,9 +16,11 @@
 pub mod narrowed_run;
 pub mod local_members;
 mod applications;
-pub mod backup_ancestry;
+mod backup_ancestry;
 pub(crate) mod backup_origin;
+mod classify;
 mod containers;
+mod copy_table;
 mod damaged_files;
 #[cfg(test)]
 mod damaged_files_tests;
@@ -41,7 +46,7 @@ mod observe;
 mod other_disks;
 mod planner;
 mod newer_backup;
-mod newer_disks;
+mod member_copies;
 pub mod request;
 pub mod source_choice;
 pub mod planning;
@@ -65,6 +70,7 @@ mod lost_member_tests;
 mod takeover_tests;
 #[cfg(test)]
 pub(crate) mod testing;
+mod second_run;
 mod token_risk;
 pub mod trial;
 

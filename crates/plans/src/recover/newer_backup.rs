@@ -1,129 +1,206 @@
-//! A member that is left may have been behind for long. Then the repository of its cluster has writes that no disk has.
+//! A member that is left may have been behind for long. Then a backup of its cluster has writes that no disk has. The end of a
+//! backup only says whether it is worth fetching: the plan with it proves that it continues the members' data.
 
+use super::copy_table::describe_end;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
+use crate::copies::DataCopy;
 use crate::failure::{Failure, FailureKind};
 use crate::hazard::{Hazard, HazardName};
+use crate::offline::format_position;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{DataLoss, Plan};
-use crate::profile::Consensus;
+use crate::plan::{CopyKind, CopyStanding, DataLoss, Plan, PlannedCopy};
 use crate::quote::shell_join;
-use crate::repository::{NewestMoment, SpanEnd};
+use crate::repository::NewestMoment;
 use crate::value::format_rfc3339;
-use jiff::{SignedDuration, Timestamp};
-use std::path::Path;
+use jiff::Timestamp;
+use std::cmp::{Ordering, Reverse};
+use std::path::{Path, PathBuf};
 
-/// A repository that ends earlier is more likely that of a predecessor than newer than a member, and is not fetched to find out.
-const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
+const HARM: &str = "writes that only an unused backup has may be lost";
 
 fn offer_members_data() -> Advice {
     Advice::offer("to continue with the data of the members: ", Repeat::with_switch("--ignore-repository"))
 }
 
-pub(super) struct NewerBackup<'a> {
-    pub place: &'a Path,
+/// How far a backup or a repository goes.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct BackupEnd {
+    pub(super) position: u64,
+    /// `None` if unknown.
+    pub(super) last_write: Option<u64>,
+    pub(super) time: Option<Timestamp>,
+}
+
+impl From<NewestMoment> for BackupEnd {
+    fn from(NewestMoment { end, last_write }: NewestMoment) -> BackupEnd {
+        BackupEnd { position: end.revision.cast_unsigned(), last_write, time: Some(end.time) }
+    }
+}
+
+/// A backup that may have more than every member.
+pub(super) struct NewerBackup {
+    pub(super) place: PathBuf,
+    end: BackupEnd,
     /// What both have, as a phrase.
     comparison: String,
     /// Whether it may be of a cluster that was given up.
     follows_undone_run: bool,
 }
 
-/// The plan gets a line if the repository cannot be compared.
-/// `read_end` is called only if writes may be lost.
-pub(super) fn weigh_repository<'a>(
-    plan: &mut Plan,
-    situation: &Situation,
-    place: &'a Path,
-    read_end: impl FnOnce() -> Result<Option<NewestMoment>, Failure>,
-    now: Timestamp,
-) -> Option<NewerBackup<'a>> {
-    let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss else { return None };
-    let name = place.display();
-    let (NewestMoment { end, last_write }, newest) = match (read_end(), situation.find_newest_data()) {
-        (Ok(None), _) => return None,
-        (Ok(Some(moment)), Some(newest)) => (moment, newest),
-        (Ok(Some(NewestMoment { end, .. })), None) => {
-            entries.push(format!(
-                "{name} goes up to {}, and may be newer than the members.",
-                describe_end(&end)
+/// What a plan has to say of the backups that it does not use.
+#[derive(Default)]
+pub(super) struct UnusedBackups {
+    copies: Vec<PlannedCopy>,
+    hazards: Vec<Hazard>,
+    loss_lines: Vec<String>,
+}
+
+impl UnusedBackups {
+    fn add_copy(&mut self, place: &Path, end: Option<String>, standing: CopyStanding) {
+        self.copies.push(PlannedCopy {
+            name: place.display().to_string(),
+            kind: CopyKind::Backup,
+            end,
+            standing,
+        });
+    }
+
+    fn add_doubt(&mut self, evidence: String, safe_way: &'static str) {
+        let ignore = Advice::offer(
+            "To continue with the data of the members: ",
+            Repeat::with_switch("--ignore-repository"),
+        );
+        self.hazards.push(Hazard::new(
+            HazardName::NewerBackup,
+            HARM,
+            evidence,
+            Advice::by_hand(safe_way).and(ignore),
+        ));
+    }
+
+    pub(super) fn add_to(self, plan: &mut Plan) {
+        plan.copies.extend(self.copies);
+        plan.open_hazards.extend(self.hazards);
+        if let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss {
+            entries.extend(self.loss_lines);
+        }
+    }
+}
+
+impl Situation {
+    fn to_copy(&self, end: BackupEnd) -> DataCopy<'static> {
+        DataCopy {
+            last_write: end.last_write,
+            ..DataCopy::at_position(self.facts.common.backend, end.position)
+        }
+    }
+
+    fn describe_backup_end(&self, end: BackupEnd) -> String {
+        let position = format_position(self.facts.common.backend, end.position.cast_signed());
+        end.time.map_or(position.clone(), |time| format!("{position} ({})", format_rfc3339(time)))
+    }
+
+    /// Returns those that go further than every member, the furthest first. An end is `None` if the place has no backup.
+    pub(super) fn weigh_backups(
+        &self,
+        found: Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)>,
+        unused: &mut UnusedBackups,
+    ) -> Vec<NewerBackup> {
+        let mut newer = Vec::new();
+        for (place, read) in found {
+            match read {
+                Ok(Some(end)) => newer.extend(self.weigh_backup(place, end, unused)),
+                Ok(None) => {}
+                Err(failure) => {
+                    unused.add_copy(&place, None, CopyStanding::Unread);
+                    let evidence = format!(
+                        "{} may have newer data, and was not read: {}",
+                        place.display(),
+                        failure.message
+                    );
+                    unused.add_doubt(evidence, "Make it readable, and make the plan again.");
+                }
+            }
+        }
+        newer.sort_by_key(|backup| Reverse(backup.end.position));
+        newer
+    }
+
+    fn weigh_backup(
+        &self,
+        place: PathBuf,
+        end: BackupEnd,
+        unused: &mut UnusedBackups,
+    ) -> Option<NewerBackup> {
+        let (backend, backup) = (self.facts.common.backend, self.to_copy(end));
+        let (name, reached) = (place.display(), self.describe_backup_end(end));
+        let Some(newest) = self.find_newest_data() else {
+            unused.add_copy(&place, describe_end(&backup), CopyStanding::Unknown);
+            let evidence = format!("{name} goes up to {reached}, and it is not known how far the members go");
+            unused.add_doubt(
+                evidence,
+                "Add `host`, `data_dir` and `service` of each member that answers to the config file.",
+            );
+            return None;
+        };
+        if end.position <= newest {
+            unused.add_copy(&place, describe_end(&backup), CopyStanding::Older);
+            return None;
+        }
+        if self.relate_copies(&backup, &DataCopy::at_position(backend, newest)).order == Some(Ordering::Less)
+        {
+            unused.add_copy(&place, describe_end(&backup), CopyStanding::Older);
+            unused.loss_lines.push(format!(
+                "{name} is not used: it ends at {reached} with a recovered cluster in which no client has written a key, as \
+                 after a rollback. To restore it anyway, add `--snapshot {} --replace-data`.",
+                shell_join(&[name.to_string()])
             ));
             return None;
         }
-        (Err(failure), _) => {
-            entries.push(format!("{name} may have newer data, and was not read: {}.", failure.message));
+        let follows_undone_run =
+            self.list_undone_jumps().iter().any(|jump| newest < *jump && *jump <= end.position);
+        let newest = format_position(backend, newest.cast_signed());
+        let comparison = format!("{name} goes up to {reached}, and no member beyond {newest}");
+        Some(NewerBackup { place, end, comparison, follows_undone_run })
+    }
+
+    /// For a backup that the operator has named. Only `--replace-data` says that the cluster is to go back in time.
+    pub(super) fn find_later_moment(
+        &self,
+        place: &Path,
+        read_end: impl FnOnce() -> Result<Option<NewestMoment>, Failure>,
+    ) -> Option<Hazard> {
+        let given = self.read_backup_copy()?;
+        if self.replaces_data || self.is_copy() || self.has_backup_of_abandoned_run() {
             return None;
         }
-    };
-    if u64::try_from(end.revision).is_ok_and(|position| position <= newest) {
-        plan.notes.push(format!("{name} is not used: it goes only up to {}.", describe_end(&end)));
-        return None;
+        // The store can be lost with the cluster, and the given backup the only one.
+        let end = BackupEnd::from(read_end().ok()??);
+        let stored = DataCopy { last_write: end.last_write.or(Some(end.position)), ..self.to_copy(end) };
+        self.relate_copies(&given, &stored).forward.is_no().then(|| {
+            let reached = self.describe_backup_end(end);
+            describe_unused(
+                place,
+                format!("{} goes up to {reached}, beyond the given backup", place.display()),
+            )
+        })
     }
-    let reached = end.revision.cast_unsigned();
-    if situation.is_raised_by_recovery(newest, reached)
-        && last_write.is_some_and(|position| position <= newest)
-    {
-        entries.push(format!(
-            "{name} is not used: it ends at {} with a recovered cluster in which no client has written a key, as after a \
-             rollback. To restore it anyway, add `--snapshot {} --replace-data`.",
-            describe_end(&end),
-            shell_join(&[name.to_string()])
-        ));
-        return None;
-    }
-    let follows_undone_run = situation.is_raised_by_undone_run(newest, reached);
-    let newest = match situation.facts.common.backend.profile().consensus {
-        Consensus::Zab => format!("{newest:#x}"),
-        Consensus::Raft => newest.to_string(),
-    };
-    let comparison = format!("{name} goes up to {}, and no member beyond {newest}", describe_end(&end));
-    if now.duration_since(end.time) > OLDEST_MOMENT {
-        let evidence =
-            format!("{comparison}; it is older than a day, so the cluster may have been set up again since");
-        plan.open_hazards.push(describe_unused(place, evidence));
-        return None;
-    }
-    Some(NewerBackup { place, comparison, follows_undone_run })
-}
-
-/// For a backup that the operator has named. Only `--replace-data` says that the cluster is to go back in time.
-pub(super) fn find_later_moment(
-    situation: &Situation,
-    place: &Path,
-    read_end: impl FnOnce() -> Result<Option<NewestMoment>, Failure>,
-) -> Option<Hazard> {
-    let given = situation.describe_backup()?.contents().end?;
-    if situation.replaces_data || situation.is_copy() || situation.has_backup_of_abandoned_run() {
-        return None;
-    }
-    // The store can be lost with the cluster, and the given backup the only one.
-    let NewestMoment { end, last_write } = read_end().ok()??;
-    let has_more = end.revision.cast_unsigned() > given && last_write.is_none_or(|position| position > given);
-    has_more.then(|| {
-        describe_unused(
-            place,
-            format!("{} goes up to {}, beyond the given backup", place.display(), describe_end(&end)),
-        )
-    })
 }
 
 pub(super) fn describe_unused(backup: &Path, evidence: String) -> Hazard {
     let use_it = Repeat::with("--snapshot", [backup.display().to_string()]);
-    let harm = "writes that only an unused backup has may be lost";
-    Hazard::new(HazardName::NewerBackup, harm, evidence, Advice::offer("Use that backup: ", use_it))
+    Hazard::new(HazardName::NewerBackup, HARM, evidence, Advice::offer("Use that backup: ", use_it))
 }
 
-fn describe_end(end: &SpanEnd) -> String {
-    format!("{} ({})", end.position, format_rfc3339(end.time))
-}
-
-impl NewerBackup<'_> {
+impl NewerBackup {
     pub(super) fn describe_use(&self, plan: &mut Plan) {
-        let sentence = format!("The repository is newer than every disk, and is used: {}.", self.comparison);
+        let sentence = format!("A backup is newer than every disk, and is used: {}.", self.comparison);
         plan.source = Some(format!("{sentence} {}", plan.source.take().unwrap_or_default()));
     }
 
     pub(super) fn refuse_survivor_options(&self) -> Failure {
-        Failure::refused(format!("the repository is newer than every disk: {}", self.comparison))
+        Failure::refused(format!("a backup is newer than every disk: {}", self.comparison))
             .advise(Advice::offer(
                 "to use it: ",
                 Repeat::without("--alone").and_without("--restart-survivor"),
@@ -131,10 +208,17 @@ impl NewerBackup<'_> {
             .advise(offer_members_data())
     }
 
-    /// The plan with the backup has failed. `plan`, which uses the members, stays if the backup is proven not to be theirs.
+    /// Another backup that goes further is used.
+    pub(super) fn leave_unused(&self, situation: &Situation, unused: &mut UnusedBackups) {
+        unused.add_copy(&self.place, describe_end(&situation.to_copy(self.end)), CopyStanding::Older);
+    }
+
+    /// The plan with the backup has failed. If the backup is proven not to continue the members' data, the operator can choose
+    /// them by accepting a hazard.
     pub(super) fn pass_over(
         &self,
-        plan: &mut Plan,
+        situation: &Situation,
+        unused: &mut UnusedBackups,
         mut failure: Failure,
         refusal: Option<&Refusal>,
     ) -> Result<(), Failure> {
@@ -142,30 +226,26 @@ impl NewerBackup<'_> {
         failure.hints.retain(|hint| !hint.contains("--snapshot"));
         let find =
             |rule| refusal.and_then(|refusal| refusal.list_reasons().find(|reason| reason.rule == rule));
-        let replace =
-            format!("`--snapshot {} --replace-data`", shell_join(&[self.place.display().to_string()]));
-        if let Some(other) = find(RefusalRule::OtherLineage)
-            && let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss
-        {
-            entries.push(format!(
-                "{}. It is not used, because {}. To restore it anyway, add {replace}.",
-                self.comparison, other.why
-            ));
+        let options =
+            Repeat::with("--snapshot", [self.place.display().to_string()]).and_switch("--replace-data");
+        if let Some(other) = find(RefusalRule::OtherLineage).or_else(|| find(RefusalRule::OtherCluster)) {
+            unused.add_copy(&self.place, describe_end(&situation.to_copy(self.end)), CopyStanding::Unrelated);
+            let evidence = format!("{}. It is not used, because {}", self.comparison, other.why);
+            let restore = Advice::offer("If the backup has the data that you want, restore it: ", options);
+            unused.hazards.push(Hazard::new(HazardName::NewerBackup, HARM, evidence, restore));
             return Ok(());
         }
         let mut ways = vec![offer_members_data()];
         if find(RefusalRule::UnprovenLineage).is_some() {
-            let options =
-                Repeat::with("--snapshot", [self.place.display().to_string()]).and_switch("--replace-data");
             // After a rollback, the later writes are those of the members.
             ways.insert(
                 usize::from(self.follows_undone_run),
-                Advice::offer("to replace the data of the members by the repository: ", options),
+                Advice::offer("to replace the data of the members by the backup: ", options),
             );
         }
         let failure = ways.into_iter().fold(failure, Failure::advise);
         let message =
-            format!("the repository is newer than every disk ({}), but {}", self.comparison, failure.message);
+            format!("a backup is newer than every disk ({}), but {}", self.comparison, failure.message);
         Err(Failure { message, kind: FailureKind::Refused, ..failure })
     }
 }

@@ -124,7 +124,7 @@ pub(super) async fn complete_situation(
         }
         BackendKind::Zookeeper if operator.replaces_data => {}
         BackendKind::Zookeeper => {
-            (zookeeper.server_files, zookeeper.unproven_logs) =
+            zookeeper.server_files =
                 gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
             zookeeper.other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
         }

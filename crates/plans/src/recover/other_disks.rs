@@ -1,61 +1,33 @@
-//! A host that was used for another cluster can still have its files. Logs of different clusters cannot be compared, and a longer
-//! foreign log wins an election. So only the operator can say which data is wanted.
+//! Disks that cannot be in one cluster: a host can have the files of another cluster, servers can have begun again without their
+//! data, and both sides of a recovery can have taken writes. An election between them overwrites one side. So only the operator
+//! can say which data is wanted.
 
+use super::copy_table::describe_end;
 use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{ACCEPT, ASSUME_DEAD, Advice, HostCommand, Repeat};
-use crate::facts::{BackendKind, EtcdFiles, KeyWrites, Landmarks};
+use crate::copies::{Has, Kinship, Lack, Relation};
+use crate::facts::Observed;
 use crate::hazard::{Hazard, HazardName};
-use crate::offline::SharedPast;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::assess_quorum;
 use crate::quote::shell_join;
 use crate::service::ServiceVerb;
 use crate::site::Site;
+use crate::value::format_count;
 use std::cmp::Reverse;
 use std::path::PathBuf;
 
-/// The disks that are set aside because they are of another cluster.
+/// The disks that are set aside because they are of another cluster or history.
 #[derive(Debug, Clone, Default)]
 pub struct OtherDisks {
     pub(super) names: Vec<String>,
     pub(super) hazard: Option<Hazard>,
 }
 
-/// What shows whose data a disk has.
-enum DiskEvidence<'a> {
-    Etcd(&'a EtcdFiles),
-    /// A sample of its keys, and the writes in its log after that.
-    Keys(&'a Landmarks, KeyWrites),
-}
-
-/// Disks of one cluster, and of those that were recovered from it.
-#[derive(Default)]
+/// Disks of one history. The first one goes furthest.
 struct RelatedDisks<'a> {
     names: Vec<&'a String>,
-    evidence: Vec<DiskEvidence<'a>>,
-}
-
-fn read_cluster_id(files: &EtcdFiles) -> Option<&String> {
-    files.identity.as_ref().map(|own| &own.cluster)
-}
-
-impl DiskEvidence<'_> {
-    fn may_be_related(&self, other: &DiskEvidence<'_>) -> bool {
-        match (self, other) {
-            (DiskEvidence::Etcd(one), DiskEvidence::Etcd(other)) => {
-                let has_member =
-                    |name: &String| other.membership.members.iter().any(|member| member.name == *name);
-                read_cluster_id(one) == read_cluster_id(other)
-                    || one.membership.members.iter().any(|member| has_member(&member.name))
-            }
-            (DiskEvidence::Keys(one, log), DiskEvidence::Keys(other, other_log)) => {
-                !SharedPast::compare_disks((one, log), (other, other_log)).proves_other_cluster()
-            }
-            (DiskEvidence::Etcd(_), DiskEvidence::Keys(..))
-            | (DiskEvidence::Keys(..), DiskEvidence::Etcd(_)) => false,
-        }
-    }
 }
 
 /// The state directory can be renamed also where the data directory is a mount point.
@@ -76,89 +48,126 @@ fn offer_to_rename(site: &Site) -> HostCommand {
 
 impl RelatedDisks<'_> {
     fn join_names(&self) -> String {
-        self.names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", ")
-    }
-
-    fn list_etcd_files(&self) -> impl Iterator<Item = &EtcdFiles> {
-        self.evidence.iter().filter_map(|evidence| match evidence {
-            DiskEvidence::Etcd(files) => Some(*files),
-            DiskEvidence::Keys(..) => None,
-        })
-    }
-
-    fn describe(&self) -> String {
-        let Some(files) = self.list_etcd_files().next() else {
-            return format!("one on {}", self.join_names());
-        };
-        let members: Vec<&str> = files.membership.members.iter().map(|member| member.name.as_str()).collect();
-        format!("{} of a cluster with the members {}", self.join_names(), members.join(", "))
+        let mut names: Vec<&str> = self.names.iter().map(|name| name.as_str()).collect();
+        names.sort_unstable();
+        names.join(", ")
     }
 }
 
 impl Situation {
-    fn find_disk_evidence<'a>(&'a self, name: &str, site: &'a Site) -> Option<DiskEvidence<'a>> {
-        match (site.backend, self.judge_disk(name, site)) {
-            (_, DiskContent::Empty) => None,
-            (BackendKind::Etcd, _) => site
-                .etcd_files()
-                .filter(|files| files.identity.is_some() && !files.membership.members.is_empty())
-                .map(DiskEvidence::Etcd),
-            (BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault, _) => {
-                self.find_landmarks(name).ok().map(|(state, log)| DiskEvidence::Keys(state, log))
-            }
-        }
-    }
-
     fn is_answering(&self, name: &String) -> bool {
         self.facts.common.reachable_members().any(|member| member.name == *name)
     }
 
-    /// The likeliest first: the one that answers, else the one that quorate remembers, else the largest.
-    fn group_disks(&self) -> Vec<RelatedDisks<'_>> {
-        let mut groups: Vec<RelatedDisks<'_>> = Vec::new();
-        for (name, site) in &self.sites {
-            let Some(evidence) = self.find_disk_evidence(name, site) else { continue };
-            let mut own = RelatedDisks::default();
-            for group in groups
-                .extract_if(.., |group| group.evidence.iter().any(|other| evidence.may_be_related(other)))
-            {
-                own.names.extend(group.names);
-                own.evidence.extend(group.evidence);
-            }
-            own.names.push(name);
-            own.evidence.push(evidence);
-            groups.push(own);
-        }
-        let is_remembered = |files: &EtcdFiles| {
-            read_cluster_id(files).is_some_and(|id| self.facts.common.cluster_ids.contains(id))
+    /// Whether one of them could lose writes if both counted as members of one cluster.
+    fn are_rivals(&self, one: &String, other: &String) -> bool {
+        let verdict = self.relate_members(one, other);
+        // It neither wins an election nor decides which cluster is meant.
+        let gives_way = |name: &String, to: &String| {
+            !self.is_answering(name)
+                && (self.is_answering(to)
+                    || self.read_member_copy(name).log_end < self.read_member_copy(to).log_end)
         };
-        groups.sort_by_key(|group| {
-            let listed = group.list_etcd_files().next().map(|files| files.membership.members.len());
+        let wins_without_writes = |name: &String, to: &String| {
+            self.read_member_copy(name).log_end > self.read_member_copy(to).log_end
+        };
+        match verdict.relation {
+            Relation::Forked | Relation::Unrelated => true,
+            Relation::Same => false,
+            Relation::Contains if verdict.has_separate_logs => !gives_way(other, one),
+            Relation::ContainedIn if verdict.has_separate_logs => !gives_way(one, other),
+            _ => {
+                verdict.has_separate_logs
+                    || verdict.forward.is_no() && wins_without_writes(one, other)
+                    || verdict.backward.is_no() && wins_without_writes(other, one)
+            }
+        }
+    }
+
+    /// The likeliest first: one that no other contains, then the one that answers, that quorate remembers, or that is the largest.
+    fn group_disks(&self) -> Vec<RelatedDisks<'_>> {
+        let has_data = |(name, site): &(&String, &Site)| {
+            self.judge_disk(name, site) != DiskContent::Empty && self.read_disk(name).is_ok()
+        };
+        let mut names: Vec<&String> = self.sites.iter().filter(has_data).map(|(name, _)| name).collect();
+        names.sort_by_key(|name| Reverse(self.read_member_copy(name).end));
+        let mut groups: Vec<RelatedDisks<'_>> = Vec::new();
+        for name in names {
+            match groups
+                .iter_mut()
+                .find(|group| group.names.iter().all(|other| !self.are_rivals(name, other)))
+            {
+                Some(group) => group.names.push(name),
+                None => groups.push(RelatedDisks { names: vec![name] }),
+            }
+        }
+        let heads: Vec<&String> = groups.iter().map(|group| group.names[0]).collect();
+        groups.sort_by_cached_key(|group| {
+            let head = group.names[0];
+            let is_remembered = |id: &str| self.facts.common.cluster_ids.iter().any(|known| known == id);
+            let listed = self.sites[head].etcd_files().map(|files| files.membership.members.len());
             Reverse((
+                heads.iter().all(|other| self.relate_members(head, other).relation != Relation::ContainedIn),
                 group.names.iter().any(|name| self.is_answering(name)),
-                group.list_etcd_files().any(is_remembered),
+                self.read_member_copy(head).log_id.is_some_and(is_remembered),
                 listed.unwrap_or(group.names.len()),
             ))
         });
         groups
     }
 
+    /// What the operator needs to recognise it.
+    fn describe_group(&self, group: &RelatedDisks<'_>, other: &RelatedDisks<'_>) -> String {
+        let head = group.names[0];
+        let etcd = self.sites[head].etcd_files();
+        let zookeeper = self.zookeeper.server_files.get(head).and_then(Observed::known);
+        let mut facts = Vec::new();
+        facts.extend(etcd.filter(|files| !files.membership.members.is_empty()).map(|files| {
+            let members: Vec<&str> =
+                files.membership.members.iter().map(|member| member.name.as_str()).collect();
+            format!("members {}", members.join(" "))
+        }));
+        facts.extend(etcd.and_then(|files| files.database.as_ref()).map(|data| {
+            format!("{} at revision {}", format_count(data.keys as usize, "key"), data.revision)
+        }));
+        facts.extend(describe_end(&self.read_member_copy(head)).map(|end| format!("up to {end}")));
+        let last_time =
+            zookeeper.and_then(|files| files.logs.iter().rev().find_map(|log| log.last_time.as_ref()));
+        facts.extend(
+            last_time
+                .or(etcd.and_then(|files| files.written_at.as_ref()))
+                .map(|time| format!("last written {time}")),
+        );
+        if let Has::No(Lack::Entries(count)) = self.relate_members(other.names[0], head).forward {
+            facts.push(format!("{} that {} lacks", format_count(count, "write"), other.names[0]));
+        }
+        format!("{} ({})", group.join_names(), facts.join(", "))
+    }
+
+    fn describe_groups(&self, groups: &[RelatedDisks<'_>]) -> String {
+        let found = groups
+            .iter()
+            .enumerate()
+            .map(|(at, group)| self.describe_group(group, &groups[usize::from(at == 0)]));
+        let difference = match self.relate_members(groups[0].names[0], groups[1].names[0]).kin {
+            Kinship::Proven | Kinship::Likely => "have a common past, and different histories",
+            Kinship::Unknown | Kinship::Foreign => "are of different clusters",
+        };
+        format!("the disks {difference}: {}", found.collect::<Vec<_>>().join("; "))
+    }
+
     /// Whether the servers that answer show which disks count. `restarted_empty.rs` doubts those that have begun again.
     fn is_decided_by_answers(&self) -> bool {
         let common = &self.facts.common;
-        match common.backend {
-            // A member refuses the peers of another cluster by their id.
-            BackendKind::Etcd => common.reachable_members().next().is_some(),
-            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
-                assess_quorum(common).state.is_serving() || !self.zookeeper.other_histories.is_empty()
-            }
-        }
+        assess_quorum(common).state.is_serving()
+            || common.cluster_ids.len() > 1
+            || !self.zookeeper.other_histories.is_empty()
     }
 
     /// `--assume-dead` alone does not choose between clusters: the operator may have given it without knowing of them.
     pub(super) fn find_other_disks(&self) -> Result<OtherDisks, Refusal> {
-        let groups = self.group_disks();
-        if groups.len() < 2 || self.is_decided_by_answers() {
+        let groups = if self.is_decided_by_answers() { Vec::new() } else { self.group_disks() };
+        if groups.len() < 2 {
             return Ok(OtherDisks::default());
         }
         let is_named = |group: &&RelatedDisks<'_>| {
@@ -175,8 +184,7 @@ impl Situation {
                 self.offer_names(wanted, &others)
             }
         };
-        let found: Vec<String> = groups.iter().map(RelatedDisks::describe).collect();
-        let evidence = format!("the disks are of different clusters: {}", found.join("; "));
+        let evidence = self.describe_groups(&groups);
         let names: Vec<String> =
             named.iter().flat_map(|group| group.names.iter().copied().cloned()).collect();
         match left[..] {
@@ -215,7 +223,9 @@ impl Situation {
             "To continue with the data of {}, and set the others aside: ",
             wanted.join_names()
         ));
-        let running = others.iter().filter(|name| self.is_answering(name));
+        // A container that is named is stopped by the run.
+        let running =
+            others.iter().filter(|name| self.is_answering(name) && !self.sites[**name].is_container());
         let stops = running.map(|name| self.sites[*name].service_command(ServiceVerb::Stop));
         let advice = stops.fold(start, |advice, stop| advice.then(stop).say(", and then "));
         advice.then(Repeat::with(ASSUME_DEAD, dead).and(ACCEPT, [HazardName::ForeignDisk.as_str()])).say(".")
@@ -224,7 +234,7 @@ impl Situation {
 
 #[cfg(test)]
 mod tests {
-    use crate::facts::{EtcdFiles, EtcdIdentity, EtcdMembership, KeyWrites, Observed};
+    use crate::facts::{EtcdDatabase, EtcdFiles, EtcdIdentity, EtcdMembership, KeyWrites, Observed};
     use crate::format::landmarks::testing::ModelStore;
     use crate::offline::EtcdStoredMember;
     use crate::plan::Position;
@@ -300,7 +310,7 @@ mod tests {
 
             let mut situation = add_stopped_disk(situation, "test");
             let refusal = plan_recovery(&situation).expect_err("the operator has to choose");
-            assert_eq!(refusal.why, "the disks are of different clusters: one on n1; one on n2");
+            assert!(refusal.why.starts_with("the disks are of different clusters: n1 (up to "), "{refusal}");
             let instead = refusal.instead.to_string();
             let first = "To continue with the data of n1, and set the others aside: `quorate recover run --assume-dead=n2 --accept=foreign-disk`";
             assert!(instead.starts_with(first) && instead.contains("systemctl stop"), "{instead}");
@@ -314,7 +324,27 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_from_before_a_recovery_is_related() {
-        assert!(build_situation(&["n1", "n2"]).find_other_disks().expect("one cluster").names.is_empty());
+    fn a_disk_from_before_a_recovery_is_a_choice_only_if_it_has_writes_of_its_own() {
+        let old = ModelStore::default().with_keys("k", 20, "v");
+        let mut recovered = old.clone();
+        recovered.position += 1_000_000_000;
+        let find_other_disks = |old: &ModelStore| {
+            let mut situation = build_situation(&["n1", "n2"]);
+            situation.facts.common.members[0].reachable = true;
+            for (name, store) in [("n1", &recovered.clone().with_keys("since", 3, "v")), ("n2", old)] {
+                let Some(Observed::Known(Some(disk))) =
+                    situation.sites.get_mut(name).map(|site| &mut site.disk)
+                else {
+                    unreachable!("it has a disk")
+                };
+                let Observed::Known(files) = &mut disk.copy else { unreachable!("it was read") };
+                let (revision, landmarks) = (store.position.cast_signed(), store.to_landmarks());
+                files.database = Some(EtcdDatabase { revision, landmarks, ..Default::default() });
+            }
+            situation.find_other_disks().map(|found| found.names).map_err(|refusal| refusal.why)
+        };
+        assert_eq!(find_other_disks(&old), Ok(Vec::new()));
+        let why = find_other_disks(&old.with_keys("k", 1, "later")).expect_err("each has writes");
+        assert!(why.starts_with("the disks have a common past, and different histories: n1 ("), "{why}");
     }
 }

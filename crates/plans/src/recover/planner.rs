@@ -1,10 +1,24 @@
-//! The planner of each system, and all that it misses at once.
+//! The one pipeline of a recovery: relate the disks, classify the members, choose the source and the destination, and build the
+//! steps. A system supplies its member list, its data and its steps.
 
+use super::classify::classify_members;
+use super::copy_table::UsedData;
+use super::destination::Destination;
+use super::lost_members::{check_host_rights, check_hosts_answer, check_quorum_state, describe_assumed_dead};
+use super::second_run::refuse_second_run;
 use super::situation::Situation;
 use super::{etcd, reseed};
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, CommonFacts};
 use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::quorum::assess_quorum;
+use crate::site::declarations::check_declarations;
+
+/// What a system makes of the members that are left.
+pub(super) struct Draft {
+    pub(super) plan: Plan,
+    pub(super) used: UsedData,
+}
 
 /// A refusal also lists what would be refused next, once the operator has supplied what it asks for.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
@@ -23,11 +37,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 
 fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
     Refusal::refuse_keeper(&situation.facts)?;
-    let plan = match situation.facts.common.backend {
-        BackendKind::Etcd => etcd::plan_recovery(situation),
-        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => reseed::plan_recovery(situation),
-    };
-    if !matches!(&plan, Err(refusal) if refusal.rule == crate::plan::refusal::RefusalRule::HasQuorum) {
+    let plan = build_plan(situation);
+    if !matches!(&plan, Err(refusal) if refusal.rule == RefusalRule::HasQuorum) {
         crate::distribution::check_recovery(None, Some(&situation.facts))?;
     }
     let mut plan = plan?;
@@ -36,6 +47,62 @@ fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
         super::lasting::enable_members(&mut plan, situation);
     }
     super::successor::review_successor(plan.with_hash(), situation.abandoned.as_ref())
+}
+
+/// The order of the refusals is the order in which an operator meets them.
+pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
+    let situation = &seen.without_empty_members()?;
+    let backend = situation.facts.common.backend;
+    let mut common = match backend {
+        BackendKind::Etcd => etcd::determine_membership(situation),
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            reseed::list_old_members(situation)
+        }
+    };
+    let mut destination = situation.find_destination(&mut common);
+    let common = &common;
+    etcd::refuse_several_clusters(situation, common)?;
+    check_hosts(situation, common, &destination)?;
+    let classify = |destination: &Destination| classify_members(situation, common, destination);
+    let (draft, left) = match backend {
+        BackendKind::Etcd => {
+            if let Some(plan) = etcd::plan_restart(situation, common, &destination)? {
+                return Ok(plan);
+            }
+            check_quorum_state(situation, common)?;
+            let cluster_id = etcd::identify_old_cluster(situation, common)?;
+            let left = classify(&destination)?;
+            (etcd::draft_plan(situation, common, &mut destination, &cluster_id)?, left)
+        }
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            check_quorum_state(situation, common)?;
+            // Before the members: while the kubelet pauses, the server that is left looks lost.
+            reseed::check_liveness_probes(situation)?;
+            let left = classify(&destination)?;
+            (reseed::draft_plan(situation, common, &mut destination, &left)?, left)
+        }
+    };
+    let Draft { mut plan, used } = draft;
+    plan.statements = describe_assumed_dead(situation, &left.assumed);
+    seen.weigh_copies(&mut plan, situation, common, &used);
+    situation.describe_replacement(&mut plan, common, &used.position);
+    situation.confirm_backup_origin(&mut plan)?;
+    Ok(plan.with_hash())
+}
+
+/// Before the quorum is judged: a slow host also leaves that unknown, and is not a dead one.
+fn check_hosts(
+    situation: &Situation,
+    common: &CommonFacts,
+    destination: &Destination,
+) -> Result<(), Refusal> {
+    if assess_quorum(common).state.is_serving() && !situation.replaces_data {
+        return Ok(());
+    }
+    check_host_rights(situation)?;
+    check_hosts_answer(situation)?;
+    refuse_second_run(situation)?;
+    check_declarations(&situation.sites, common, destination.list_new_elsewhere(situation))
 }
 
 /// Returns whether the situation has changed. A member that only has to be started is not taken for dead: what a recovery

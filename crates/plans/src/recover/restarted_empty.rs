@@ -23,16 +23,16 @@ impl Situation {
                 (site.running, site.disk) = (Observed::unknown(&why), Observed::unknown(why));
             }
         }
-        // Containers are stopped before there is a situation, and `--replace-data` stops all members.
-        if self.replaces_data || self.sites.values().any(Site::is_container) {
+        // `--replace-data` stops all members.
+        if self.replaces_data {
             return Ok(situation);
         }
-        let other_disks = self.find_other_disks()?;
-        other_disks.names.iter().for_each(|name| situation.give_up(name));
-        situation.other_disks = other_disks;
+        // Containers without data are stopped before there is a situation.
+        if self.sites.values().any(Site::is_container) {
+            return self.find_other_disks().map(|other_disks| Situation { other_disks, ..situation });
+        }
         let serving = self.list_serving_names();
-        let rivals = self.find_newest_idle(&serving).map(|best| (best, self.list_rivals(best, &serving)));
-        if let Some((best, rivals)) = rivals.filter(|(_, rivals)| !rivals.is_empty()) {
+        if let Some((best, rivals)) = self.find_rivals(&serving) {
             let answers = |name: &&String| {
                 self.sites[*name].has_process != Some(false)
                     && self.sites[*name].running.known() == Some(&true)
@@ -45,12 +45,29 @@ impl Situation {
             }
             rivals.iter().for_each(|name| situation.give_up(name));
         }
+        let other_disks = situation.find_other_disks()?;
+        other_disks.names.iter().for_each(|name| situation.give_up(name));
+        situation.other_disks = other_disks;
         for (name, site) in self.sites.iter().filter(|(name, _)| !serving.contains(name)) {
             if site.running.known() == Some(&true) && self.is_proven_empty(name, site) {
                 situation.give_up(name);
             }
         }
         Ok(situation)
+    }
+
+    /// The member with the data, and those that have begun again without it. Silent disks with data and another cluster id may as
+    /// well be the wanted ones: `other_disks.rs` asks about those.
+    fn find_rivals(&self, serving: &[&String]) -> Option<(&String, Vec<String>)> {
+        let best = self.find_newest_idle(serving)?;
+        let rivals = self.list_rivals(best, serving);
+        let has_begun_again = |name: &String| {
+            let copy = self.read_member_copy(name);
+            copy.log_id == self.read_member_copy(best).log_id || copy.is_without_data()
+        };
+        let is_decided =
+            self.facts.common.reachable_members().next().is_some() || rivals.iter().all(has_begun_again);
+        (is_decided && !rivals.is_empty()).then_some((best, rivals))
     }
 
     fn list_serving_names(&self) -> Vec<&String> {
@@ -123,7 +140,8 @@ impl Situation {
                         && (!is_other || common.reachable_members().next().is_none());
                 is_preferred
                     && own.damage.is_empty()
-                    && (find_highest_revision(own).is_some_and(|own| own < read_revision(old))
+                    && (self.relate_members(name, best).forward.is_no()
+                        && read_revision(own) < read_revision(old)
                         || has_forgotten(own, old))
             }
             BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
@@ -232,12 +250,6 @@ fn has_forgotten(own: &EtcdFiles, old: &EtcdFiles) -> bool {
     [has_published(old, old), has_published(own, own), has_published(own, old)]
         == [Some(true), Some(true), Some(false)]
         && end(own) >= end(old)
-}
-
-/// With its whole log applied: an entry adds one revision at most.
-fn find_highest_revision(files: &EtcdFiles) -> Option<u64> {
-    let applied = files.database.as_ref()?.consistent_index?;
-    Some(read_revision(files).saturating_add(files.last_entry()?.index.saturating_sub(applied)))
 }
 
 #[cfg(test)]

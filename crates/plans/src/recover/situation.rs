@@ -5,11 +5,9 @@ use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::other_disks::OtherDisks;
 use super::packed_backup::PackedBackup;
-use crate::facts::BackendKind;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::plan::{DataLoss, PLAN_SCHEMA, Plan, Position, Purpose, SeenCopy, Step};
-use crate::profile::Consensus;
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -95,8 +93,6 @@ pub struct ZookeeperSituation {
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
     /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
     pub other_histories: Vec<String>,
-    /// Silent servers whose log is not proven to continue that of the servers that answer.
-    pub unproven_logs: Vec<String>,
     /// The service for which the KDC gives a ticket, or why it gives none. `None` if the login is not with Kerberos.
     pub ticket: Option<Result<String, String>>,
 }
@@ -120,29 +116,6 @@ pub struct GivenBackup {
 }
 
 impl Situation {
-    /// The highest revision, zxid or index that a member can have. `None` if one answers whose data is not known.
-    pub(super) fn find_newest_data(&self) -> Option<u64> {
-        let common = &self.facts.common;
-        match common.backend {
-            BackendKind::Etcd => return super::etcd::find_highest_revision(self),
-            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {}
-        }
-        let ends = common.members.iter().filter_map(|member| {
-            let on_disk = self.copies.get(&member.name).and_then(|copy| copy.position);
-            let native = self.facts.native.consul().and_then(|consul| consul.find_member(&member.id));
-            let end = match common.backend.profile().consensus {
-                Consensus::Zab => on_disk.map(Position::to_zxid),
-                Consensus::Raft => {
-                    let reported =
-                        native.and_then(|native| native.raft.known()).map(|raft| raft.last_log_index);
-                    on_disk.map(|end| end.index).max(reported)
-                }
-            };
-            (member.reachable || end.is_some()).then_some(end)
-        });
-        ends.collect::<Option<Vec<u64>>>()?.into_iter().max()
-    }
-
     pub(super) fn find_backup_path(&self) -> Option<&std::path::Path> {
         let snapshot = self.etcd.backup.as_ref().map(|given| given.path.as_path());
         snapshot.or(self.files_backup.as_ref().map(|given| given.path.as_path()))
@@ -212,6 +185,7 @@ impl Situation {
             source: None,
             rollback_limit: None,
             expected_s: Some(self.estimate_seconds(&steps)),
+            copies: Vec::new(),
             kept: Vec::new(),
             statements: Vec::new(),
             hazards: Vec::new(),

@@ -1,8 +1,8 @@
 //! From a request to a plan. It takes several attempts where the operator confirms dead members at the prompt, where a backup has to
 //! be compacted, and where the repository turns out to be newer than every disk.
 
-use super::given_backup::find_saving_plan;
-use super::newer_backup::{describe_unused, find_later_moment, weigh_repository};
+use super::given_backup::{ReadBackup, find_saving_plan};
+use super::newer_backup::{BackupEnd, UnusedBackups, describe_unused};
 use super::planning::{OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution};
 use super::request::{PlanPurpose, RecoveryRequest};
 use super::situation::{Replacement, Situation};
@@ -11,8 +11,8 @@ use crate::advice::{Advice, Repeat};
 use crate::backend::last_run;
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
-use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{DataLoss, Plan};
 use crate::repository::{FetchedBackup, NewestMoment};
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::target::Target;
@@ -49,23 +49,29 @@ pub fn choose_plan(
     let (RecoveryPlan { mut plan, situation }, mut fetched) = planner.plan_with(request.snapshot)?;
     let place =
         target.snapshots.as_deref().filter(|_| request.snapshot.is_none() && !request.ignores_repository);
-    let weigh = |place| {
-        weigh_repository(&mut plan, &situation, place, || work.read_newest_moment(place), (here.clock)())
-    };
-    if let Some(newer) = place.and_then(weigh) {
-        if request.alone || request.restart_survivor.is_some() {
-            return Err(newer.refuse_survivor_options());
-        }
-        match planner.plan_with(Some(newer.place)) {
-            Ok(planned) => {
-                (RecoveryPlan { plan, .. }, fetched) = planned;
-                newer.describe_use(&mut plan);
+    if let (Some(place), Some(DataLoss::AtRisk { .. })) = (place, &plan.loss) {
+        let mut unused = UnusedBackups::default();
+        let mut newer = situation.weigh_backups(planner.read_backup_ends(place), &mut unused).into_iter();
+        for backup in newer.by_ref() {
+            if request.alone || request.restart_survivor.is_some() {
+                return Err(backup.refuse_survivor_options());
             }
-            Err(failure) => newer.pass_over(&mut plan, failure, planner.refusal.as_ref())?,
+            match planner.plan_with(Some(&backup.place)) {
+                Ok(planned) => {
+                    (RecoveryPlan { plan, .. }, fetched) = planned;
+                    backup.describe_use(&mut plan);
+                    break;
+                }
+                Err(failure) => {
+                    backup.pass_over(&situation, &mut unused, failure, planner.refusal.take().as_ref())?
+                }
+            }
         }
+        newer.for_each(|backup| backup.leave_unused(&situation, &mut unused));
+        unused.add_to(&mut plan);
     }
     if let Some(place) = target.snapshots.as_deref().filter(|_| !request.has_moment) {
-        plan.open_hazards.extend(find_later_moment(&situation, place, || work.read_newest_moment(place)));
+        plan.open_hazards.extend(situation.find_later_moment(place, || work.read_newest_moment(place)));
     }
     if let Some(dir) = request.snapshot.filter(|given| given.is_dir() && !request.has_moment) {
         plan.open_hazards.extend(find_passed_backup(dir, work.find_unlisted_backup()));
@@ -111,6 +117,18 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
+    /// Of the repository, and of the newest backup that another program has saved beside it.
+    fn read_backup_ends(&self, place: &Path) -> Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)> {
+        let read_file = |file: &Path| {
+            let fetched = self.work.fetch_backup(Some(file))?;
+            let plain = fetched.as_ref().map_or(file, |fetched| fetched.backup.path());
+            Ok(ReadBackup::read(plain, self.target.backend, false, self.here)?.find_end())
+        };
+        let of_repository = self.work.read_newest_moment(place).map(|moment| moment.map(BackupEnd::from));
+        let unlisted = self.work.find_unlisted_backup().map(|file| (file.clone(), read_file(&file)));
+        std::iter::once((place.to_owned(), of_repository)).chain(unlisted).collect()
+    }
+
     /// Also returns the copies of the backup that were made.
     fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Vec<OpenedBackup>), Failure> {
         let Planner { target, work, .. } = *self;
@@ -211,7 +229,8 @@ impl Planner<'_> {
 /// People know the backup by the name that they gave, not by its copy.
 fn relabel_plan(plan: &mut Plan, backup: &OpenedBackup) {
     let evidence = plan.open_hazards.iter_mut().map(|hazard| &mut hazard.record.evidence);
-    for text in plan.source.iter_mut().chain(&mut plan.notes).chain(evidence) {
+    let copies = plan.copies.iter_mut().map(|copy| &mut copy.name);
+    for text in plan.source.iter_mut().chain(&mut plan.notes).chain(evidence).chain(copies) {
         *text = backup.relabel_text(text);
     }
 }

@@ -27,16 +27,23 @@ const ABOUT_BACKUP: [&str; 3] = ["--replace-data", "--allow-foreign-snapshot", "
 pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path) -> bool) -> Vec<Repeat> {
     let lost = journal::list_lost_members(lines);
     let stated = plan.statements.iter().filter_map(|statement| statement.member.clone());
-    let mut from_disks =
-        inherit(plan, Repeat::with(ASSUME_DEAD, stated.chain(lost.iter().cloned())), &ABOUT_CLUSTER);
+    let mut dead: Vec<String> = stated.collect();
+    dead.extend(lost.iter().filter(|name| !dead.contains(name)).cloned().collect::<Vec<_>>());
+    let mut from_disks = inherit(plan, Repeat::with(ASSUME_DEAD, dead), &ABOUT_CLUSTER);
     for given in super::replacement::list_stated_replacements(plan, &lost) {
         from_disks = from_disks.and("--replace", [given]);
     }
     if plan.statements.iter().any(|one| one.says.starts_with(NO_JOBS)) {
         from_disks = from_disks.and_switch("--assume-no-jobs");
     }
-    let (of_cluster, of_backup): (Vec<HazardName>, Vec<HazardName>) =
+    let (mut of_cluster, of_backup): (Vec<HazardName>, Vec<HazardName>) =
         plan.hazards.iter().map(|hazard| hazard.name).partition(|name| HAZARDS_OF_CLUSTER.contains(name));
+    // The operator has already chosen against the members that had begun again. Once they are stopped, they are foreign disks.
+    if plan.statements.iter().any(|one| one.says.contains(STARTED_EMPTY))
+        && !of_cluster.contains(&HazardName::ForeignDisk)
+    {
+        of_cluster.push(HazardName::ForeignDisk);
+    }
     from_disks.set.extend(accept_by_options(of_cluster).set);
     let from_file = |path: &Path| {
         let mut options = from_disks.clone().and("--snapshot", [path.display().to_string()]);

@@ -3,10 +3,9 @@
 pub(super) mod scenario;
 mod situation;
 
-pub(super) use situation::{consul_situation, give_disk, zookeeper_situation};
+pub(super) use situation::{consul_situation, give_disk, give_zookeeper_files, zookeeper_situation};
 pub(crate) use situation::{list_peer_urls, sample_situation};
 
-use super::etcd;
 use super::situation::Situation;
 use crate::facts::BackendKind;
 use crate::plan::Plan;
@@ -39,7 +38,7 @@ impl SampleLayout {
     }
 
     pub(crate) fn plan(self) -> Plan {
-        etcd::plan_recovery(&self.situation()).expect("a plan")
+        crate::recover::planner::build_plan(&self.situation()).expect("a plan")
     }
 
     /// As the situation has it: n1 runs, n2 and n3 are dead and their disks are not whole.

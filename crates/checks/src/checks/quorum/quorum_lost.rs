@@ -76,20 +76,20 @@ struct LossRemedy {
 }
 
 const START_LOST_MEMBERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start on its own disk, start it: no data is lost. If not, `quorate inspect LOGFILE` says why. If \
+    "If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. If \
      too many are lost for good, recover from what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster that has lost \
      quorum."
 );
 
 const START_LOST_VOTERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start with its own data directory, start it. If not, `quorate inspect LOGFILE` says why. \
+    "If a lost voter can start with its own data directory, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. \
      Unless the ensemble is new, never start one with an empty \
      data directory while quorum is lost: empty voters can outvote the voters that have the data. If that has happened, or if too \
      many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
 const START_AND_UNSEAL: LossRemedy = loss_remedy!(
-    "If a lost server can start on its own disk, start and unseal it: no data is lost. If not, `quorate \
+    "If a lost server can start on its own disk, start and unseal it, unless `quorate recover plan` finds two histories. If not, `quorate \
                     inspect LOGFILE` says why. If too many are lost for good, call the key holders: `quorate recover \
                     run` shows the plan and asks first."
 );

@@ -3,6 +3,7 @@
 use super::testing::ModelStore;
 use crate::copies::{DataCopy, Has, Kinship, RECOVERY_JUMP, Relation, Verdict, relate};
 use crate::facts::{BackendKind, KeyWrites, Landmarks, LogPosition, LogTrail};
+use std::collections::{BTreeMap, BTreeSet};
 
 fn fill(prefix: &str, count: usize, value: &str) -> ModelStore {
     ModelStore::default().with_keys(prefix, count, value)
@@ -195,7 +196,8 @@ fn entries_before_a_gap_prove_nothing() {
 #[derive(Clone)]
 struct History {
     store: ModelStore,
-    alive: std::collections::BTreeSet<u64>,
+    alive: BTreeSet<u64>,
+    /// Key and value; 0 is a deletion.
     writes: Vec<(u64, u64)>,
 }
 
@@ -215,28 +217,19 @@ impl History {
         }
     }
 
-    /// Whether it is or was what the other one is, as clients see it.
-    fn has_passed(&self, other: &History) -> bool {
-        let apply = |state: &mut std::collections::BTreeMap<u64, u64>, (key, value): &(u64, u64)| {
-            state.remove(key);
-            state.extend((*value != 0).then_some((*key, *value)));
-        };
-        let (mut state, mut wanted) = Default::default();
-        other.writes.iter().for_each(|write| apply(&mut wanted, write));
-        let keeps = |state: &std::collections::BTreeMap<u64, u64>| {
-            // A key that only the other one has written and deleted is no loss, and neither is one that only this one has created.
-            wanted.iter().all(|(key, value)| state.get(key) == Some(value))
-                && other.writes.iter().all(|(key, _)| {
-                    wanted.contains_key(key)
-                        || state.get(key).is_none_or(|value| !other.writes.contains(&(*key, *value)))
-                })
-        };
-        self.writes.starts_with(&other.writes)
-            || wanted.is_empty()
-            || self.writes.iter().any(|write| {
-                apply(&mut state, write);
-                keeps(&state)
-            })
+    fn list_values(&self) -> BTreeMap<u64, u64> {
+        self.writes.iter().copied().collect()
+    }
+
+    /// Whether it has got each value that the other one has, and has no value that the other one has deleted.
+    fn has_all_writes(&self, other: &History) -> bool {
+        let own = self.list_values();
+        let (got, gone): (BTreeSet<_>, BTreeSet<_>) =
+            (self.writes.iter().collect(), other.writes.iter().collect());
+        other.list_values().into_iter().all(|(key, value)| match value {
+            0 => own.get(&key).is_none_or(|kept| *kept == 0 || !gone.contains(&(key, *kept))),
+            _ => got.contains(&(key, value)),
+        })
     }
 }
 
@@ -264,7 +257,7 @@ fn samples_of_large_and_busy_stores_give_no_false_containment_and_no_false_fork(
             let verdict = relate(&to_backup(&samples[one]), &to_backup(&samples[other]));
             let (one, other) = (&copies[one], &copies[other]);
             proven += usize::from(verdict.forward.is_yes());
-            assert!(!verdict.forward.is_yes() || one.has_passed(other), "round {round}: {verdict:?}");
+            assert!(!verdict.forward.is_yes() || one.has_all_writes(other), "round {round}: {verdict:?}");
             let is_later =
                 one.writes.starts_with(&other.writes) && one.store.position >= other.store.position;
             let is_unraised = other.store.position < RECOVERY_JUMP;

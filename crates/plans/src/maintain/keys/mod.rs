@@ -387,6 +387,7 @@ impl<'a> KeyRestore<'a> {
             statements: state_skipped(options.skipped.iter().map(|guard| guard.name())),
             notes,
             open_hazards: hazards,
+            copies: Vec::new(),
             ..upkeep.new_plan(Purpose::Keys, steps, |_| MemberOutcome::Unchanged)
         };
         Ok(plan.with_hash())

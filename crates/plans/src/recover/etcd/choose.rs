@@ -12,50 +12,46 @@ use crate::quorum;
 use crate::recover::destination::Destination;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
-use crate::recover::lost_members::{
-    advise_to_use_backup, check_no_unmanaged_server, check_quorum_state, check_startable_members,
-    refuse_silent_server, refuse_starting_server, refuse_undecided, refuse_unproven_members,
-    resolve_assumed_dead,
-};
+use crate::recover::lost_members::{advise_to_use_backup, refuse_undecided};
 use crate::site::startable::{check_mount_owners, check_startable};
-use std::cmp::Reverse;
+
+/// The id of the cluster that is lost.
+pub(in crate::recover) fn identify_old_cluster(
+    situation: &Situation,
+    common: &CommonFacts,
+) -> Result<String, Refusal> {
+    if let Some(backup) = &situation.etcd.backup {
+        backup.check_whole()?;
+    }
+    match (
+        common.cluster_ids.as_slice(),
+        situation.etcd.backup.as_ref().and_then(GivenSnapshot::find_cluster_id),
+    ) {
+        ([id], _) => Ok(id.clone()),
+        // The run must not be taken for one of the original.
+        ([], _) if situation.is_copy() && !common.members.iter().any(super::membership::has_member_id) => {
+            Ok(identify_cluster(common))
+        }
+        ([], Some(id)) => Ok(id),
+        ([], None) => Err(refuse_damaged_disk(situation).unwrap_or_else(|| refuse_no_survivor(situation))),
+        _ => Err(refuse_undecided("the endpoints do not all belong to one cluster")),
+    }
+}
 
 pub(super) fn choose_recovery<'a>(
     situation: &'a Situation,
     common: &'a CommonFacts,
     destination: &'a mut Destination,
+    cluster_id: &str,
 ) -> Result<RecoveryChoice<'a>, Refusal> {
     let etcd =
         situation.facts.native.etcd().ok_or_else(|| refuse_undecided("these facts are not from etcd"))?;
-    if let Some(backup) = &situation.etcd.backup {
-        backup.check_whole()?;
-    }
     let quorum = quorum::assess_quorum(common);
-    check_quorum_state(situation, common)?;
-    let cluster_id = match (
-        common.cluster_ids.as_slice(),
-        situation.etcd.backup.as_ref().and_then(GivenSnapshot::find_cluster_id),
-    ) {
-        ([id], _) => id.clone(),
-        // The run must not be taken for one of the original.
-        ([], _) if situation.is_copy() && !common.members.iter().any(super::membership::has_member_id) => {
-            identify_cluster(common)
-        }
-        ([], Some(id)) => id,
-        ([], None) => {
-            return Err(refuse_damaged_disk(situation).unwrap_or_else(|| refuse_no_survivor(situation)));
-        }
-        _ => return Err(refuse_undecided("the endpoints do not all belong to one cluster")),
-    };
-    let cluster_id = &cluster_id;
-    let assumed = resolve_assumed_dead(situation, common)?;
     let mut found = find_survivors(situation, common, etcd, cluster_id)?;
+    found.sort_by_cached_key(|survivor| situation.rank_source(survivor.member, destination));
     if situation.replaces_data {
-        situation.check_all_can_stop(common, &assumed)?;
         // Files that a server writes to can look damaged, and are not used.
         found.iter_mut().for_each(|survivor| survivor.copy = None);
-    } else {
-        check_quorum_lost(situation, (common, destination), &found, quorum.needed)?;
     }
     let (mut survivors, damaged): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|survivor| survivor.database_damage().is_none());
@@ -127,7 +123,7 @@ pub(super) fn choose_recovery<'a>(
     Ok(RecoveryChoice {
         situation,
         common,
-        cluster_id: cluster_id.clone(),
+        cluster_id: cluster_id.to_owned(),
         new_cluster_id: format!("{:x}", identity::derive_cluster_id(&[new_member])),
         new_member_id: format!("{new_member:x}"),
         alone_id: format!(
@@ -143,7 +139,6 @@ pub(super) fn choose_recovery<'a>(
         joiners,
         held: held.collect(),
         others,
-        assumed,
         needed: quorum.needed,
         voters: quorum.voters,
         method,
@@ -152,16 +147,7 @@ pub(super) fn choose_recovery<'a>(
     })
 }
 
-/// `None` if no voter is left, or the end of one is not known.
-pub(in crate::recover) fn find_highest_revision(situation: &Situation) -> Option<u64> {
-    let common = super::membership::determine_membership(situation);
-    let [cluster_id] = common.cluster_ids.as_slice() else { return None };
-    let survivors = find_survivors(situation, &common, situation.facts.native.etcd()?, cluster_id).ok()?;
-    survivors.iter().map(Survivor::highest_revision).collect::<Option<Vec<u64>>>()?.into_iter().max()
-}
-
-/// Voters whose data is left: those that answer, and those whose directory is whole. The one whose log goes furthest is
-/// first: by term, then by index, as raft compares logs; never by size or revision.
+/// Voters whose data is left: those that answer, and those whose directory is whole.
 fn find_survivors<'a>(
     situation: &'a Situation,
     common: &'a CommonFacts,
@@ -197,9 +183,6 @@ fn find_survivors<'a>(
     if found.iter().any(|survivor| survivor.member.voter) {
         found.retain(|survivor| survivor.member.voter);
     }
-    found.sort_by_key(|survivor| {
-        Reverse((survivor.last_entry(), survivor.applied_index(), survivor.status.is_some()))
-    });
     Ok(found)
 }
 
@@ -243,92 +226,6 @@ fn refuse_all_damaged(situation: &Situation, damaged: &[Survivor<'_>]) -> Refusa
             .get(&name)
             .map_or_else(|| advise_to_use_backup(""), |site| situation.advise_to_salvage(site)),
     )
-}
-
-/// Members that do not answer must be shown to be stopped, and not to be easily brought back to a quorum.
-fn check_quorum_lost(
-    situation: &Situation,
-    (common, destination): (&CommonFacts, &Destination),
-    survivors: &[Survivor<'_>],
-    needed: usize,
-) -> Result<(), Refusal> {
-    let silent =
-        || common.members.iter().filter(|member| !member.reachable && !situation.is_assumed_dead(member));
-    let unread = |member: &Member| situation.sites.get(&member.name).and_then(Site::unread_reason);
-    let is_whole = |member: &Member| survivors.iter().any(|survivor| survivor.member.id == member.id);
-    let is_full = |member: &Member| situation.sites.get(&member.name).is_some_and(Site::is_full);
-    let can_vote =
-        |member: &&Member| member.voter && !is_full(member) && (is_whole(member) || unread(member).is_some());
-    let answering =
-        survivors.iter().filter(|survivor| survivor.status.is_some()).map(|survivor| survivor.member);
-    let able: Vec<&Member> = answering.chain(silent().filter(can_vote)).collect();
-    // With their disks the cluster has a quorum again: that costs no data. Members that have moved can still call one that has not.
-    let enough = able.len() >= needed
-        && !able.iter().all(|member| destination.has_moved(member))
-        && !situation.ends_quorum
-        && !situation.replaces_run();
-    let mut unproven = Vec::new();
-    let mut startable = Vec::new();
-    let mut waiting = Vec::new();
-    for member in silent() {
-        let name = member.label();
-        let site = situation.sites.get(&member.name);
-        let whole = is_whole(member);
-        let runs = site.and_then(Site::is_running);
-        let may_help = can_vote(&member) && enough;
-        let about_to_start = site.and_then(|site| Some((site, site.about_to_start_s?)));
-        match runs {
-            Some(true) if !whole && !situation.replaces_run() || may_help => {
-                waiting.push(Err(refuse_silent_server(situation, &name, site)));
-            }
-            Some(false) if !may_help => {}
-            Some(false) | None if let Some(booted) = about_to_start => {
-                waiting.push(Err(refuse_starting_server(situation, &name, booted)));
-            }
-            Some(false) => startable.push((name, unread(member).filter(|_| !whole))),
-            Some(_) => {}
-            None if member.leader.known() == Some(&None) && site.is_none() => {
-                let why = format!("{name} runs and waits for a leader, and may have the newest data");
-                waiting.push(Err(Refusal::new(
-                    RefusalRule::NotProvenDead,
-                    why,
-                    situation.advise_to_declare(&name),
-                )));
-            }
-            None => unproven.push((name, situation.explain_unusable_host(&member.name))),
-        }
-    }
-    // These may bring the quorum back, so nobody is asked to call the others dead.
-    Refusal::join(std::iter::once(check_startable_members(situation, &startable)).chain(waiting))?;
-    if !unproven.is_empty() {
-        return Err(refuse_unproven_members(situation, &unproven));
-    }
-    check_no_unmanaged_server(situation, common)?;
-    // A statement does not outweigh what can be seen.
-    let named = common.members.iter().filter(|member| !member.reachable && situation.is_assumed_dead(member));
-    let mut sites = named
-        .filter(|member| !destination.has_moved(member))
-        .filter_map(|member| Some((member, situation.sites.get(&member.name)?)));
-    let Some((member, site)) =
-        sites.find(|(_, site)| site.running.known() == Some(&true) && !site.is_in_crash_loop())
-    else {
-        return Ok(());
-    };
-    Err(Refusal::new(
-        RefusalRule::RunsSilent,
-        format!(
-            "the server of {} is running on its host, but it does not answer this machine",
-            member.label()
-        ),
-        Advice::by_hand(
-            "Check the network between this machine and the server. If the server answers, no data is lost.",
-        )
-        .and(Advice::offer(
-            "If it cannot be reached, stop it: ",
-            site.command_on_host(site.service.stop_command()),
-        ))
-        .say("."),
-    ))
 }
 
 /// Where the new cluster begins: at the member whose data is used, unless its server cannot run there.

@@ -5,7 +5,7 @@ use super::survivor::Survivor;
 use super::{Refusal, RefusalRule, Situation};
 use crate::facts::{CommonFacts, KeyWrites, Member};
 use crate::offline::{ClusterOrigin, EtcdFiles, EtcdFilesKind, EtcdStoredMember, OriginMatch};
-use crate::recover::backup_ancestry::MemberData;
+use crate::recover::backup_ancestry::BackupRank;
 use crate::recover::backup_origin::have_other_names;
 use crate::recover::identity;
 use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data};
@@ -127,18 +127,10 @@ impl GivenSnapshot {
         if situation.replaces_data {
             return Ok(());
         }
-        // A rebuilt snapshot keeps the index of the full one that it began with.
-        let is_behind =
-            |survivor: &Survivor<'_>| survivor.highest_revision().is_some_and(|highest| highest < revision);
-        let has_lower_index = |survivor: &Survivor<'_>| {
-            let is_lower = survivor.last_entry().zip(applied).is_some_and(|(last, index)| last.index < index);
-            has_same_log && is_lower && survivor.revision() <= revision
-        };
-        match survivors.first() {
+        let members: Vec<&Member> = survivors.iter().map(|survivor| survivor.member).collect();
+        let rank = situation.rank_backup(&members, applied.filter(|_| has_same_log))?;
+        match survivors.first().filter(|_| rank == BackupRank::NotFurther) {
             None => Ok(()),
-            Some(survivor) if survivors.iter().all(is_behind) || has_lower_index(survivor) => {
-                situation.check_backup_continues(&survivors.iter().map(describe_data).collect::<Vec<_>>())
-            }
             Some(survivor) => Err(Refusal::new(
                 RefusalRule::OlderSnapshot,
                 format!(
@@ -246,9 +238,4 @@ impl GivenSnapshot {
         }
         Ok(())
     }
-}
-
-fn describe_data<'a>(survivor: &Survivor<'a>) -> MemberData<'a> {
-    let has_unapplied_writes = survivor.unapplied_entries().any(|entry| !entry.keys.is_empty());
-    MemberData::from_etcd(survivor.member.label(), survivor.copy, has_unapplied_writes)
 }

@@ -11,7 +11,7 @@ use crate::recover::restarted_empty::show_as_silent;
 use std::cmp::Reverse;
 
 /// The cluster as its members tell it; where none answers, as the copy that goes furthest tells it.
-pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
+pub(in crate::recover) fn determine_membership(situation: &Situation) -> CommonFacts {
     let mut common = situation.facts.common.clone();
     let is_silent = common.members.iter().all(|member| !member.reachable);
     let latest = find_latest_copy(situation).filter(|_| is_silent);
@@ -140,7 +140,7 @@ impl Site {
 
     /// Whether its server runs, or may run at any moment. One that its service starts again and again without a log, or on
     /// damaged files, is lost.
-    pub(super) fn is_running(&self) -> Option<bool> {
+    pub(in crate::recover) fn is_running(&self) -> Option<bool> {
         let is_damaged = self
             .etcd_files()
             .is_some_and(|files| !files.damage.is_empty() && files.restartable_without_snapshots().is_none());
@@ -195,7 +195,7 @@ impl Site {
 mod tests {
     use super::*;
     use crate::facts::{EtcdIdentity, EtcdMembership};
-    use crate::recover::etcd::plan_recovery;
+    use crate::recover::planner::build_plan;
     use crate::recover::testing::sample_situation;
 
     #[test]
@@ -203,7 +203,7 @@ mod tests {
         let refused = |change: &dyn Fn(&mut Site)| {
             let mut situation = sample_situation();
             change(situation.sites.get_mut("n2").expect("a site"));
-            plan_recovery(&situation).expect_err("n2 may only have to be started")
+            build_plan(&situation).expect_err("n2 may only have to be started")
         };
         let unreadable = refused(&|site| {
             if let Observed::Known(Some(disk)) = &mut site.disk {
@@ -253,7 +253,7 @@ mod tests {
             let kind = if survives { TroubleKind::NoAnswer } else { TroubleKind::ConnectTimeout };
             member.trouble = Some(Trouble::new(kind, ""));
         }
-        let refusal = plan_recovery(&situation).expect_err("two members may still run");
+        let refusal = build_plan(&situation).expect_err("two members may still run");
         assert_eq!((refusal.rule, refusal.unproven.len()), (RefusalRule::NotProvenDead, 2), "{refusal}");
     }
 
@@ -279,7 +279,7 @@ mod tests {
     fn no_member_joins_while_its_old_log_may_be_anywhere() {
         let mut situation = sample_situation();
         situation.sites.get_mut("n3").expect("a site").wal_unknown = Some("n1 has its own elsewhere".into());
-        let refusal = plan_recovery(&situation).expect_err("n3 would start as a member of the old cluster");
+        let refusal = build_plan(&situation).expect_err("n3 would start as a member of the old cluster");
         assert_eq!(refusal.rule, RefusalRule::NoSite);
         assert!(refusal.why.contains("write-ahead log of n3 is unknown"), "{refusal}");
         assert!(refusal.instead.to_string().contains("/data/n3/member/wal"), "{}", refusal.instead);

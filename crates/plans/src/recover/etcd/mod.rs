@@ -14,45 +14,39 @@ mod other_runs;
 mod damaged_disks;
 mod summary;
 
-pub(super) use choose::find_highest_revision;
+pub(super) use choose::identify_old_cluster;
 pub use given_snapshot::GivenSnapshot;
+pub(super) use membership::determine_membership;
+pub(super) use other_runs::advise_without_journal;
+pub(super) use restart::plan_restart;
+pub(super) use several_clusters::refuse_several_clusters;
+pub(super) use survivor::judge_member_disk;
 pub(super) use unapplied::check_replay;
 
 pub(super) use summary::ROLLBACK_RESTARTS;
 
+use super::copy_table::UsedData;
 use super::destination::Destination;
-use super::lost_members::{check_host_rights, check_hosts_answer, describe_assumed_dead};
+use super::planner::Draft;
 use super::situation::Situation;
 use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{CopyTree, Plan, Position};
-use crate::quorum;
 use crate::site::Site;
-use crate::site::declarations::check_declarations;
 use std::path::PathBuf;
 use survivor::{SnapshotMethod, Survivor};
 
 /// Room for a log segment and what grows around a database, in bytes: etcd preallocates 64 MB, twice at most.
 const MARGIN_BYTES: u64 = 160 << 20;
 
-/// Plans the recovery of a cluster that lost its quorum, or says why there is none to be made.
-pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
-    let situation = &situation.without_empty_members()?;
-    let mut common = membership::determine_membership(situation);
-    let mut destination = situation.find_destination(&mut common);
-    several_clusters::refuse_several_clusters(situation, &common)?;
-    if situation.replaces_data || !quorum::assess_quorum(&common).state.is_serving() {
-        check_host_rights(situation)?;
-        check_hosts_answer(situation)?;
-        check_declarations(&situation.sites, &common, destination.list_new_elsewhere(situation))?;
-        other_runs::refuse_second_run(situation)?;
-    }
-    if !destination.is_reshaped()
-        && let Some(plan) = restart::plan_restart(situation, &common)?
-    {
-        return Ok(plan);
-    }
-    let chosen = choose::choose_recovery(situation, &common, &mut destination)?;
+/// `cluster_id`: of the cluster that is lost.
+pub(super) fn draft_plan(
+    situation: &Situation,
+    common: &CommonFacts,
+    destination: &mut Destination,
+    cluster_id: &str,
+) -> Result<Draft, Refusal> {
+    let chosen = choose::choose_recovery(situation, common, destination, cluster_id)?;
     let members = common.members.iter().chain(chosen.destination.list_new());
     let members =
         members.map(|member| chosen.member_plan(member)).chain(chosen.list_unknown_members()).collect();
@@ -61,16 +55,17 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     chosen.destination.require_old_addresses_closed(situation, &mut steps);
     let mut plan =
         situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, chosen.expected_loss()?, steps);
-    situation.weigh_unused_disks(&mut plan, chosen.find_source_position());
     plan.source = Some(chosen.describe_source());
     plan.rollback_limit = Some("It can be rolled back until a client writes to the new cluster.".into());
     let kept = chosen.kept_entries();
-    let statements = describe_assumed_dead(situation, &chosen.assumed);
-    let mut plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
-    situation.describe_replacement(&mut plan, &common, &format!("revision {}", chosen.source().revision()));
-    situation.confirm_backup_origin(&mut plan)?;
+    let mut plan = Plan { kept, members, notes: chosen.notes(), ..plan };
     plan.open_hazards.extend(chosen.find_token_risk().map(Into::into));
-    Ok(plan.with_hash())
+    let used = UsedData {
+        member: (chosen.method != SnapshotMethod::File).then(|| chosen.source().member.name.clone()),
+        end: chosen.find_source_position(),
+        position: format!("revision {}", chosen.source().revision()),
+    };
+    Ok(Draft { plan, used })
 }
 
 /// What was decided.
@@ -107,7 +102,6 @@ pub(super) struct RecoveryChoice<'a> {
     held: Vec<(&'a Member, &'a Site)>,
     /// Every other voter or learner, in the order of the membership.
     others: Vec<&'a Member>,
-    assumed: Vec<&'a Member>,
     needed: usize,
     voters: usize,
 }

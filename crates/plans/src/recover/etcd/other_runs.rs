@@ -1,51 +1,15 @@
-//! A recovery that was begun, and whose journal does not say that it is over: its data may be newer than every data
-//! directory. Nothing is planned before that is settled.
+//! What to type if the journal of an unfinished recovery is lost.
 
-use super::{Refusal, RefusalRule, Site, Situation};
+use super::{Site, Situation};
 use crate::host::HostSpec;
 use crate::plan::move_files_command;
-use crate::plan::run_files::{BEGUN, FINISHED, MOVING, RESTORED, ROLLED_BACK, run_path};
+use crate::plan::run_files::{FINISHED, MOVING, RESTORED, ROLLED_BACK, run_path};
 use crate::quote::shell_join;
-use crate::recover::earlier_runs::{TAKE_OVER, UnfinishedRun};
+use crate::recover::earlier_runs::UnfinishedRun;
 use crate::service::ServiceVerb;
 use std::path::Path;
 
-/// Refuses while another run is unfinished.
-pub(super) fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
-    situation.earlier_runs.refuse_newer_run()?;
-    let Some(first) = situation.earlier_runs.unfinished.first() else { return Ok(()) };
-    let mut found: Vec<&UnfinishedRun> =
-        situation.earlier_runs.unfinished.iter().filter(|one| one.run == first.run).collect();
-    // The member that the new cluster begins with.
-    found.sort_by_key(|one| !one.left.data.contains(BEGUN));
-    let places: Vec<String> = found.iter().flat_map(|one| leftover_paths(one, situation)).collect();
-    let journal = found.iter().find_map(|one| one.mark.as_ref()).map_or_else(String::new, |mark| {
-        format!("Its journal is in {} on {}. ", mark.journal.display(), mark.machine)
-    });
-    Err(Refusal::new(
-        RefusalRule::Unfinished,
-        format!(
-            "recovery {} is unfinished, and this machine has no journal of it; it left {}",
-            first.run,
-            places.join(", ")
-        ),
-        format!(
-            "{journal}{TAKE_OVER} If neither finds the run, continue it there. If that journal is lost: {}",
-            advise_without_journal(&found, situation)
-        ),
-    ))
-}
-
-fn leftover_paths(one: &UnfinishedRun, situation: &Situation) -> Vec<String> {
-    let Some(site) = situation.sites.get(&one.member) else { return Vec::new() };
-    let data = one.left.data.iter().map(|suffix| run_path(&one.left.data_name, &one.run, suffix));
-    let log = one.left.log.iter().map(|suffix| run_path(&one.left.log_name, &one.run, suffix));
-    let host = if site.spec == HostSpec::Local { String::new() } else { format!("{}:", site.host) };
-    data.chain(log).map(|path| format!("{host}{}", path.display())).collect()
-}
-
-/// What to type instead.
-fn advise_without_journal(found: &[&UnfinishedRun], situation: &Situation) -> String {
+pub(in crate::recover) fn advise_without_journal(found: &[&UnfinishedRun], situation: &Situation) -> String {
     let sites = || found.iter().filter_map(|one| Some((*one, situation.sites.get(&one.member)?)));
     if let Some((one, site)) = sites().find(|(one, site)| has_new_data(one, site)) {
         let start = site.service.commands(ServiceVerb::Start);

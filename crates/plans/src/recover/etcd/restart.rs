@@ -10,6 +10,7 @@ use crate::facts::{CommonFacts, Member};
 use crate::offline::SnapshotAhead;
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 use crate::quorum::{self, QuorumState};
+use crate::recover::destination::Destination;
 use crate::recover::lost_members::check_no_unmanaged_server;
 use crate::site::startable::check_startable;
 
@@ -34,10 +35,14 @@ struct OutdatedMember<'a> {
 }
 
 /// The plan that starts such members again, when a quorum comes of it that there is not without them.
-pub(super) fn plan_restart(situation: &Situation, common: &CommonFacts) -> Result<Option<Plan>, Refusal> {
+pub(in crate::recover) fn plan_restart(
+    situation: &Situation,
+    common: &CommonFacts,
+    destination: &Destination,
+) -> Result<Option<Plan>, Refusal> {
     let quorum = quorum::assess_quorum(common);
     let [cluster_id] = common.cluster_ids.as_slice() else { return Ok(None) };
-    if quorum.state != QuorumState::Lost || situation.etcd.backup.is_some() {
+    if quorum.state != QuorumState::Lost || situation.etcd.backup.is_some() || destination.is_reshaped() {
         return Ok(None);
     }
     let mut restart = RestartChoice {

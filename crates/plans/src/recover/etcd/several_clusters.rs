@@ -6,7 +6,11 @@ use crate::facts::CommonFacts;
 use std::collections::BTreeMap;
 
 /// Refuses with what each cluster holds: a person has to say which one is to be kept.
-pub(super) fn refuse_several_clusters(situation: &Situation, common: &CommonFacts) -> Result<(), Refusal> {
+pub(in crate::recover) fn refuse_several_clusters(
+    situation: &Situation,
+    common: &CommonFacts,
+) -> Result<(), Refusal> {
+    let Some(etcd) = situation.facts.native.etcd() else { return Ok(()) };
     let mut clusters = BTreeMap::<&String, (Vec<&str>, u64)>::new();
     for endpoint in &common.endpoints {
         let Some(id) = &endpoint.cluster_id else { continue };
@@ -15,8 +19,7 @@ pub(super) fn refuse_several_clusters(situation: &Situation, common: &CommonFact
     if clusters.len() < 2 {
         return Ok(());
     }
-    let statuses = situation.facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
-    for status in statuses.filter_map(|member| member.status.known()) {
+    for status in etcd.members.iter().filter_map(|member| member.status.known()) {
         if let Some((_, revision)) = clusters.get_mut(&status.cluster_id) {
             *revision = status.revision.max(*revision);
         }

@@ -7,9 +7,10 @@
 
 use super::preflight::program_source;
 use super::{Refusal, RefusalRule, Site};
-use crate::facts::{EtcdStatus, Member, Observed};
+use crate::facts::{CommonFacts, EtcdStatus, Member, Observed};
 use crate::host::HostSpec;
 use crate::offline::{EntryMark, EtcdFiles, FileDamage, LogEntry, LogPosition};
+use crate::recover::disks::DiskContent;
 use std::path::PathBuf;
 
 /// What is left of a voter.
@@ -39,6 +40,22 @@ pub(super) enum SnapshotMethod {
     File,
 }
 
+/// Whether a server would start on the disk, as this member of this cluster.
+pub(in crate::recover) fn judge_member_disk(
+    member: &Member,
+    site: &Site,
+    common: &CommonFacts,
+) -> DiskContent {
+    let survivor = Survivor { member, site: Some(site), status: None, copy: site.etcd_files() };
+    let damage = survivor.copy.and_then(|copy| copy.damage.first());
+    match (site.unread_reason(), damage) {
+        _ if common.cluster_ids.iter().any(|id| survivor.is_whole(id)) => DiskContent::Intact,
+        (Some(why), _) => DiskContent::Unread(why),
+        (None, Some(damage)) => DiskContent::Damaged(damage.what.clone()),
+        (None, None) => DiskContent::Empty,
+    }
+}
+
 impl<'a> Survivor<'a> {
     /// The last entry it holds: of its log, else what its server says, whose term may be later than the entry's.
     pub(super) fn last_entry(&self) -> Option<LogPosition> {
@@ -61,15 +78,6 @@ impl<'a> Survivor<'a> {
     pub(super) fn revision(&self) -> u64 {
         let on_disk = || self.copy.and_then(|copy| u64::try_from(copy.database.as_ref()?.revision).ok());
         self.status.map_or_else(|| on_disk().unwrap_or(0), |status| status.revision)
-    }
-
-    /// With its whole log applied: an entry adds one revision at most.
-    pub(super) fn highest_revision(&self) -> Option<u64> {
-        let applied = match self.status {
-            Some(status) => status.raft_applied,
-            None => self.copy?.database.as_ref()?.consistent_index?,
-        };
-        Some(self.revision().saturating_add(self.last_entry()?.index.saturating_sub(applied)))
     }
 
     /// Bytes of its database.

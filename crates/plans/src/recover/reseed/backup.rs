@@ -2,62 +2,41 @@
 
 use super::ReseedChoice;
 use super::steps::ReseedSteps;
-use crate::facts::{BackendKind, FileFacts, Member, Observed};
+use crate::facts::{BackendKind, FileFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
+use crate::recover::backup_ancestry::BackupRank;
 use crate::recover::disks::DiskContent;
 use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data};
 use crate::recover::situation::{GivenBackup, Situation};
 use crate::site::steps::path_exists;
-use jiff::{SignedDuration, Timestamp};
 use std::path::{Path, PathBuf};
 
 const VERSION_DIR: &str = "version-2";
 
-/// Between the leader and the machine that saves.
-const CLOCK_DIFFERENCE: SignedDuration = SignedDuration::from_secs(60);
-
-/// Whether the backup has every write that a member has, and more. Numbers of another cluster prove nothing.
+/// Whether the backup is of this cluster, and has every write that a member has.
 pub(super) fn is_backup_newest(situation: &Situation) -> bool {
     // The copy that an abandoned run has kept has no manifest.
     let is_own = situation.backup_origin.as_ref().is_some_and(|origin| {
         situation.is_own_backup(origin) || situation.replaces_run() && !origin.may_be_foreign
     });
-    is_own && !has_later_write(situation) && goes_further(situation) && check_lineage(situation).is_ok()
+    matches!(rank_backup(situation), Ok(BackupRank::Newest { is_kin }) if is_kin || is_own)
 }
 
-fn goes_further(situation: &Situation) -> bool {
-    let end = situation.files_backup.as_ref().and_then(|backup| backup.files.contents().end);
-    situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
-}
-
-fn check_lineage(situation: &Situation) -> Result<(), Refusal> {
+fn rank_backup(situation: &Situation) -> Result<BackupRank, Refusal> {
     let has_data = |member: &&Member| {
         let site = situation.sites.get(&member.name).filter(|_| !situation.is_assumed_dead(member));
         member.reachable
             || site.is_some_and(|site| situation.judge_disk(&member.name, site) == DiskContent::Intact)
     };
-    let left = situation.facts.common.members.iter().filter(has_data);
-    situation
-        .check_backup_continues(&left.map(|member| situation.find_member_data(member)).collect::<Vec<_>>())
-}
-
-/// An ensemble that has begun again gives the same zxids a second time.
-fn has_later_write(situation: &Situation) -> bool {
-    let Some(taken_at) = situation.backup_origin.as_ref().and_then(|origin| origin.taken_at) else {
-        return false;
-    };
-    let logs =
-        situation.zookeeper.server_files.values().filter_map(Observed::known).flat_map(|files| &files.logs);
-    let mut times = logs.filter_map(|log| log.last_time.as_ref()?.parse::<Timestamp>().ok());
-    times.any(|time| time.duration_since(taken_at) > CLOCK_DIFFERENCE)
+    situation.rank_backup(&situation.facts.common.members.iter().filter(has_data).collect::<Vec<_>>(), None)
 }
 
 /// Refuses a backup where there is newer data.
 pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     let situation = chosen.situation;
-    if !situation.replaces_data && goes_further(situation) {
-        check_lineage(situation)?;
+    if !situation.replaces_data {
+        rank_backup(situation)?;
     }
     if let Some(left) = chosen.survivors.first().or(chosen.disks.first()) {
         if is_backup_newest(situation) {

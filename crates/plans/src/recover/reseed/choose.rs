@@ -1,31 +1,20 @@
-//! Which members are left, which are lost, and what forbids to give the lost ones new data.
+//! Which of the members that are left can be the source, and which servers get new data.
 
 use super::ReseedChoice;
 use super::backup::is_backup_newest;
-use super::liveness::check_liveness_probes;
-use crate::advice::Advice;
-use crate::facts::BackendKind;
-use crate::facts::MembershipSource;
-use crate::facts::{CommonFacts, Member, Observed};
+use crate::copies::{Kinship, Relation};
+use crate::facts::{BackendKind, CommonFacts, Member, MembershipSource};
 use crate::plan::identify_cluster;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::run_files::{FINISHED, run_path};
-use crate::profile::JoinMethod;
 use crate::quorum;
-use crate::quote::shell_join;
+use crate::recover::classify::LeftMembers;
 use crate::recover::destination::Destination;
 use crate::recover::disks::DiskContent;
-use crate::recover::earlier_runs::UnfinishedRun;
-use crate::recover::lost_members::{
-    advise_to_use_backup, check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members,
-    refuse_silent_server, refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
-};
+use crate::recover::lost_members::advise_to_use_backup;
 use crate::recover::situation::Situation;
-use crate::site::Site;
-use crate::site::declarations::check_declarations;
 
 /// What has to be fenced: the members that are reported or remembered, and those of the backup that the operator has called dead.
-pub(super) fn list_old_members(situation: &Situation) -> CommonFacts {
+pub(in crate::recover) fn list_old_members(situation: &Situation) -> CommonFacts {
     let mut common = situation.facts.common.clone();
     if situation.is_move_confirmed() {
         for saved in situation.list_backup_members() {
@@ -68,27 +57,12 @@ pub(super) fn choose_members<'a>(
     situation: &'a Situation,
     common: &'a CommonFacts,
     destination: &'a mut Destination,
+    left: &LeftMembers<'a>,
 ) -> Result<ReseedChoice<'a>, Refusal> {
     let quorum = quorum::assess_quorum(common);
-    if situation.replaces_data || !quorum.state.is_serving() {
-        check_host_rights(situation)?;
-        // Before the quorum: a slow host also leaves that unknown, and is not a dead one.
-        check_hosts_answer(situation)?;
-    }
-    check_quorum_state(situation, common)?;
-    // Before the members: while the kubelet pauses, the server that is left looks lost.
-    check_liveness_probes(situation)?;
-    refuse_second_run(situation)?;
-    check_declarations(&situation.sites, common, destination.list_new_elsewhere(situation))?;
-    let assumed = resolve_assumed_dead(situation, common)?;
-    let mut survivors: Vec<&Member> =
-        common.voters().filter(|member| situation.answers_with_data(member)).collect();
-    let mut disks = Vec::new();
-    if situation.replaces_data {
-        situation.check_all_can_stop(common, &assumed)?;
-    } else {
-        disks = check_quorum_lost(situation, (common, destination), &survivors)?;
-    }
+    let mut survivors = left.answering.clone();
+    let mut disks =
+        if situation.replaces_data { Vec::new() } else { list_source_disks(situation, common, left)? };
     destination.check(situation)?;
     if situation.replaces_data || is_backup_newest(situation) {
         survivors.retain(|member| {
@@ -116,7 +90,6 @@ pub(super) fn choose_members<'a>(
         joiners: Vec::new(),
         left_out: Vec::new(),
         retired: Vec::new(),
-        assumed,
         needed: quorum.needed,
         voters: quorum.voters,
         alone: None,
@@ -138,42 +111,34 @@ pub(super) fn choose_members<'a>(
     Ok(chosen)
 }
 
-/// Returns the silent voters whose files can be the source.
-fn check_quorum_lost<'a>(
+/// The silent voters whose files can be the source. A disk that the operator has called dead may be from before an earlier recovery.
+/// So it counts only if it is proven to contain all others, or if nothing else is left.
+fn list_source_disks<'a>(
     situation: &Situation,
-    (common, destination): (&'a CommonFacts, &Destination),
-    survivors: &[&'a Member],
+    common: &'a CommonFacts,
+    left: &LeftMembers<'a>,
 ) -> Result<Vec<&'a Member>, Refusal> {
-    let find_site =
-        |member: &Member| situation.sites.get(&member.name).filter(|site| site.running.known().is_some());
-    let judge = |member: &Member| Some(situation.judge_disk(&member.name, find_site(member)?));
-    let can_vote =
-        |member: &&Member| !destination.has_moved(member) && !find_site(member).is_some_and(Site::is_full);
-    if quorum::have_quorum(common, survivors.iter().copied().filter(can_vote)) {
-        return Err(refuse_running_majority(common, survivors.len()));
+    let (named, mut disks): (Vec<&Member>, Vec<&Member>) =
+        left.disks.iter().copied().partition(|member| situation.is_assumed_dead(member));
+    disks.extend(
+        common.voters().filter(|member| !member.reachable && situation.find_fetched(member).is_some()),
+    );
+    let others: Vec<&Member> =
+        left.answering.iter().chain(&disks).copied().chain(find_observers(common)).collect();
+    if situation.files_backup.is_some() {
+        return Ok(disks);
     }
-    let silent = || common.voters().filter(|member| !member.reachable);
-    let may_start = |member: &&Member| {
-        !situation.is_assumed_dead(member)
-            && matches!(judge(member), Some(DiskContent::Intact | DiskContent::Unread(_)))
+    if others.is_empty() {
+        return if named.is_empty() { Err(refuse_no_survivor(situation, common)) } else { Ok(named) };
+    }
+    let contains = |disk: &Member, other: &Member| {
+        let verdict = situation.relate_members(&disk.name, &other.name);
+        verdict.relation == Relation::Contains && verdict.kin == Kinship::Proven && !verdict.has_separate_logs
     };
-    let able = survivors.iter().copied().chain(silent().filter(may_start)).filter(can_vote);
-    let enough = quorum::have_quorum(common, able) && !situation.ends_quorum && !situation.replaces_run();
-    check_lost_members(situation, destination, silent(), enough)?;
-    let (named, unnamed): (Vec<&Member>, Vec<&Member>) = silent()
-        .filter(|member| judge(member) == Some(DiskContent::Intact))
-        .partition(|member| situation.is_assumed_dead(member));
-    let unnamed: Vec<&Member> = unnamed
-        .into_iter()
-        .chain(silent().filter(|member| situation.find_fetched(member).is_some()))
-        .collect();
-    let has_other_source =
-        !survivors.is_empty() || situation.files_backup.is_some() || find_observers(common).next().is_some();
-    match (unnamed.is_empty(), has_other_source) {
-        (true, false) if named.is_empty() => Err(refuse_no_survivor(situation, common)),
-        (true, false) => Ok(named),
-        _ => Ok(unnamed),
-    }
+    disks.extend(
+        named.into_iter().filter(|disk| !situation.alone && others.iter().all(|other| contains(disk, other))),
+    );
+    Ok(disks)
 }
 
 /// Observers of ZooKeeper that are left: they have everything that was committed, and no vote.
@@ -184,117 +149,6 @@ pub(super) fn find_observers(common: &CommonFacts) -> impl Iterator<Item = &Memb
         BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => &[],
     };
     members.iter().filter(is_observer)
-}
-
-/// A member that does not answer must be shown to be stopped. `enough`: those whose data is left only have to be started.
-fn check_lost_members<'a>(
-    situation: &Situation,
-    destination: &Destination,
-    lost: impl Iterator<Item = &'a Member>,
-    enough: bool,
-) -> Result<(), Refusal> {
-    let mut unproven = Vec::new();
-    let mut startable = Vec::new();
-    let mut waiting = Vec::new();
-    for member in lost {
-        let name = member.label();
-        let is_assumed = situation.is_assumed_dead(member);
-        let Some(site) = situation.sites.get(&member.name) else {
-            unproven.extend((!is_assumed).then(|| (name, situation.explain_no_site(&member.name))));
-            continue;
-        };
-        let content = situation.judge_disk(&member.name, site);
-        // Why its server cannot take part, whatever its process does.
-        let is_explained = situation.ends_quorum
-            || situation.replaces_run()
-            || destination.has_moved(member)
-            || site.is_full()
-            || matches!(content, DiskContent::Damaged(_)) && (is_assumed || site.has_process != Some(true))
-            || site.is_in_crash_loop() && (is_assumed || !enough);
-        match (&site.running, content) {
-            (Observed::Known(true), _) if !is_explained => {
-                waiting.push(Err(refuse_silent_server(situation, &name, Some(site))))
-            }
-            _ if is_assumed => {}
-            _ if let Some(booted_s) = site.about_to_start_s.filter(|_| !is_explained) => {
-                waiting.push(Err(refuse_starting_server(situation, &name, (site, booted_s))));
-            }
-            _ if situation.zookeeper.other_histories.contains(&member.name) => {
-                return Err(refuse_other_history(situation, &name));
-            }
-            (Observed::Unknown(why), _) => unproven.push((name, why.clone())),
-            (_, DiskContent::Intact) if enough && !site.is_full() => startable.push((name, None)),
-            (_, DiskContent::Unread(why)) => startable.push((name, Some(why))),
-            (_, DiskContent::Intact | DiskContent::Empty | DiskContent::Damaged(_)) => {}
-        }
-    }
-    // These may bring the quorum back, so nobody is asked to call the others dead.
-    Refusal::join(std::iter::once(check_startable_members(situation, &startable)).chain(waiting))?;
-    if unproven.is_empty() { Ok(()) } else { Err(refuse_unproven_members(situation, &unproven)) }
-}
-
-fn refuse_other_history(situation: &Situation, name: &String) -> Refusal {
-    let words = String::from(
-        "Do not start it now: one side would overwrite the other. To continue with its data, stop the other servers, rename their \
-         directories `version-2`, and make a new plan. To continue with their data: ",
-    );
-    Refusal::new(
-        RefusalRule::Undecided,
-        format!("{name} is stopped, and has the data from before the other servers started empty"),
-        Advice::offer(words, situation.repeat_with_dead([name])).say("."),
-    )
-}
-
-fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
-    situation.earlier_runs.refuse_newer_run()?;
-    let Some(first) = situation.earlier_runs.unfinished.first() else { return Ok(()) };
-    let journal = first.mark.as_ref().map_or_else(
-        || "Find the machine on which it was started".to_owned(),
-        |mark| format!("Its journal is in {} on {}", mark.journal.display(), mark.machine),
-    );
-    Err(Refusal::new(
-        RefusalRule::Unfinished,
-        format!("recovery {} is unfinished, and this machine has no journal of it", first.run),
-        format!(
-            "{journal}. {} If neither finds the run, continue it there.{}",
-            crate::recover::earlier_runs::TAKE_OVER,
-            advise_to_end_run(first, situation)
-        ),
-    ))
-}
-
-/// For a recovery that was left unfinished although the cluster had a quorum again.
-fn advise_to_end_run(run: &UnfinishedRun, situation: &Situation) -> String {
-    let Some(site) = situation.sites.get(&run.member) else { return String::new() };
-    let mark = run_path(&site.data_part(), &run.run, FINISHED);
-    let command = shell_join(&["touch".to_owned(), mark.display().to_string()]);
-    format!(
-        " If the cluster has had a quorum since then, mark that recovery as finished: `{command}` on {}. Then make the plan \
-         again.",
-        site.describe_shell()
-    )
-}
-
-fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
-    let repair = match common.backend.profile().members.joining {
-        JoinMethod::ByGossip => {
-            "If their addresses have changed, run `consul join ADDRESS` on one of them for each other one."
-        }
-        JoinMethod::ByRequest => {
-            "Unseal each that is sealed: `vault operator unseal`. If their addresses have changed: \
-             `quorate runbook show vault-stuck-quorum`."
-        }
-        JoinMethod::ByNumber | JoinMethod::AsLearner => {
-            "If their addresses have changed, correct the `server.N` lines on each of them, and restart it."
-        }
-    };
-    Refusal::new(
-        RefusalRule::CanBeStarted,
-        format!("{running} of {} voters answer: they are enough to elect a leader", common.voters().count()),
-        format!(
-            "They only need to reach each other, and no data is lost. {repair} `quorate check` shows other causes."
-        ),
-    )
 }
 
 fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {

@@ -17,7 +17,6 @@ use crate::recover::situation::GivenBackup;
 use crate::site::Site;
 use crate::site::joining::is_node_id;
 use crate::site::steps::{free_space, path_absent, path_exists};
-use std::cmp::Reverse;
 
 /// Seconds until a server that was told of another one has it in its cluster.
 const JOIN_TIMEOUT_S: u32 = 60;
@@ -55,19 +54,17 @@ pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a 
     if chosen.situation.files_backup.is_some() {
         return Ok(None);
     }
-    let facts = find_facts(chosen)?;
     super::consul_guards::check_survivors_are_sound(chosen)?;
     let all: Vec<&Member> = chosen.survivors.iter().chain(&chosen.disks).copied().collect();
-    let find_end = |member: &Member| {
-        read_report(facts, member).map(|(end, _)| end).or(chosen.situation.find_data_end(member))
+    let best =
+        all.iter().copied().min_by_key(|member| chosen.situation.rank_source(member, chosen.destination));
+    // With access control, a server reports nothing until there is a leader.
+    let is_known = |member: &&Member| {
+        all.len() == 1 || chosen.situation.read_member_copy(&member.name).log_end.is_some()
     };
-    let ranked = all.iter().filter_map(|member| Some((find_end(member)?, *member)));
-    match (ranked.min_by_key(|(end, _)| Reverse(*end)), all.as_slice()) {
-        (Some((_, source)), _) => Ok(Some(source)),
-        // With access control it tells nothing until there is a leader.
-        (None, [only]) => Ok(Some(only)),
-        (None, _) => Err(refuse_undecided("the survivors do not report the end of their logs")),
-    }
+    best.filter(is_known)
+        .map(Some)
+        .ok_or_else(|| refuse_undecided("the survivors do not report the end of their logs"))
 }
 
 pub(super) fn choose_data<'a>(

@@ -76,11 +76,11 @@ impl ReseedChoice<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::plan_recovery;
     use crate::discovery::ConsulSetup;
     use crate::facts::ConsulLogStore::{BoltDb, Wal};
     use crate::facts::Observed;
     use crate::plan::AnyOperation;
+    use crate::recover::planner::build_plan;
     use crate::recover::testing::consul_situation;
 
     #[test]
@@ -108,7 +108,7 @@ mod tests {
             site.consul.setup = setting.map(|log_store| ConsulSetup { log_store, ..ConsulSetup::default() });
             site.raft.files = vec![old_log.into()];
             site.program = Observed::Known(("consul".into(), version.into()));
-            let plan = plan_recovery(&situation).expect("a plan");
+            let plan = build_plan(&situation).expect("a plan");
             let case = format!("{setting:?} {old_log} {version} {of_survivor}");
             let made = plan.steps.iter().find_map(|step| match &step.action {
                 AnyOperation::MakeServerDir(make) if step.id.ends_with("n2") => Some(make.log_store),

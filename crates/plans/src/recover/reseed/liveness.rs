@@ -9,7 +9,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::recover::situation::Situation;
 use crate::site::Site;
 
-pub(super) fn check_liveness_probes(situation: &Situation) -> Result<(), Refusal> {
+pub(in crate::recover) fn check_liveness_probes(situation: &Situation) -> Result<(), Refusal> {
     let mut places = Vec::new();
     let mut names = Vec::new();
     for (name, site) in &situation.sites {

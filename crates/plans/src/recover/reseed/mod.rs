@@ -31,12 +31,18 @@ mod zookeeper_lists;
 mod zookeeper_guards;
 mod zookeeper_login;
 
+pub(super) use choose::list_old_members;
+pub(super) use liveness::check_liveness_probes;
 pub(super) use rollback::ROLLBACK_NOTES;
 
+use super::classify::LeftMembers;
+use super::copy_table::UsedData;
 use super::destination::Destination;
-use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
+use super::lost_members::describe_unusable_hosts;
+use super::planner::Draft;
 use super::situation::Situation;
 use super::token_risk::TokenRisk;
+use crate::copies::Kinship;
 use crate::facts::BackendKind;
 use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::Refusal;
@@ -48,18 +54,19 @@ use choose::choose_members;
 pub use listed_ids::adopt_listed_ids;
 use system::Reseed;
 
-/// Plans the recovery of a cluster that lost its quorum, or says why there is none to be made.
-pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
-    let situation = &situation.without_empty_members()?;
-    let mut common = choose::list_old_members(situation);
-    let mut destination = situation.find_destination(&mut common);
-    let mut chosen = choose_members(situation, &common, &mut destination)?;
+pub(super) fn draft_plan<'a>(
+    situation: &'a Situation,
+    common: &'a CommonFacts,
+    destination: &'a mut Destination,
+    left: &LeftMembers<'a>,
+) -> Result<Draft, Refusal> {
+    let mut chosen = choose_members(situation, common, destination, left)?;
     if situation.files_backup.is_some() {
         backup::check_backup(&chosen)?;
     }
     chosen.check_original_is_left_alone()?;
     let data: Box<dyn Reseed<'_>> = match common.backend {
-        BackendKind::Vault => return vault::plan_recovery(chosen),
+        BackendKind::Vault => return vault::draft_plan(chosen),
         BackendKind::Consul => {
             let source = consul::choose_source(&chosen)?;
             chosen.choose_shape(source)?;
@@ -86,18 +93,18 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     chosen.destination.require_old_addresses_closed(situation, &mut steps);
     let loss = chosen.expected_loss(data.source(), data.position(), data.backup().is_some());
     let mut plan = situation.new_plan(id, id, loss, steps);
-    situation.weigh_unused_disks(&mut plan, data.find_original_end());
     plan.source = Some(data.describe_source());
     plan.rollback_limit = Some(chosen.describe_rollback(data).into());
     let members = chosen.list_all_members().map(|member| chosen.member_plan(member)).collect();
-    let statements = describe_assumed_dead(situation, &chosen.assumed);
     let kept = data.list_kept_entries();
-    let mut plan = Plan { kept, statements, members, notes: chosen.notes(data), ..plan };
-    situation.describe_replacement(&mut plan, chosen.common, data.position());
-    situation.confirm_backup_origin(&mut plan)?;
+    let mut plan = Plan { kept, members, notes: chosen.notes(data), ..plan };
     plan.open_hazards.extend(chosen.find_token_risk(data).map(Into::into));
     chosen.add_hazards(&mut plan);
-    Ok(plan.with_hash())
+    let member = data.backup().is_none().then(|| data.source().name.clone());
+    Ok(Draft {
+        plan,
+        used: UsedData { member, end: data.find_original_end(), position: data.position().to_owned() },
+    })
 }
 
 pub(super) const SURVIVORS_RUN: &str = "The survivors keep running.";
@@ -124,8 +131,6 @@ struct ReseedChoice<'a> {
     left_out: Vec<&'a Member>,
     /// Those of them whose hosts are known: their old data is set aside.
     retired: Vec<(&'a Member, &'a Site)>,
-    /// Members that the operator confirmed as dead.
-    assumed: Vec<&'a Member>,
     needed: usize,
     voters: usize,
     /// The survivor that becomes the only voter, where no lost one can start again.
@@ -156,7 +161,13 @@ impl ReseedChoice<'_> {
     fn count_survivors_with_data(&self) -> usize {
         // Raft writes the first member list in term 1.
         let first_term = u64::from(self.common.backend.profile().consensus == Consensus::Raft);
-        let is_sound = |member: &&&Member| !self.situation.zookeeper.unproven_logs.contains(&member.name);
+        // A disk of another history does not have the writes that this cluster has acknowledged.
+        let is_sound = |disk: &&&Member| {
+            self.survivors.iter().all(|survivor| {
+                let verdict = self.situation.relate_members(&disk.name, &survivor.name);
+                verdict.order.is_some() && verdict.kin != Kinship::Foreign
+            })
+        };
         let has_data = |member: &&&Member| {
             let on_disk = self.situation.copies.get(&member.name).and_then(|copy| copy.position);
             let native = self.situation.facts.native.consul().and_then(|facts| facts.find_member(&member.id));

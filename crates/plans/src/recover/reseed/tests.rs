@@ -1,6 +1,5 @@
 //! Plans for a ZooKeeper ensemble of which n1 is left.
 
-use super::plan_recovery;
 use crate::discovery::ConsulSetup;
 use crate::facts::{
     ConsulFacts, ConsulFiles, ConsulMember, ConsulSnapshot, FileFacts, Member, NativeFacts, Observed,
@@ -10,15 +9,16 @@ use crate::hazard::HazardName;
 use crate::host::launch::manifest::parse_manifest;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
+use crate::recover::planner::build_plan;
 use crate::recover::situation::{GivenBackup, Situation};
-use crate::recover::testing::{consul_situation, zookeeper_situation};
+use crate::recover::testing::{consul_situation, give_zookeeper_files, zookeeper_situation};
 use crate::site::{ConsulSite, ServerConfig, Site};
 use crate::target::Secret;
 
 fn plan(change: impl Fn(&mut Situation)) -> Result<Plan, Refusal> {
     let mut situation = zookeeper_situation();
     change(&mut situation);
-    plan_recovery(&situation)
+    build_plan(&situation)
 }
 
 #[test]
@@ -104,13 +104,13 @@ fn members_that_may_still_have_data_are_not_overwritten() {
 
 #[test]
 fn a_consul_server_that_bootstraps_alone_is_not_started_without_data() {
-    plan_recovery(&consul_situation(false)).expect("a plan");
-    let refusal = plan_recovery(&consul_situation(true)).expect_err("refused");
+    build_plan(&consul_situation(false)).expect("a plan");
+    let refusal = build_plan(&consul_situation(true)).expect_err("refused");
     assert!(refusal.instead.to_string().contains("bootstrap_expect = 3"), "{refusal}");
     // Its configuration was corrected; the survivor still has what the server said before.
     let mut corrected = consul_situation(true);
     corrected.sites.get_mut("n2").expect("a site").consul.setup = Some(ConsulSetup::default());
-    plan_recovery(&corrected).expect("a plan");
+    build_plan(&corrected).expect("a plan");
 }
 
 #[test]
@@ -122,12 +122,7 @@ fn what_only_an_observer_has_is_kept() {
             situation.facts.common.members.push(observer);
             let site = situation.sites["n1"].clone();
             situation.sites.insert("n4".into(), Site { data_dir: "/data/n4".into(), ..site });
-            let Observed::Known(files) = &situation.zookeeper.server_files["n1"] else {
-                unreachable!("it was read")
-            };
-            let mut files = files.clone();
-            files.start.as_mut().expect("a data directory").last_zxid = "0x50000000a".into();
-            situation.zookeeper.server_files.insert("n4".into(), Observed::Known(files));
+            give_zookeeper_files(situation, "n4", 10);
             change(situation);
         })
     };
@@ -146,7 +141,7 @@ fn what_only_an_observer_has_is_kept() {
 
 #[test]
 fn the_newest_data_is_copied_also_if_its_server_is_stopped() {
-    let find_source = |zxid_of_stopped: &str| {
+    let find_source = |count_of_stopped: u32| {
         let plan = plan(|situation| {
             for (id, name) in [("4", "n4"), ("5", "n5")] {
                 let lost = situation.facts.common.members[2].clone();
@@ -158,14 +153,12 @@ fn the_newest_data_is_copied_also_if_its_server_is_stopped() {
             situation.sites.get_mut("n2").expect("a site").disk = disk;
             // It cannot start, as with a full disk.
             situation.assumed_dead = vec!["n2".into()];
-            let mut files = situation.zookeeper.server_files["n1"].known().expect("it was read").clone();
-            files.start.as_mut().expect("a data directory").last_zxid = zxid_of_stopped.into();
-            situation.zookeeper.server_files.insert("n2".into(), Observed::Known(files));
+            give_zookeeper_files(situation, "n2", count_of_stopped);
         });
         let steps = plan.expect("a plan").steps;
         steps.iter().find_map(|step| Some(step.id.split_once("-copy-")?.1.to_owned())).expect("a copy")
     };
-    assert_eq!(["0x500000008", "0x500000009", "0x50000000a"].map(find_source), ["n1", "n1", "n2"]);
+    assert_eq!([8, 9, 10].map(find_source), ["n1", "n1", "n2"]);
 }
 
 #[test]
@@ -266,7 +259,7 @@ fn a_snapshot_of_consul_is_not_given_to_a_server_that_crashes_on_it() {
             let program = (!version.is_empty()).then(|| ("/bin/consul".into(), version.into()));
             site.program = Observed::from_option(program, "it is not on the PATH");
         }
-        plan_recovery(&situation).is_ok()
+        build_plan(&situation).is_ok()
     };
     let enterprise = ConsulSnapshot { enterprise: [(64, 1)].into(), ..Default::default() };
     assert!(is_planned(&enterprise, "1.14.11+ent") && !is_planned(&enterprise, "1.20.0"));
@@ -292,7 +285,7 @@ fn a_consul_server_that_could_not_join_is_not_started() {
         setup.gossip_key = Some(Secret::new("new"));
         change(&mut setup);
         situation.sites.get_mut("n2").expect("a site").consul = site(setup, None, authority);
-        plan_recovery(&situation).err().map(|refusal| refusal.why).unwrap_or_default()
+        build_plan(&situation).err().map(|refusal| refusal.why).unwrap_or_default()
     };
     assert_eq!(find_refusal(|_| {}, 1), "");
     assert!(find_refusal(|_| {}, 2).contains("another CA"));
@@ -314,7 +307,7 @@ fn a_survivor_that_started_empty_does_not_prove_that_nothing_is_lost() {
         };
         let members = vec![server(&members[0].id, 2), server("4", last_log_term)];
         situation.facts.native = NativeFacts::Consul(ConsulFacts { members, ..ConsulFacts::default() });
-        let loss = plan_recovery(&situation).expect("a plan").loss.expect("a loss");
+        let loss = build_plan(&situation).expect("a plan").loss.expect("a loss");
         assert_eq!(loss.describe().starts_with("none"), is_lossless, "{loss:?}");
     }
 }
@@ -332,7 +325,7 @@ fn failed_elections_do_not_make_a_consul_log_better() {
     };
     let members = vec![server(&members[0].id, 90, 10), server("4", 3, 20)];
     situation.facts.native = NativeFacts::Consul(ConsulFacts { members, ..ConsulFacts::default() });
-    let loss = format!("{:?}", plan_recovery(&situation).expect("a plan").loss.expect("a loss"));
+    let loss = format!("{:?}", build_plan(&situation).expect("a plan").loss.expect("a loss"));
     assert!(loss.contains("n4 has the most data. Writes after index 20"), "{loss}");
 }
 
@@ -343,7 +336,7 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
         situation.consul.can_repeat_tokens = can_repeat_tokens;
         situation.consul.restart_survivor = restart_survivor;
         situation.sites.get_mut("n1").expect("a site").raft.files = vec![log.into()];
-        plan_recovery(&situation)
+        build_plan(&situation)
     };
     for (can_repeat_tokens, asked, log, restarts) in [
         (Some(true), None, "raft.db", true),
@@ -369,7 +362,7 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
 }
 
 fn assert_needs_stopped_jobs(situation: Situation, why: &str) {
-    let plan = plan_recovery(&situation).expect("a plan");
+    let plan = build_plan(&situation).expect("a plan");
     let [hazard] = &plan.open_hazards[..] else { unreachable!("{:?}", plan.open_hazards) };
     assert!(
         hazard.name() == HazardName::RepeatedTokens && hazard.record.evidence.contains(why),

@@ -5,6 +5,7 @@ use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
 use super::zookeeper_lists::{ListedServer, list_coming_lines, list_servers};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
+use crate::copies::{Has, Kinship};
 use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
@@ -48,8 +49,7 @@ pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a 
         return Ok(None);
     }
     let ranked = rank_servers(chosen)?.into_iter();
-    let best = ranked
-        .max_by_key(|(rank, member)| (rank.current_epoch, rank.zxid, member.reachable, rank.accepted_epoch));
+    let best = ranked.min_by_key(|(_, member)| chosen.situation.rank_source(member, chosen.destination));
     Ok(Some(best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?.1))
 }
 
@@ -78,10 +78,15 @@ fn rank_servers<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<(FilesRank, &'a Mem
         }
         read.push((rank_files(member, files)?, *member));
     }
+    // A survivor does not give up even its last writes to a stopped disk, which may be from before an earlier recovery.
+    let continues = |disk: &Member, survivor: &Member| {
+        let verdict = situation.relate_members(&disk.name, &survivor.name);
+        verdict.supersedes() && verdict.kin == Kinship::Proven && verdict.forward != Has::Uncommitted
+    };
     let others = chosen.common.voters().filter(|member| !trusted.contains(member) && !situation.alone);
     for member in others
         .filter(|_| trusted.iter().all(|other| other.reachable))
-        .filter(|member| !situation.zookeeper.unproven_logs.contains(&member.name))
+        .filter(|member| trusted.iter().all(|other| continues(member, other)))
     {
         let site = situation.sites.get(&member.name);
         read.extend(
@@ -174,7 +179,6 @@ fn list_dirs(site: &Site) -> MemberDirs {
 /// As servers compare each other in an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct FilesRank {
-    current_epoch: u64,
     zxid: u64,
     accepted_epoch: u64,
 }
@@ -202,11 +206,10 @@ fn rank_files(member: &Member, files: &ZookeeperFiles) -> Result<FilesRank, Refu
         files.start.as_ref().ok_or_else(|| refuse_undecided(&format!("{name} has no data directory")))?;
     let zxid = u64::from_str_radix(start.last_zxid.trim_start_matches("0x"), 16);
     let zxid = zxid.map_err(|_| refuse_undecided(&format!("the last zxid of {name} is unknown")))?;
-    // Without the files, a server takes both epochs from the last transaction.
+    // Without the files, a server takes its epochs from the last transaction.
     let epochs = files.epochs.as_ref();
-    let current_epoch = epochs.and_then(|epochs| epochs.current).unwrap_or(zxid >> 32);
     let accepted_epoch = epochs.and_then(|epochs| epochs.accepted).unwrap_or(zxid >> 32);
-    Ok(FilesRank { current_epoch, zxid, accepted_epoch })
+    Ok(FilesRank { zxid, accepted_epoch })
 }
 
 fn refuse_unread(situation: &Situation, member: &Member, why: Option<&str>) -> Refusal {

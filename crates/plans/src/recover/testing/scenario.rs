@@ -11,7 +11,6 @@ use crate::plan::model::replication::{Entry, Replica, ZOO_CFG};
 use crate::plan::model::{ModelState, OLD_CLUSTER};
 use crate::plan::{Ownership, Plan, SeenCopy};
 use crate::recover::situation::Situation;
-use crate::recover::{etcd, reseed};
 use crate::site::{ServerConfig, Site};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -61,12 +60,7 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
     situation.alone = backend != BackendKind::Etcd && has_one_survivor && dice.one_in(5);
     situation.consul.restart_survivor =
         (backend == BackendKind::Consul && !situation.alone).then(|| dice.one_in(2));
-    let planned = match backend {
-        BackendKind::Etcd => etcd::plan_recovery(&situation),
-        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
-            reseed::plan_recovery(&situation)
-        }
-    };
+    let planned = crate::recover::planner::build_plan(&situation);
     let planned =
         planned.map(|plan| plan.accept_hazards(&[HazardName::RepeatedTokens, HazardName::NewerDisk]));
     let mut state = SampleLayout::Whole.stuck_cluster();

@@ -2,8 +2,8 @@
 
 use crate::facts::{
     BackendKind, CommonFacts, ConsulFacts, ConsulMember, EtcdFacts, EtcdMember, EtcdStatus, FACTS_FORMAT,
-    Facts, GossipServer, Member, MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule,
-    ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
+    Facts, GossipServer, LogPosition, Member, MembershipSource, NativeFacts, Observed, TrailContent,
+    TrailEntry, Trouble, TroubleKind, VoteRule, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
 };
 use crate::host::HostSpec;
 use crate::offline::{EtcdFiles, FileDamage};
@@ -125,13 +125,24 @@ pub(in crate::recover) fn zookeeper_situation() -> Situation {
             site.disk = Observed::Known(None);
         }
     }
-    let files = ZookeeperFiles {
+    give_zookeeper_files(&mut situation, "n1", 9);
+    situation
+}
+
+/// Sound files with so many transactions in epoch 5. All such files are of one history.
+pub(in crate::recover) fn give_zookeeper_files(situation: &mut Situation, name: &str, count: u32) {
+    let to_zxid = |number: u32| 5 << 32 | u64::from(number);
+    let mut files = ZookeeperFiles {
         epochs: Some(ZookeeperEpochFiles { accepted: Some(7), current: Some(5), ..Default::default() }),
-        start: Some(ZookeeperReplay { last_zxid: "0x500000009".into(), ..Default::default() }),
+        start: Some(ZookeeperReplay { last_zxid: format!("{:#x}", to_zxid(count)), ..Default::default() }),
         ..ZookeeperFiles::default()
     };
-    situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
-    situation
+    files.landmarks.position = to_zxid(count);
+    for number in 1..=count {
+        let at = LogPosition { term: 5, index: to_zxid(number) };
+        files.landmarks.trail.append(TrailEntry { at, content: TrailContent::Write(number) });
+    }
+    situation.zookeeper.server_files.insert(name.into(), Observed::Known(Box::new(files)));
 }
 
 pub(in crate::recover) fn consul_situation(bootstrap: bool) -> Situation {

@@ -13,34 +13,25 @@ use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Of all members that answer or have data. Also returns the silent ones whose log is not proven to continue the newest of those
-/// that answer. `scratch` is a private directory for copies from other hosts.
+/// Of all members that answer or have data. `scratch` is a private directory for copies from other hosts.
 pub async fn read_server_files(
     hosts: &Hosts,
     sites: &BTreeMap<String, Site>,
     copies: &BTreeMap<String, SeenCopy>,
     members: &[Member],
     scratch: Option<&Path>,
-) -> (BTreeMap<String, Observed<Box<ZookeeperFiles>>>, Vec<String>) {
-    let find_copy = |name: &String| sites.get(name).zip(copies.get(name));
-    let answering = members.iter().filter(|member| member.reachable).map(|member| &member.name);
-    let newest = answering.clone().filter_map(find_copy).max_by_key(|(_, copy)| copy.position);
-    let (mut all, mut unproven) = (BTreeMap::new(), Vec::new());
+) -> BTreeMap<String, Observed<Box<ZookeeperFiles>>> {
+    let mut all = BTreeMap::new();
     for (number, (name, site)) in sites.iter().enumerate() {
-        if answering.clone().all(|other| other != name) {
-            let has_data = |(_, copy): &(&Site, &SeenCopy)| copy.position != Some(Position::default());
-            let Some(own) = find_copy(name).filter(has_data) else { continue };
-            if let Some(newest) = newest
-                && continues_log(hosts, own, newest).await != Some(true)
-            {
-                unproven.push(name.clone());
-            }
+        let answers = members.iter().any(|member| member.reachable && member.name == *name);
+        if !answers && copies.get(name).is_none_or(|copy| copy.position == Some(Position::default())) {
+            continue;
         }
         let scratch = scratch.map(|scratch| scratch.join(format!("server-{number}")));
         let read = read_site_files(hosts, site, scratch.as_deref()).await;
         all.insert(name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
     }
-    (all, unproven)
+    all
 }
 
 /// Stopped members whose data is from before the ensemble began again: servers that start empty elect each other, and give the
@@ -73,20 +64,6 @@ async fn has_begun_after(
     let host = hosts.open(&running.0.spec).ok()?;
     let first = find_first_transaction(host.as_ref(), &running.1.at).await.ok()??;
     Some(begins_later(&first, &last))
-}
-
-/// A higher zxid does not show it: servers that were started without data count from the beginning.
-async fn continues_log(
-    hosts: &Hosts,
-    later: (&Site, &SeenCopy),
-    earlier: (&Site, &SeenCopy),
-) -> Option<bool> {
-    let end = earlier.1.position.filter(|end| Some(*end) < later.1.position)?;
-    let mut found = Vec::new();
-    for (site, copy) in [later, earlier] {
-        found.push(find_transaction(hosts.open(&site.spec).ok()?.as_ref(), &copy.at, end).await.ok()??);
-    }
-    Some(found[0] == found[1])
 }
 
 async fn read_site_files(

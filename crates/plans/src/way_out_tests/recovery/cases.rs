@@ -211,7 +211,9 @@ fn a_successor_plans_with_the_voters_from_before_the_run() {
 
 #[test]
 fn a_host_that_returns_with_the_term_of_an_undone_run_loses_the_election() {
-    let mut history = super::play_seeds(BackendKind::Consul, 1880..1883, |_| {}).last().expect("a history");
+    let mut history = super::play_seeds(BackendKind::Consul, &Emergency::ALL, 1880..1883, |_| {})
+        .last()
+        .expect("a history");
     let world = &mut history.quorate.world;
     assert!(world.story.contains(&"  undone: 07-keep-files-n2".to_owned()), "{}", world.story.join("\n"));
     world.return_host();

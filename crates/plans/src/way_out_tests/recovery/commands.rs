@@ -6,6 +6,7 @@ use super::world::World;
 use crate::acceptance::settle_hazards;
 use crate::advice::Repeat;
 use crate::failure::Failure;
+use crate::hazard::HazardName;
 use crate::plan::executor::{Executor, StepEvent, can_continue};
 use crate::plan::journal::{self, Journal, JournalRecord};
 use crate::plan::model::{MemoryStorage, test_consent};
@@ -105,6 +106,9 @@ impl Quorate {
         self.remembered_before_run.clone_from(&world.remembered);
         world.story.push(format!("  plan {}: {:?}", plan.run_id, plan.loss));
         world.story.extend(plan.source.iter().map(|source| format!("  {source}")));
+        if world.has_unwanted_disk() && !plan.has_accepted(HazardName::ForeignDisk) {
+            world.harm = Some("writes that a disk has are lost unnamed");
+        }
         if matches!(plan.loss, Some(DataLoss::AtRisk { .. })) {
             let is_used =
                 |path: &&PathBuf| plan.steps.iter().any(|step| step.what.contains(&*path.to_string_lossy()));

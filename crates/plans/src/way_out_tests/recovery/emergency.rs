@@ -1,11 +1,11 @@
 //! The emergencies, each made from a seed.
 
-use super::world::{FORMER_NETWORK, World};
+use super::world::{FORMER_NETWORK, UNWANTED_WRITES, World};
 use crate::facts::BackendKind;
 use crate::plan::dice::Dice;
 use crate::plan::model::replication::{Entry, Replica};
 use crate::plan::model::voter_lists::find_zoo_cfg;
-use crate::plan::model::{OLD_CLUSTER, find_data_dir};
+use crate::plan::model::{OLD_CLUSTER, OTHER_CLUSTER, find_data_dir};
 use crate::recover::testing::{SampleLayout, list_peer_urls};
 use crate::way_out_tests::operator::BACKUP;
 use crate::way_out_tests::upkeep::{self, InterruptedUpkeep};
@@ -32,6 +32,12 @@ pub(super) enum Emergency {
     Staging,
     /// A history of upkeep ends when all members but one lose their hosts or their disks.
     DuringUpkeep,
+    /// Beside the survivor is the stopped disk of another cluster, with a longer log.
+    ForeignDisk,
+    /// Both sides of a recovery by hand have taken writes, and the stopped one has the higher term.
+    ForkedDisk,
+    /// The cluster was recovered before. An old host has returned, with writes that were lost then.
+    SecondRecovery,
 }
 
 impl Emergency {
@@ -46,6 +52,10 @@ impl Emergency {
         Emergency::Staging,
         Emergency::DuringUpkeep,
     ];
+
+    /// Those in which only the operator knows which data is wanted.
+    pub(super) const WITH_CHOICE: [Emergency; 3] =
+        [Emergency::ForeignDisk, Emergency::ForkedDisk, Emergency::SecondRecovery];
 
     pub(super) fn build(self, backend: BackendKind, mut dice: Dice) -> World {
         let count = match self {
@@ -83,6 +93,7 @@ impl Emergency {
             let runs = match self {
                 Emergency::OnlyDisks | Emergency::RestartedEmpty => false,
                 Emergency::NewAddresses | Emergency::FullDisk => all_run,
+                _ if Emergency::WITH_CHOICE.contains(&self) => all_run,
                 _ => true,
             };
             world.state.running.extend(runs.then(|| find_data_dir(name)));
@@ -96,6 +107,10 @@ impl Emergency {
                 world.state.stalled = world.state.running.clone()
             }
             Emergency::FullDisk => world.full.extend(survivors.iter().cloned()),
+            Emergency::ForeignDisk | Emergency::ForkedDisk | Emergency::SecondRecovery => {
+                world.put_other_history(survivors, &others[0], &voters);
+                world.lost = others[1..].iter().filter(|_| world.dice.one_in(2)).cloned().collect();
+            }
             Emergency::CrashLoops => others.iter().for_each(|name| world.put_files(name)),
             Emergency::RestartedEmpty => world.restart_empty(others, &voters),
             Emergency::NewAddresses | Emergency::NewHosts | Emergency::Staging | Emergency::DuringUpkeep => {}
@@ -217,6 +232,36 @@ impl World {
     fn put_data(&mut self, name: &str, replica: Replica) {
         self.put_files(name);
         self.state.replicas.insert(self.state.find_data_path(name), replica);
+    }
+
+    /// The survivors get further writes, and so does the other side.
+    fn put_other_history(&mut self, survivors: &[String], name: &str, voters: &[String]) {
+        let backend = self.state.backend;
+        let (own_term, other_term) = match (self.emergency, backend) {
+            (Emergency::SecondRecovery, BackendKind::Zookeeper) => (OLD_TERM + 1000, OLD_TERM),
+            (Emergency::SecondRecovery, BackendKind::Consul | BackendKind::Vault) => {
+                (OLD_TERM + 100_000, OLD_TERM)
+            }
+            (Emergency::SecondRecovery, BackendKind::Etcd) => (OLD_TERM + 1, OLD_TERM),
+            _ => (OLD_TERM + 1, OLD_TERM + 1 + self.dice.below(3) as u64),
+        };
+        let mut own = make_replica(voters, 0);
+        let mut other = make_replica(
+            voters,
+            if self.emergency == Emergency::ForeignDisk { OLD_WRITES as usize } else { 0 },
+        );
+        own.append(own_term, None);
+        (OLD_WRITES..OLD_WRITES + 3).for_each(|write| own.append(own_term, Some(write)));
+        other.append(other_term, None);
+        (0..1 + self.dice.below(20) as u32)
+            .for_each(|write| other.append(other_term, Some(UNWANTED_WRITES + write)));
+        (self.promised, self.next_write) = (own.writes().collect(), OLD_WRITES + 3);
+        survivors.iter().for_each(|survivor| self.put_data(survivor, own.clone()));
+        self.put_data(name, other);
+        // --force-new-cluster keeps the id.
+        if backend == BackendKind::Etcd && self.emergency != Emergency::ForkedDisk {
+            self.state.paths.insert(self.state.find_data_path(name), OTHER_CLUSTER.to_owned());
+        }
     }
 
     /// Those of etcd and ZooKeeper elect each other. Vault waits to be initialized, and Consul can wait for more servers.

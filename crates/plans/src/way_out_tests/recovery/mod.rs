@@ -73,13 +73,14 @@ fn find_fault(world: &World) -> Option<&'static str> {
 /// The first seed is a multiple of [`HISTORIES_PER_EMERGENCY`].
 fn play_seeds(
     backend: BackendKind,
+    emergencies: &[Emergency],
     seeds: Range<u64>,
     change_plan: fn(&mut Plan),
 ) -> impl Iterator<Item = History> {
     let mut actions = 0;
     seeds.map(move |seed| {
         let number = seed / HISTORIES_PER_EMERGENCY;
-        let mut world = Emergency::ALL[number as usize % Emergency::ALL.len()].build(backend, Dice(!number));
+        let mut world = emergencies[number as usize % emergencies.len()].build(backend, Dice(!number));
         world.dice = Dice(seed);
         let is_calm = seed % HISTORIES_PER_EMERGENCY == 0;
         world.coming_loss = (!is_calm).then(|| (world.dice.below(actions.max(1)), world.dice.below(60)));
@@ -98,10 +99,14 @@ fn play(seed: u64, world: World, change_plan: fn(&mut Plan)) -> History {
 }
 
 fn assert_operator_arrives(backend: BackendKind, count: u64) {
+    assert_histories_end_well(backend, &Emergency::ALL, count);
+}
+
+fn assert_histories_end_well(backend: BackendKind, emergencies: &[Emergency], count: u64) {
     let mut counts = BTreeMap::<Ending, u64>::new();
     let mut stories = BTreeMap::<(Ending, Emergency), Vec<String>>::new();
     let mut record = String::new();
-    for History { seed, ending, quorate } in play_seeds(backend, 0..count, |_| {}) {
+    for History { seed, ending, quorate } in play_seeds(backend, emergencies, 0..count, |_| {}) {
         let World { emergency, story, .. } = quorate.world;
         let told = format!("## {backend:?} {emergency:?}, seed {seed}: {ending:?}\n{}\n", story.join("\n"));
         record += &told;
@@ -113,7 +118,11 @@ fn assert_operator_arrives(backend: BackendKind, count: u64) {
     println!("{backend:?}: {counts:?}");
     // For comparing all plans and refusals before and after a change of the planner.
     if let Some(dir) = std::env::var_os("QUORATE_RECORD_HISTORIES") {
-        std::fs::write(std::path::Path::new(&dir).join(backend.name()), record).expect("a directory");
+        std::fs::write(
+            std::path::Path::new(&dir).join(format!("{}-{:?}", backend.name(), emergencies[0])),
+            record,
+        )
+        .expect("a directory");
     }
     let shortest = stories.into_values().filter_map(|all| all.into_iter().min_by_key(String::len));
     let shortest: Vec<String> = shortest.collect();
@@ -131,9 +140,18 @@ fn remove_members(plan: &mut Plan) {
 #[test]
 fn the_operator_finds_a_dead_end_if_no_run_can_do_without_a_host() {
     for backend in BackendKind::ALL {
-        let mut endings = play_seeds(backend, 0..SAMPLE, remove_members).map(|history| history.ending);
+        let mut endings =
+            play_seeds(backend, &Emergency::ALL, 0..SAMPLE, remove_members).map(|history| history.ending);
         assert!(endings.any(|ending| ending == Ending::Fault("a refusal is repeated")), "{backend:?}");
     }
+}
+
+#[test]
+fn the_operator_chooses_between_disks_with_different_writes() {
+    let count = if cfg!(feature = "slow") { 600 } else { 3 * HISTORIES_PER_EMERGENCY };
+    BackendKind::ALL
+        .into_iter()
+        .for_each(|backend| assert_histories_end_well(backend, &Emergency::WITH_CHOICE, count));
 }
 
 /// A test for each system, so that they run side by side.

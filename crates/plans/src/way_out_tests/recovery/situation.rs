@@ -140,6 +140,9 @@ impl World {
         };
         let end = replica.position();
         let last = Some(LogPosition { term: end.term, index: end.index });
+        // Only the entry of a leader that was lost at once is not committed.
+        let commit =
+            replica.log.iter().rposition(|entry| entry.write.is_some()).map_or(0, |at| at as u64 + 1);
         let mut files = describe_etcd_snapshot(&Replica {
             voters: Some(self.list_member_urls(replica)),
             ..replica.clone()
@@ -155,7 +158,7 @@ impl World {
                 member: make_member_id(BackendKind::Etcd, name),
                 cluster: cluster.to_owned(),
             }),
-            log: Some(EtcdLog { term: replica.term, commit: end.index, last, ..Default::default() }),
+            log: Some(EtcdLog { term: replica.term, commit, last, ..Default::default() }),
             ..files
         }
     }
@@ -236,7 +239,16 @@ fn list_landmarks(backend: BackendKind, replica: &Replica) -> Landmarks {
             BackendKind::Consul | BackendKind::Vault => index,
         };
         landmarks.position = at;
+        let place = if backend == BackendKind::Zookeeper { at } else { index };
+        landmarks.trail.append(TrailEntry {
+            at: LogPosition { term: entry.term, index: place },
+            content: entry.write.map_or(TrailContent::Consensus, TrailContent::Write),
+        });
         let Some(write) = entry.write else { continue };
+        // A client of ZooKeeper has created a session before it writes. The entry of the new leader stands for that.
+        if backend == BackendKind::Zookeeper {
+            landmarks.trail.committed = at - 1;
+        }
         let tag = write | Landmark::UNIQUE;
         landmarks.marks.push(Landmark {
             created: at,

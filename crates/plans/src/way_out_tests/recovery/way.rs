@@ -1,6 +1,7 @@
 //! The operator's way from `check` to a cluster that serves.
 
 use super::commands::Quorate;
+use super::emergency::Emergency;
 use super::world::World;
 use crate::way_out_tests::operator::{BACKUP, Command, Fix, Options, check, read_advice};
 use std::collections::BTreeSet;
@@ -16,6 +17,9 @@ impl Options {
         let is_true = |name: &String| match name.as_str() {
             "--assume-no-jobs" => true,
             "--allow-foreign-snapshot" => !world.original.is_empty(),
+            "--accept=foreign-disk" => {
+                Emergency::WITH_CHOICE.contains(&world.emergency) || !self.dead.is_empty()
+            }
             _ => false,
         };
         self.dead.iter().all(|name| world.is_dead(name))
@@ -49,6 +53,10 @@ pub(super) fn follow_advice(quorate: &mut Quorate) -> Result<usize, &'static str
     }
     let mut refusals = BTreeSet::new();
     for count in 2..=PATIENCE {
+        let promises_no_loss = |line: &String| line.to_lowercase().contains("no data is lost");
+        if quorate.world.has_unwanted_disk() && quorate.world.story.iter().any(promises_no_loss) {
+            return Err("it says that no data is lost, although one disk would overwrite another");
+        }
         let (ended, last) = match choose_command(commands, quorate) {
             Some(Command::Recover(options)) => {
                 quorate.world.story.push(format!("$ {options}"));

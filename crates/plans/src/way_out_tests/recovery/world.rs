@@ -12,6 +12,8 @@ use std::path::{Path, PathBuf};
 
 /// Every copy of the cluster's data has it, and no cluster that has begun again.
 pub(super) const FIRST_WRITE: u32 = 0;
+/// From this number on, writes are of another cluster, or of the side of a fork that the operator does not want.
+pub(super) const UNWANTED_WRITES: u32 = 1000;
 /// With the number of a member: where it was before all addresses changed. Nothing answers there.
 pub(super) const FORMER_NETWORK: &str = "10.0.9.";
 
@@ -92,6 +94,15 @@ impl World {
         let is_empty = self.find_replica(name).is_none_or(|replica| !has_data(replica));
         !self.original.iter().any(|own| own == name)
             && (!self.is_up(name) || is_empty || self.full.contains(name))
+    }
+
+    /// Whether a disk that quorate can read has writes that the cluster lacks.
+    pub(super) fn has_unwanted_disk(&self) -> bool {
+        self.declared
+            .iter()
+            .filter(|name| self.is_up(name))
+            .filter_map(|name| self.find_replica(name))
+            .any(is_unwanted)
     }
 
     /// On hosts that are on, and on the operator's machine, under any name.
@@ -207,5 +218,9 @@ impl World {
 }
 
 pub(super) fn has_data(replica: &Replica) -> bool {
-    replica.writes().any(|write| write == FIRST_WRITE)
+    replica.writes().any(|write| write == FIRST_WRITE) && !is_unwanted(replica)
+}
+
+fn is_unwanted(replica: &Replica) -> bool {
+    replica.writes().any(|write| write >= UNWANTED_WRITES)
 }

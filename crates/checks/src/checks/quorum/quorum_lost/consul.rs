@@ -9,7 +9,7 @@ use crate::quorum::{self, QuorumState};
 use std::collections::BTreeSet;
 
 pub(super) const START_LOST_SERVERS: LossRemedy = loss_remedy!(
-    "If a lost server can start on its own disk, start it: no data is lost. If not, `quorate inspect LOGFILE` says why. \
+    "If a lost server can start on its own disk, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. \
      Do not restart a surviving server before you \
      have saved its stale snapshot: `consul snapshot save -stale FILE`. If too many are lost for good: `quorate recover \
      run` shows the plan and asks first."
@@ -17,7 +17,7 @@ pub(super) const START_LOST_SERVERS: LossRemedy = loss_remedy!(
 
 /// A server that was restarted without a leader serves no snapshot.
 const COPY_DATA_FIRST: LossRemedy = loss_remedy!(
-    "If a lost server can start on its own disk, start it: no data is lost. A server that answers has been restarted and \
+    "If a lost server can start on its own disk, start it, unless `quorate recover plan` finds two histories. A server that answers has been restarted and \
      cannot save a snapshot now: before you change anything else, stop it and copy its data directory. If too many are lost \
      for good, leave that to `quorate recover run`, which shows the plan and asks first."
 );

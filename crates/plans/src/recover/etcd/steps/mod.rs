@@ -107,7 +107,7 @@ impl RecoverySteps<'_> {
 #[cfg(test)]
 mod tests {
     use crate::plan::{AnyOperation, EtcdOperation};
-    use crate::recover::etcd::plan_recovery;
+    use crate::recover::planner::build_plan;
     use crate::recover::testing::sample_situation;
     use std::path::Path;
 
@@ -116,7 +116,7 @@ mod tests {
         let mut situation = sample_situation();
         let site = situation.sites.get_mut("n1").expect("a site");
         site.image_programs = site.etcd.tool.known().map(|(tool, _)| tool.clone()).into_iter().collect();
-        let plan = plan_recovery(&situation).expect("a plan");
+        let plan = build_plan(&situation).expect("a plan");
         let find =
             |what: &dyn Fn(&AnyOperation) -> bool| plan.steps.iter().position(|step| what(&step.action));
         let copy = Path::new("/data/n1.quorate-r1.etcdutl");

@@ -10,7 +10,9 @@ use crate::facts::{Member, StoredSeal};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{MemberOutcome, MemberPlan, Plan};
 use crate::quorum::have_quorum;
-use crate::recover::lost_members::{describe_assumed_dead, describe_unusable_hosts};
+use crate::recover::copy_table::UsedData;
+use crate::recover::lost_members::describe_unusable_hosts;
+use crate::recover::planner::Draft;
 use crate::site::Site;
 use crate::site::startable::check_startable;
 use seed::Seed;
@@ -18,7 +20,7 @@ use std::collections::BTreeMap;
 
 type Place<'a> = (&'a Member, &'a Site);
 
-pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusal> {
+pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal> {
     let (situation, common) = (chosen.situation, chosen.common);
     let places = list_places(&chosen)?;
     let seed = seed::choose_seed(&chosen, &places)?;
@@ -56,16 +58,13 @@ pub(super) fn plan_recovery(mut chosen: ReseedChoice<'_>) -> Result<Plan, Refusa
     let mut plan = Plan {
         source: Some(describe_source(&chosen, &seed, &position)),
         rollback_limit: Some(UNTIL_WRITE.to_owned()),
-        statements: describe_assumed_dead(situation, &chosen.assumed),
         notes: list_notes(&chosen, &seed, &members),
         members,
         ..situation.new_plan(id, id, loss, steps)
     };
-    situation.weigh_unused_disks(&mut plan, Some(seed.end));
-    situation.describe_replacement(&mut plan, common, &position);
-    situation.confirm_backup_origin(&mut plan)?;
     chosen.add_hazards(&mut plan);
-    Ok(plan.with_hash())
+    let member = seed.backup.is_none().then(|| seed.source.0.name.clone());
+    Ok(Draft { plan, used: UsedData { member, end: Some(seed.end), position } })
 }
 
 /// Every server that answers is stopped: with a lost one that returns, it could form the old cluster again.

@@ -6,12 +6,11 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, RecoveryStart};
 use crate::recover::fetched_files::SourceFiles;
 use crate::recover::jump::WRITES_PER_SECOND;
-use crate::recover::lost_members::{advise_to_omit_backup, advise_to_replace_data, refuse_undecided};
+use crate::recover::lost_members::refuse_undecided;
 use crate::recover::reseed::ReseedChoice;
 use crate::recover::situation::GivenBackup;
 use crate::site::Site;
 use crate::site::UnusableData;
-use std::cmp::Reverse;
 
 type Source<'a> = (&'a Member, SourceFiles<'a>);
 
@@ -122,9 +121,9 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
         };
         ranked.push(((member, SourceFiles::OnHost(site)), end));
     }
-    let best = ranked.into_iter().min_by_key(|((member, _), end)| {
-        (Reverse(*end), chosen.destination.find_place(&member.name).is_none(), !member.voter)
-    });
+    let best = ranked
+        .into_iter()
+        .min_by_key(|((member, _), _)| chosen.situation.rank_source(member, chosen.destination));
     best.ok_or_else(|| refuse_undecided("no server that answers has data"))
 }
 
@@ -135,17 +134,6 @@ fn choose_for_backup<'a>(
 ) -> Result<(Source<'a>, Position), Refusal> {
     let end = Position { term: data.term, index: data.index };
     for (member, site) in places {
-        // After a recovery from a survivor that lagged, an old backup can have the higher index.
-        if (member.reachable || chosen.disks.iter().any(|other| other.name == member.name))
-            && chosen.situation.copies.get(&member.name).is_some_and(|copy| copy.position > Some(end))
-        {
-            let why = format!("{} is left, and has data of a later term than the snapshot", member.label());
-            return Err(Refusal::new(
-                RefusalRule::OlderSnapshot,
-                why,
-                advise_to_omit_backup("Recover from it: ").and(advise_to_replace_data()),
-            ));
-        }
         check_seal(chosen, (member, site), data)?;
     }
     let (member, site) = choose_place(places)?;
