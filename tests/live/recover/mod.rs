@@ -9,6 +9,7 @@ mod tokens;
 mod trial;
 mod backup;
 mod copied_database;
+mod copies;
 mod ctrl_c;
 mod damaged;
 mod directories;

@@ -312,7 +312,7 @@ fn describe_election(situation: &Situation, old: &CommonFacts) -> String {
         let mut others = left.iter().filter(|other| other.name != winner.name);
         others.all(|other| situation.relate_members(&winner.name, &other.name).forward.is_yes())
     });
-    if contains_all { "no data is lost" } else { "continues with the log that goes furthest" }.to_owned()
+    if contains_all { "no data is lost" } else { "continue with the log that goes furthest" }.to_owned()
 }
 
 fn advise_to_start(situation: &Situation, old: &CommonFacts, names: &[&String]) -> Advice {

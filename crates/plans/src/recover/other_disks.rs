@@ -4,10 +4,11 @@
 
 use super::copy_table::describe_end;
 use super::disks::DiskContent;
+use super::lost_members::advise_to_omit_backup;
 use super::situation::Situation;
 use crate::advice::{ACCEPT, ASSUME_DEAD, Advice, HostCommand, Repeat};
-use crate::copies::{Has, Kinship, Lack, Relation};
-use crate::facts::Observed;
+use crate::copies::{DataCopy, Has, Kinship, Lack, Relation};
+use crate::facts::{Member, Observed};
 use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::assess_quorum;
@@ -16,6 +17,7 @@ use crate::service::ServiceVerb;
 use crate::site::Site;
 use crate::value::format_count;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// The disks that are set aside because they are of another cluster or history.
@@ -71,11 +73,17 @@ impl Situation {
         let wins_without_writes = |name: &String, to: &String| {
             self.read_member_copy(name).log_end > self.read_member_copy(to).log_end
         };
+        let has_keys = |name: &String| {
+            let copy = self.read_member_copy(name);
+            copy.keys.is_some_and(|keys| !keys.marks.is_empty() || copy.has_later_writes)
+        };
         match verdict.relation {
             Relation::Forked | Relation::Unrelated => true,
             Relation::Same => false,
             Relation::Contains if verdict.has_separate_logs => !gives_way(other, one),
             Relation::ContainedIn if verdict.has_separate_logs => !gives_way(one, other),
+            // The order of an election means something only between copies of one cluster.
+            Relation::Unknown if verdict.kin == Kinship::Unknown && has_keys(one) && has_keys(other) => true,
             _ => {
                 verdict.has_separate_logs
                     || verdict.forward.is_no() && wins_without_writes(one, other)
@@ -149,7 +157,10 @@ impl Situation {
             .iter()
             .enumerate()
             .map(|(at, group)| self.describe_group(group, &groups[usize::from(at == 0)]));
-        let difference = match self.relate_members(groups[0].names[0], groups[1].names[0]).kin {
+        let (one, other) = (groups[0].names[0], groups[1].names[0]);
+        let verdict = self.relate_members(one, other);
+        let difference = match verdict.kin {
+            Kinship::Unknown if !verdict.has_separate_logs => "have no key and no log entry in common",
             Kinship::Proven | Kinship::Likely => "have a common past, and different histories",
             Kinship::Unknown | Kinship::Foreign => "are of different clusters",
         };
@@ -167,12 +178,16 @@ impl Situation {
     /// `--assume-dead` alone does not choose between clusters: the operator may have given it without knowing of them.
     pub(super) fn find_other_disks(&self) -> Result<OtherDisks, Refusal> {
         let groups = if self.is_decided_by_answers() { Vec::new() } else { self.group_disks() };
-        if groups.len() < 2 {
-            return Ok(OtherDisks::default());
-        }
         let is_named = |group: &&RelatedDisks<'_>| {
             group.names.iter().all(|name| self.assumed_dead.contains(name) && !self.is_answering(name))
         };
+        if let Some(backup) = self.read_backup_copy().filter(|_| groups.iter().all(|group| is_named(&group)))
+        {
+            return Ok(self.find_rivals_of_backup(&backup, &groups));
+        }
+        if groups.len() < 2 {
+            return Ok(OtherDisks::default());
+        }
         let (named, left): (Vec<_>, Vec<_>) = groups.iter().partition(is_named);
         let offer = |wanted: &RelatedDisks<'_>| {
             let all = groups.iter().flat_map(|group| group.names.iter().copied());
@@ -188,7 +203,6 @@ impl Situation {
         let names: Vec<String> =
             named.iter().flat_map(|group| group.names.iter().copied().cloned()).collect();
         match left[..] {
-            [] if self.find_backup_path().is_some() => Ok(OtherDisks { names, hazard: None }),
             [used] => {
                 let harm = format!(
                     "the data of {} is set aside, and that of {} is kept",
@@ -204,9 +218,51 @@ impl Situation {
             }
             _ => {
                 let choices = groups.iter().map(offer).fold(Advice::default(), Advice::and);
-                Err(Refusal::new(RefusalRule::Undecided, evidence, choices))
+                let unseen = self.list_unseen_members();
+                let condition = (!unseen.is_empty() && !left.is_empty()).then(|| {
+                    Advice::by_hand(format!(
+                        "Make sure that the machines of {} are off, and stay off.",
+                        unseen.join(", ")
+                    ))
+                });
+                Err(Refusal::new(
+                    RefusalRule::Undecided,
+                    evidence,
+                    condition.unwrap_or_default().and(choices),
+                ))
             }
         }
+    }
+
+    /// The operator has called all disks dead, and given a backup. One that only goes further is the hazard `newer-disk`.
+    fn find_rivals_of_backup(&self, backup: &DataCopy<'_>, groups: &[RelatedDisks<'_>]) -> OtherDisks {
+        let is_rival = |name: &&String| {
+            let relation = self.relate_copies(backup, &self.read_member_copy(name)).relation;
+            groups.len() > 1
+                || self.judge_disk(name, &self.sites[*name]) == DiskContent::Intact
+                    && matches!(relation, Relation::Forked | Relation::Unrelated)
+        };
+        let names: Vec<String> =
+            groups.iter().flat_map(|group| group.names.iter().copied()).filter(is_rival).cloned().collect();
+        let hazard = (!names.is_empty()).then(|| {
+            Hazard::new(
+                HazardName::ForeignDisk,
+                format!("the data of {} is set aside, and the backup is used", names.join(", ")),
+                "the disks and the backup are not of one history",
+                Advice::by_hand("See with `quorate inspect` what each disk has.")
+                    .and(advise_to_omit_backup("To recover from the disks: ")),
+            )
+        });
+        OtherDisks { names, hazard }
+    }
+
+    /// The operator has to name them too, so they are in the same command.
+    fn list_unseen_members(&self) -> Vec<String> {
+        let is_unseen = |member: &&Member| {
+            let has_host = self.sites.get(&member.name).is_some_and(|site| site.running.known().is_some());
+            member.voter && !member.reachable && !has_host && !self.is_assumed_dead(member)
+        };
+        self.facts.common.members.iter().filter(is_unseen).map(Member::label).collect()
     }
 
     fn offer_renames(&self, wanted: &RelatedDisks<'_>, others: &[&String]) -> Advice {
@@ -218,7 +274,8 @@ impl Situation {
 
     fn offer_names(&self, wanted: &RelatedDisks<'_>, others: &[&String]) -> Advice {
         let stated = self.assumed_dead.iter().filter(|name| !wanted.names.contains(name));
-        let dead: std::collections::BTreeSet<&String> = stated.chain(others.iter().copied()).collect();
+        let unseen = self.list_unseen_members();
+        let dead: BTreeSet<&String> = stated.chain(others.iter().copied()).chain(&unseen).collect();
         let start = Advice::from(format!(
             "To continue with the data of {}, and set the others aside: ",
             wanted.join_names()
@@ -247,6 +304,7 @@ mod tests {
         let mut situation = sample_situation();
         situation.facts.common.members.iter_mut().for_each(|member| member.reachable = false);
         situation.sites.remove("n3");
+        situation.facts.common.members.retain(|member| member.name != "n3");
         for (name, cluster, members) in [("n1", "aaaa", &["n1", "n3"][..]), ("n2", "cccc", members_of_n2)] {
             let members = members.iter().map(|name| EtcdStoredMember {
                 id: "1".into(),

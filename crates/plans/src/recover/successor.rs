@@ -9,14 +9,18 @@ use crate::hazard::{HazardName, accept_by_options};
 use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyCondition, AnyOperation, DataLoss, EtcdCondition, EtcdOperation, MemberOutcome, MemberPlan, Phase,
-    Plan, Step,
+    AnyCondition, AnyOperation, CopyKind, CopyStanding, DataLoss, EtcdCondition, EtcdOperation,
+    MemberOutcome, MemberPlan, Phase, Plan, Step,
 };
 use std::path::{Path, PathBuf};
 
 /// The other hazards come with a backup.
-const HAZARDS_OF_CLUSTER: [HazardName; 3] =
-    [HazardName::ActiveOperator, HazardName::NewerBackup, HazardName::RepeatedTokens];
+const HAZARDS_OF_CLUSTER: [HazardName; 4] = [
+    HazardName::ActiveOperator,
+    HazardName::ForeignDisk,
+    HazardName::NewerBackup,
+    HazardName::RepeatedTokens,
+];
 
 /// A statement ends with the name of its option. Plans before version 15 record their hazards in that form too.
 const ABOUT_CLUSTER: [&str; 1] = ["--assume-paused"];
@@ -120,13 +124,12 @@ fn was_started(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool 
 pub(super) fn review_successor(plan: Plan, abandoned: Option<&AbandonedRun>) -> Result<Plan, Refusal> {
     let Some(AbandonedRun { plan: old, lines, .. }) = abandoned else { return Ok(plan) };
     let plan = Plan { encrypts_copies: old.encrypts_copies, ..plan };
-    let copies = plan.steps.iter().filter(|step| step.phase < Phase::Start && find_copy(step).is_some());
-    let mut sources = copies.filter_map(|step| {
-        old.members
-            .iter()
-            .find(|member| plan.find_step_member(step).is_some_and(|source| source.name == member.name))
-    });
-    match sources.find(|member| has_given_up_disk(member, old, lines)) {
+    let source = plan
+        .copies
+        .iter()
+        .find(|copy| copy.standing == CopyStanding::Source && copy.kind != CopyKind::Backup);
+    let source = source.and_then(|source| old.members.iter().find(|member| member.name == source.name));
+    match source.filter(|member| has_given_up_disk(member, old, lines)) {
         Some(member) => Err(Refusal::new(
             RefusalRule::NoSurvivor,
             format!("only {} has data, and the abandoned run has given that up", member.name),

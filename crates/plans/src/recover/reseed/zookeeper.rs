@@ -81,7 +81,8 @@ fn rank_servers<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<(FilesRank, &'a Mem
     // A survivor does not give up even its last writes to a stopped disk, which may be from before an earlier recovery.
     let continues = |disk: &Member, survivor: &Member| {
         let verdict = situation.relate_members(&disk.name, &survivor.name);
-        verdict.supersedes() && verdict.kin == Kinship::Proven && verdict.forward != Has::Uncommitted
+        let is_kin = verdict.kin == Kinship::Proven || !situation.is_assumed_dead(disk);
+        verdict.supersedes() && is_kin && verdict.forward != Has::Uncommitted
     };
     let others = chosen.common.voters().filter(|member| !trusted.contains(member) && !situation.alone);
     for member in others
