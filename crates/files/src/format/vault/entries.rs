@@ -17,7 +17,7 @@ const MAX_SEAL_NAME_BYTES: usize = 32;
 
 /// What an active server writes without a client: its lock and address, the certificate of Raft, counters, and the keyring with
 /// its count of encryptions. A rotation of the keyring also writes `core/upgrade/`, and a rekey `core/seal-config`.
-const HOUSEKEEPING: [&str; 11] = [
+const HOUSEKEEPING: [&str; 14] = [
     "core/lock",
     "core/leader/",
     "core/raft/tls",
@@ -30,6 +30,11 @@ const HOUSEKEEPING: [&str; 11] = [
     "core/seal-gen-info",
     "core/cluster/feature-flags",
     "sys/counters/",
+    // Vault 2 writes its usage figures every ten minutes. Their settings are beside these.
+    "sys/billing/local/",
+    "sys/billing/replicated/",
+    // Failed logins, which a server forgets by itself every 15 minutes.
+    "core/login/lockedUsers/",
 ];
 
 /// What Vault encrypts again after a rotation of the key of its seal service. A rekey also writes the settings of the keys.
@@ -41,7 +46,12 @@ pub const AUDIT_TABLES: [&str; 2] = ["core/audit", "core/local-audit"];
 /// Also true for the probe of quorate.
 pub fn is_housekeeping(path: &str) -> bool {
     let is_listed = |listed: &&str| path == *listed || listed.ends_with('/') && path.starts_with(listed);
-    HOUSEKEEPING.iter().any(is_listed) || path.rsplit('/').next() == Some(PROBE_KEY)
+    // An auth method makes its salt when it first needs it: AppRole in its first periodic clean-up. A client's use writes more.
+    let is_salt = path
+        .strip_prefix("auth/")
+        .and_then(|path| path.split_once('/'))
+        .is_some_and(|(_, name)| name == "salt");
+    HOUSEKEEPING.iter().any(is_listed) || is_salt || path.rsplit('/').next() == Some(PROBE_KEY)
 }
 
 /// Further parts of a path can be the name of a secret, except for the directories of a PKI engine.

@@ -125,6 +125,22 @@ fn a_secret_is_not_taken_for_the_probe() {
     assert!(super::is_housekeeping(&format!("logical/1/2/{}", super::PROBE_KEY)));
 }
 
+#[test]
+fn what_an_idle_server_writes_is_not_a_write_of_a_client() {
+    for (path, is_own) in [
+        ("sys/billing/local/2027/01/metricsLastUpdatedAt/", true),
+        ("sys/billing/replicated/2027/01/maxKvCounts/", true),
+        ("core/login/lockedUsers/root/auth_userpass_1/alice", true),
+        ("auth/43b63a28/salt", true),
+        ("sys/billing/config", false),
+        ("auth/43b63a28/role/salt", false),
+        ("logical/43b63a28/salt", false),
+        ("logical/43b63a28/sys/billing/local/2027", false),
+    ] {
+        assert_eq!(super::is_housekeeping(path), is_own, "{path}");
+    }
+}
+
 /// The operations of one entry of the log.
 type LoggedCommand<'a> = &'a [(u32, &'a str, &'a str)];
 
