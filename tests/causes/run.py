@@ -82,6 +82,7 @@ def main():
         return 0
     if args.inside:
         os.environ["SERVER_VERSION"] = args.server.name
+        os.environ["SERVER_VERSIONS_DIR"] = str(args.server.parent)
         provoke(args, args.names[0])
         return 0
     part, parts = map(int, args.part.split("/"))

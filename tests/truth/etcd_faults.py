@@ -145,7 +145,7 @@ LEFT_OUT = {
     "only a member without data meets it, at its first start or when it joins": (
         "first-start-unfinished peer-url-loopback own-name-unresolved srv-records-missing"
     ),
-    "it needs another version of etcd, or data that one wrote": "data-from-newer-version version-incompatible v2-data",
+    "it needs another version of etcd, or data that one wrote": "data-from-newer-version version-incompatible v2-data log-needs-upgrade",
     "it needs learners, and the cluster has three voters": "too-many-learners",
     "it needs a change on two members: by default, the peers accept each version of TLS that etcd has": "tls-protocol-mismatch",
     "it needs two members with swapped data or addresses, or two servers that vote under one id": "member-id-mismatch",

@@ -3,6 +3,8 @@
 import fcntl
 import http.client
 import json
+import os
+import pathlib
 
 from harness import NOBODY, ROOT, SERVER, mount_small_disk, provokes, shell, wait
 
@@ -165,6 +167,22 @@ def changed_byte_in_the_wal():
 @provokes("log-damaged")
 def garbage_in_the_wal():
     yield from damage_and_replace(lambda member: overwrite(first_wal_file(member), 8, b"\xff" * 64))
+
+
+@provokes("log-needs-upgrade", versions=r"3\.4\.23$|3\.5\.[0-4]$")
+def write_above_10_megabytes():
+    member = Member()
+    member.flags["max_request_bytes"] = 20_000_000
+    member.start().write(value="intact")
+    body = json.dumps({"key": "YmlnZ2Vy", "value": "eHh4" * 4_000_000})
+    connection = http.client.HTTPConnection(member.address, 2379)
+    connection.request("POST", "/v3/kv/put", body)
+    assert connection.getresponse().status == 200
+    member.stop()
+    yield member.start().wait_for_exit().log
+    newer = max(pathlib.Path(os.environ["SERVER_VERSIONS_DIR"]).glob("3.5.*"), key=lambda path: int(path.suffix[1:]))
+    member.command = [newer / "etcd"]
+    assert "intact" in member.start().insist("get", "key")
 
 
 @provokes("log-gap")

@@ -59,6 +59,35 @@ fn a_damaged_wal_is_named_whichever_space_protobuf_writes() {
 }
 
 #[test]
+fn a_torn_record_is_no_damage_unless_its_length_is_impossible() {
+    for (length, cause) in [
+        (9047, "log-needs-upgrade"),
+        (1_572_864, "log-needs-upgrade"),
+        (72_057_594_037_927_935_u64, "log-damaged"),
+    ] {
+        let error = format!(
+            "wal: max entry size limit exceeded, recBytes: {length}, fileSize(6101) - offset(1560) - padBytes(1) = entryLimit(4540)"
+        );
+        let json = format!(r#"{{"level":"fatal","msg":"discovery failed","error":"{error}"}}"#);
+        for line in [json, format!("2026-01-02 03:04:05.123456 C | etcdmain: {error}")] {
+            assert_eq!(name_causes(&[BEGINS, &line]).first().map(String::as_str), Some(cause), "{line}");
+        }
+    }
+    assert_eq!(
+        catalogue(BackendKind::Etcd).find("log-needs-upgrade").expect("a cause").then,
+        LastStep::Start
+    );
+}
+
+#[test]
+fn a_record_above_10_mb_is_damage_unless_the_server_allows_such_writes() {
+    let failure = "2026-01-02 03:04:05.123456 C | etcdmain: wal: max entry size limit exceeded";
+    let limit = "2026-01-02 03:04:05.023456 W | etcdserver: MaxRequestBytes 20000000 exceeds maximum recommended size 10485760";
+    assert_eq!(name_causes(&[BEGINS, limit, failure])[0], "log-needs-upgrade");
+    assert_eq!(name_causes(&[BEGINS, FILLER, failure]), ["log-damaged"]);
+}
+
+#[test]
 fn an_old_refusal_of_a_peer_is_over() {
     assert_eq!(name_causes(&[BEGINS, SERVES, MISMATCH, FILLER]), ["cluster-id-mismatch"]);
     assert!(name_causes(&[&[BEGINS, SERVES, MISMATCH][..], &[FILLER; 600]].concat()).is_empty());
