@@ -7,6 +7,7 @@
 //! - `operation/`, `condition/`: one file for each. `model/` says what each does to a model, on which generated histories look for lost
 //!   writes.
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
+//!   `owner.rs`: the cluster that a run belongs to.
 //! - `plain_copies.rs`: what a run leaves of a cluster whose backups are encrypted. `undone_restore.rs`: the backups of a cluster that
 //!   a rollback has given up.
 //! - `session.rs`: one process at work on a run, for the user that `operator.rs` describes.
@@ -48,6 +49,7 @@ mod member_ref;
 pub(crate) mod operation;
 pub mod operator;
 mod outcome;
+mod owner;
 pub mod outline;
 pub(crate) mod part;
 mod places;
@@ -230,20 +232,6 @@ impl Plan {
             DataLoss::AtRisk { why, .. } if self.replaces_data() => format!("certain: {why}"),
             loss => loss.describe(),
         })
-    }
-
-    /// By its name; by an address, if one of them was given without a name.
-    pub fn is_of(&self, target: &crate::target::Target) -> bool {
-        let has_no_name = |cluster: &str| cluster.contains(':');
-        let is_member = |endpoint: &String| self.members.iter().any(|member| member.urls.contains(endpoint));
-        self.has_name_of(target)
-            || (has_no_name(&self.cluster) || has_no_name(&target.name))
-                && target.endpoints.iter().any(is_member)
-    }
-
-    /// Clusters of different systems can have one name: in two config files, or in one compose project.
-    pub fn has_name_of(&self, target: &crate::target::Target) -> bool {
-        self.cluster == target.name && self.backend == target.backend.name()
     }
 
     /// The step with this id.

@@ -107,11 +107,17 @@ pub fn open_run(
     })?;
     let plan = journal.plan().cloned().ok_or_else(|| journal_failure(JournalError::Empty))?;
     if plan.cluster == target.name && !plan.has_name_of(target) {
+        let urls: Vec<&str> =
+            plan.members.iter().filter_map(|member| Some(member.urls.first()?.as_str())).collect();
         let message = format!(
-            "run {run} belongs to a cluster of {}, which is called {} too",
-            plan.backend, plan.cluster
+            "run {run} belongs to another cluster that is called {} too: {} at {}",
+            plan.cluster,
+            plan.backend,
+            urls.join(", ")
         );
-        return Err(Failure::refused(message).hint("give the config file of that cluster with --config"));
+        return Err(
+            Failure::refused(message).hint("give the config file with which the run began, with --config")
+        );
     }
     if !plan.is_of(target) {
         let run_option = quote::shell_join(&[format!("--run={run}")]);
