@@ -81,15 +81,10 @@ pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut
              the old keys"
         }
     };
-    // A recovery does not support a standalone ZooKeeper.
-    let condition = match (content.backend, next.cluster.is_some() || next.is_found_here) {
-        (BackendKind::Zookeeper, true) => "For a standalone server",
-        (BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault, true) => return,
-        (_, false) => {
-            "That needs a config file with the host, data_dir and service of each member. Without one"
-        }
-    };
-    page.field("", &format!("{condition}, {by_hand}."));
+    if next.cluster.is_none() && !next.is_found_here {
+        let needs = "That needs a config file with the host, data_dir and service of each member";
+        page.field("", &format!("{needs}. Without one, {by_hand}."));
+    }
 }
 
 fn write_keys(report: &SalvageReport, next: &SalvageNextSteps, page: &mut Page) {

@@ -110,7 +110,7 @@ pub struct RaftStats {
     pub last_snapshot_index: u64,
     /// Entries that wait for the state machine.
     pub fsm_pending: u64,
-    /// Milliseconds since it heard of the leader; 0 on the leader, `None` when it never did.
+    /// Milliseconds since it heard of the leader, or granted a vote; 0 on the leader, `None` when it never did.
     pub last_contact_ms: Option<f64>,
     /// Raft protocol that it speaks.
     pub protocol: u64,
@@ -408,6 +408,12 @@ impl GossipServer {
 impl RaftStats {
     /// `state` of a leader.
     pub const LEADER: &'static str = "Leader";
+
+    /// Whether its state in memory has the committed part of its log. After a restart it has only its last snapshot, until a leader
+    /// tells it the commit index. A last contact does not show that: granting a vote sets it too (hashicorp/raft `requestVote`).
+    pub fn has_had_leader(&self) -> bool {
+        self.last_contact_ms.is_some() && self.commit_index > 0
+    }
 }
 
 impl ConsulMetrics {

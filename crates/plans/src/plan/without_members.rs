@@ -20,7 +20,7 @@ struct LostMembers<'a> {
     hosts: Vec<&'a str>,
     /// Client URL of the member that is asked in their place.
     substitute: Option<&'a String>,
-    /// Whether the others may get their data from one of them, and the run keeps no copy of it on this machine.
+    /// Whether the others may get their data from one of them, and the run may have no copy of it on this machine.
     has_source: bool,
 }
 
@@ -133,7 +133,7 @@ impl<'a> LostMembers<'a> {
         let keeps_copy = plan
             .steps
             .iter()
-            .any(|step| matches!(&step.action, AnyOperation::SaveBackup(save) if !save.complete));
+            .any(|step| matches!(&step.action, AnyOperation::SaveBackup(save) if !save.complete && save.record.is_none()));
         let has_source = plan.purpose.is_recovery()
             && plan.keeps_cluster()
             && !keeps_copy

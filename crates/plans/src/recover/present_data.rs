@@ -94,7 +94,7 @@ impl Situation {
                         ..site.dirs()
                     });
                 (
-                    SaveBackup { endpoint, files, complete: true, to: to.clone() }.into(),
+                    SaveBackup { endpoint, files, complete: true, to: to.clone(), record: None }.into(),
                     path_exists(LOCAL_HOST, &to),
                 )
             };

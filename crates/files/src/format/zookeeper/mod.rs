@@ -5,6 +5,7 @@ pub mod settings;
 mod unpack;
 mod usage;
 mod empty_snapshot;
+mod epoch_log;
 mod fuzzy;
 mod jute;
 mod key_replay;
@@ -20,6 +21,7 @@ mod summary;
 mod txn;
 
 pub use empty_snapshot::build_empty_snapshot;
+pub use epoch_log::build_epoch_log;
 pub use fuzzy::FuzzySnapshot;
 pub(super) use key_replay::replay_transaction;
 pub use key_replay::{decode_lifetime, load_snapshot, replay_log};

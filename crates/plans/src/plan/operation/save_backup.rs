@@ -1,7 +1,9 @@
 use super::verify_quorum::write_once;
 use crate::backend::snapshots::SnapshotSource;
+use crate::facts::{Trouble, TroubleKind};
 use crate::plan::MemberDirs;
 use crate::plan::prelude::*;
+use crate::plan::server_logs::is_present;
 use crate::snapshot::{HostDisk, ServerFiles, copy_server_files, receive_archive, remove_abandoned_files};
 
 /// Saves what a member has, verified: as `quorate snapshot save` does.
@@ -16,6 +18,9 @@ pub struct SaveBackup {
     pub complete: bool,
     /// Absolute path on this machine that must be free.
     pub to: PathBuf,
+    /// If set, the server may answer that it cannot make a snapshot, and this file on this machine says whether it did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub record: Option<PathBuf>,
 }
 
 #[async_trait(?Send)]
@@ -30,10 +35,16 @@ impl Operation for SaveBackup {
     }
 
     fn resources(&self) -> Vec<Resource<'_>> {
-        vec![Resource::Member(&self.endpoint), Resource::BuiltPath(LOCAL_HOST, &self.to)]
+        let built = std::iter::once(&self.to).chain(&self.record);
+        let built = built.map(|path| Resource::BuiltPath(LOCAL_HOST, path));
+        std::iter::once(Resource::Member(&self.endpoint)).chain(built).collect()
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        // An attempt was killed before it wrote its record.
+        if self.record.is_some() && is_present(driver.local_host()?, &self.to).await? {
+            return self.write_outcome(None, driver, consent).await;
+        }
         let dir = self.to.parent().unwrap_or(&self.to);
         remove_abandoned_files(dir);
         let work = Deadline::after(TRANSFER_TIMEOUT);
@@ -53,6 +64,11 @@ impl Operation for SaveBackup {
                 let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };
                 let idle = driver.limits.idle;
                 let stream = api.open_stream(&self.endpoint, source, work.limited_to(idle), idle).await;
+                if let (Some(_), Err(refusal @ Trouble { kind: TroubleKind::ServerError, .. })) =
+                    (&self.record, &stream)
+                {
+                    return self.write_outcome(Some(refusal.to_string()), driver, consent).await;
+                }
                 receive_archive(
                     driver.target.backend,
                     stream.map_err(error_text)?.as_mut(),
@@ -62,11 +78,27 @@ impl Operation for SaveBackup {
                 .await
             }
         };
-        saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)
+        saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)?;
+        self.write_outcome(None, driver, consent).await
     }
 
     #[cfg(test)]
     fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
-        model.copy_path(&model.find_data_path(&self.endpoint), &self.to)
+        model.copy_path(&model.find_data_path(&self.endpoint), &self.to)?;
+        model.paths.extend(self.record.clone().map(|record| (record, String::new())));
+        Ok(())
+    }
+}
+
+impl SaveBackup {
+    async fn write_outcome(
+        &self,
+        refusal: Option<String>,
+        driver: &LiveDriver,
+        consent: &Consent,
+    ) -> Result<(), String> {
+        let Some(record) = &self.record else { return Ok(()) };
+        let outcome = serde_json::json!({ "saved": refusal.is_none(), "refusal": refusal });
+        driver.write_record(record, &outcome, consent).await
     }
 }

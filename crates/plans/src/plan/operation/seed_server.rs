@@ -1,5 +1,5 @@
 use super::partial_path::{new_part_path, publish_dir};
-use crate::format::zookeeper::FileName;
+use crate::format::zookeeper::{FileName, build_epoch_log};
 use crate::plan::prelude::*;
 use crate::plan::relisted_file::relist_file;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -31,6 +31,10 @@ pub struct SeedServer {
     /// The `server.N` lines that take the place of a list of other servers in `/zookeeper/config`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub member_list: Vec<String>,
+    /// Set for a standalone server, which holds no election: its log gets a first transaction of that epoch, with this time in
+    /// milliseconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub epoch_begins_ms: Option<i64>,
 }
 
 /// Which of a server's files.
@@ -84,6 +88,12 @@ impl Operation for SeedServer {
         let part = new_part_path(&self.to)?;
         host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
         self.copy_files(driver, consent, &names, &part).await?;
+        if let Some(time) = self.epoch_begins_ms.filter(|_| self.files != SeededFiles::AllButLogs) {
+            let (name, log) = build_epoch_log(self.accepted_epoch, time);
+            host.write_new_file(consent, &part.join(name), FileContent::Bytes(&log), 0o600, work)
+                .await
+                .map_err(error_text)?;
+        }
         if self.files != SeededFiles::Logs {
             let epoch = self.accepted_epoch.to_string();
             let content = FileContent::Bytes(epoch.as_bytes());
@@ -112,17 +122,19 @@ impl SeedServer {
     ) -> Result<(), String> {
         let (host, work) = (driver.find_host(&self.host)?, Deadline::after(TRANSFER_TIMEOUT));
         let names = names.iter().filter_map(|name| name.to_str());
-        let copies =
-            names.filter(|name| *name != ACCEPTED_EPOCH && self.files.contain(name)).map(async |name| {
-                let from = self.from.join(name);
-                let relisted = relist_file(&from, &self.member_list).await?;
-                let (name, from) = match &relisted {
-                    Some(file) => (file.name.as_str(), file.path.as_ref()),
-                    None => (name, from.as_path()),
-                };
-                let content = FileContent::File(from);
-                host.write_new_file(consent, &to.join(name), content, 0o600, work).await.map_err(error_text)
-            });
+        // With a `currentEpoch` below its last zxid, the server could never become a part of an ensemble.
+        let is_outdated =
+            |name: &str| name == ACCEPTED_EPOCH || self.epoch_begins_ms.is_some() && name == "currentEpoch";
+        let copies = names.filter(|name| !is_outdated(name) && self.files.contain(name)).map(async |name| {
+            let from = self.from.join(name);
+            let relisted = relist_file(&from, &self.member_list).await?;
+            let (name, from) = match &relisted {
+                Some(file) => (file.name.as_str(), file.path.as_ref()),
+                None => (name, from.as_path()),
+            };
+            let content = FileContent::File(from);
+            host.write_new_file(consent, &to.join(name), content, 0o600, work).await.map_err(error_text)
+        });
         stream::iter(copies).buffer_unordered(PARALLEL_COPIES).try_collect().await
     }
 }

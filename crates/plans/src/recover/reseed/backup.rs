@@ -147,7 +147,13 @@ impl ReseedSteps<'_> {
         let (copy, what): (AnyOperation, _) = match backup.files_to_repair() {
             Some(files) => {
                 let endpoint = first.client_url();
-                let save = SaveBackup { endpoint, files: Some(files), complete: false, to: to.clone() };
+                let save = SaveBackup {
+                    endpoint,
+                    files: Some(files),
+                    complete: false,
+                    to: to.clone(),
+                    record: None,
+                };
                 (save.into(), format!("{what}, and repair the snapshot in the copy"))
             }
             None => {

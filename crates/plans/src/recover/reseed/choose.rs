@@ -278,7 +278,7 @@ fn advise_to_end_run(run: &UnfinishedRun, situation: &Situation) -> String {
 fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
     let repair = match common.backend.profile().members.joining {
         JoinMethod::ByGossip => {
-            "If their addresses have changed, run `consul join ADDRESS` on one of them for each other one."
+            "If their addresses have changed, set the new ones as `retry_join` on each of them, and restart it."
         }
         JoinMethod::ByRequest => {
             "Unseal each that is sealed: `vault operator unseal`. If their addresses have changed: \

@@ -3,14 +3,14 @@
 
 use super::consul_backup::{RestoredData, choose_node_ids, choose_restored_data};
 use super::consul_copies::CopiedLog;
-use super::steps::{ReseedSteps, quorum_serves};
+use super::steps::ReseedSteps;
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{ConsulFacts, Member};
 use crate::format::consul::{LAST_SEEN_FILE, format_last_seen};
 use crate::plan::refusal::Refusal;
 use crate::plan::{
-    AnyCondition, AnyOperation, InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, MemberDirs, Ownership,
-    Phase, Position, SaveBackup, StartAlone, Step, WriteFile,
+    AnyCondition, AnyOperation, LOCAL_HOST, MakeServerDir, MemberDirs, Ownership, Phase, Position,
+    SaveBackup, StartAlone, Step, WriteFile,
 };
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::situation::GivenBackup;
@@ -18,9 +18,7 @@ use crate::site::Site;
 use crate::site::joining::is_node_id;
 use crate::site::steps::{free_space, path_absent, path_exists};
 use std::cmp::Reverse;
-
-/// Seconds until a server that was told of another one has it in its cluster.
-const JOIN_TIMEOUT_S: u32 = 60;
+use std::collections::BTreeMap;
 
 /// Data that the leader sends.
 pub(super) struct SentData<'a> {
@@ -31,19 +29,20 @@ pub(super) struct SentData<'a> {
     /// The recovered cluster has this raft term or a higher one, so that no old log wins an election against its own.
     pub(super) term: u64,
     facts: &'a ConsulFacts,
-    /// Whether the survivor sends a snapshot without a leader: not once it was restarted.
-    pub(super) sends_snapshot: bool,
+    /// Whether the survivor has had a leader since its start. Otherwise it is known to send no snapshot.
+    has_had_leader: bool,
     /// Where the data is from, if no server is left.
     pub(super) restored: Option<RestoredData<'a>>,
     /// Set if every server gets a copy of the files of the source.
     copied: Option<CopiedLog<'a>>,
+    /// Of the servers that start empty, by name, where they are known.
+    pub(super) gossip_addresses: BTreeMap<String, String>,
 }
 
-/// Where the log of a server ends by its own report, and whether it sends a snapshot without a leader.
+/// Where the log of a server ends by its own report, and whether it has had a leader since its start.
 fn read_report(facts: &ConsulFacts, member: &Member) -> Option<(Position, bool)> {
     let raft = facts.members.iter().find(|native| native.id == member.id)?.raft.known()?;
-    // One that never heard of a leader was restarted since.
-    Some((Position { term: raft.last_log_term, index: raft.last_log_index }, raft.last_contact_ms.is_some()))
+    Some((Position { term: raft.last_log_term, index: raft.last_log_index }, raft.has_had_leader()))
 }
 
 fn find_facts<'a>(chosen: &ReseedChoice<'a>) -> Result<&'a ConsulFacts, Refusal> {
@@ -84,9 +83,10 @@ pub(super) fn choose_data<'a>(
             end: Some(Position { term: restored.term, index: restored.index }),
             term: restored.term,
             facts,
-            sends_snapshot: false,
+            has_had_leader: false,
             restored: Some(restored),
             copied: None,
+            gossip_addresses: BTreeMap::new(),
         });
     }
     let source = source.ok_or_else(|| refuse_undecided("no server has data"))?;
@@ -102,10 +102,19 @@ pub(super) fn choose_data<'a>(
         .chain(end.map(|end| end.term))
         .max();
     let term = situation.plan_term(seen.unwrap_or_default());
-    // It would have to write the snapshot to its disk first.
-    let is_full = situation.sites.get(&source.name).is_some_and(|site| site.lacks_room(site.data_bytes()));
-    let sends_snapshot = report.is_some_and(|(_, sends)| sends) && !(is_full && chosen.is_rebuilt);
-    Ok(SentData { source, position, end, term, facts, sends_snapshot, restored: None, copied })
+    let has_had_leader = report.is_some_and(|(_, has_had_leader)| has_had_leader);
+    let gossip_addresses = chosen.list_gossip_addresses(facts, source);
+    Ok(SentData {
+        source,
+        position,
+        end,
+        term,
+        facts,
+        has_had_leader,
+        restored: None,
+        copied,
+        gossip_addresses,
+    })
 }
 
 impl SentData<'_> {
@@ -136,7 +145,7 @@ impl SentData<'_> {
                 self.term
             ));
         }
-        if !self.sends_snapshot && self.source.reachable && self.copied.is_none() {
+        if !self.has_had_leader && self.source.reachable && self.copied.is_none() {
             notes.push(format!(
                 "{} was restarted since the quorum was lost, and sends no snapshot before there is a leader.",
                 self.source.label()
@@ -148,7 +157,7 @@ impl SentData<'_> {
     fn describe_uncommitted_entries(&self) -> String {
         let raft = self.facts.find_member(&self.source.id).and_then(|native| native.raft.known());
         // After a restart, a server does not know what is committed.
-        match raft.filter(|_| self.sends_snapshot) {
+        match raft.filter(|_| self.has_had_leader) {
             Some(raft) if raft.commit_index >= raft.last_log_index => {
                 format!("All entries in the log of {} are committed.", self.source.label())
             }
@@ -162,12 +171,6 @@ impl SentData<'_> {
                 "Writes that the survivor has and that were never acknowledged can become visible.".to_owned()
             }
         }
-    }
-
-    pub(super) fn gossip_address(&self, member: &Member) -> Option<String> {
-        let lists = self.facts.members.iter().filter_map(|native| native.gossip.known());
-        let server = lists.flatten().find(|server| server.id == member.id || server.name == member.name)?;
-        Some(server.gossip_address.clone()).filter(|address| address.contains(':'))
     }
 }
 
@@ -225,18 +228,14 @@ impl<'a> Reseed<'a> for SentData<'a> {
         super::consul_guards::check_peers_info(&survivor)
     }
 
-    fn needs_log_replay(&self) -> bool {
-        !self.sends_snapshot
+    fn find_replay_condition(&self, chosen: &ReseedChoice<'_>) -> Option<AnyCondition> {
+        self.copied.as_ref().map(CopiedLog::log_replayable).or_else(|| chosen.alone?.log_replayable())
     }
 
     fn keep_data(&self, list: &mut ReseedSteps<'_>) {
         match &self.restored {
             Some(restored) => list.unpack_backup(restored),
             None => list.save_stale_snapshot(self),
-        }
-        // A snapshot covers the entries on which a start with peers.json crashes.
-        if let Some(copied) = self.copied.as_ref().filter(|_| !self.sends_snapshot) {
-            list.require_replayable(copied);
         }
     }
 
@@ -300,7 +299,7 @@ impl<'a> Reseed<'a> for SentData<'a> {
     }
 
     fn joins_in_own_step(&self, member: &Member) -> bool {
-        self.gossip_address(member).is_some()
+        self.gossip_addresses.contains_key(&member.name)
     }
 
     fn join(&self, list: &mut ReseedSteps<'_>, member: &Member, voters: Option<usize>) {
@@ -340,20 +339,32 @@ impl<'a> Reseed<'a> for SentData<'a> {
 }
 
 impl ReseedSteps<'_> {
-    pub(super) fn save_stale_snapshot(&mut self, data: &SentData<'_>) {
-        if !data.sends_snapshot {
+    /// Only the server knows whether it can make one: not after a restart, nor if its last committed entry changed the members.
+    /// Its files have the same data, so the run does not depend on the snapshot.
+    fn save_stale_snapshot(&mut self, data: &SentData<'_>) {
+        let c = self.chosen;
+        // The server writes the snapshot to its own disk first.
+        let is_full =
+            c.situation.sites.get(&data.source.name).is_some_and(|site| site.lacks_room(site.data_bytes()));
+        if !data.has_had_leader || is_full && c.is_rebuilt {
             return;
         }
-        let c = self.chosen;
         let to = self.copy_path();
         let name = data.source.label();
         let endpoint = data.source.client_url();
-        let save = SaveBackup { endpoint, files: None, complete: false, to: to.clone() };
+        let record = self.record_path(&format!("snapshot-{name}"));
+        let save = SaveBackup {
+            endpoint,
+            files: None,
+            complete: false,
+            to: to.clone(),
+            record: Some(record.clone()),
+        };
         self.steps.add(&format!("snapshot-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
-            step.what = format!("Save a snapshot of {name} to {}, and verify it", to.display());
+            step.what = format!("Save a snapshot of {name} to {}, if it can make one", to.display());
             step.why = "It is a backup if the recovery fails.".into();
             step.pre = c.still_as_planned();
-            step.effect = vec![path_exists(LOCAL_HOST, &to)];
+            step.effect = vec![path_exists(LOCAL_HOST, &record)];
         });
     }
 
@@ -373,22 +384,6 @@ impl ReseedSteps<'_> {
             }
             None => self.make_consul_dir(member, site, data),
         }
-    }
-
-    /// In a rebuilt cluster, `retry_join` may have only old addresses.
-    fn introduce_server(&mut self, member: &Member, data: &SentData<'_>) {
-        let chosen = self.chosen;
-        let is_first = chosen.joiners.first().is_some_and(|(first, _)| first.name == member.name);
-        let Some(address) = chosen.find_gossip_address(member).filter(|_| !is_first) else { return };
-        let (name, through) = (member.label(), chosen.find_first_url(data));
-        let alive = InGossip { through: through.clone(), address: address.clone() };
-        let join = JoinGossip { through, address: address.clone() };
-        self.steps.add(&format!("join-{name}"), Phase::Start, LOCAL_HOST, join, |step| {
-            step.what = format!("Tell the first server the address of {name}, {address}");
-            step.why = "Its `retry_join` may have only old addresses.".into();
-            step.effect = vec![alive.into()];
-            step.settle_s = JOIN_TIMEOUT_S;
-        });
     }
 
     pub(super) fn make_consul_dir(&mut self, member: &Member, site: &Site, data: &SentData<'_>) {
@@ -475,22 +470,6 @@ impl ReseedSteps<'_> {
             step.pre = vec![path_absent(&site.host, &path)];
             step.effect = vec![path_exists(&site.host, &path)];
             step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
-        });
-    }
-
-    /// `voters`: how many serve once it has joined; `None` while there is no quorum.
-    pub(super) fn join_server(&mut self, member: &Member, data: &SentData<'_>, voters: Option<usize>) {
-        let Some(address) = data.gossip_address(member).filter(|_| data.restored.is_none()) else { return };
-        let name = member.label();
-        let through = data.source.client_url();
-        let alive = InGossip { through: through.clone(), address: address.clone() };
-        let join = JoinGossip { through, address: address.clone() };
-        self.steps.add(&format!("join-{name}"), Phase::Rejoin, LOCAL_HOST, join, |step| {
-            step.what = format!("Tell {} the address of {name}, {address}", data.source.label());
-            step.why = "Servers look for lost ones only from time to time.".into();
-            step.effect = vec![alive.into()];
-            step.effect.extend(voters.map(quorum_serves));
-            step.settle_s = JOIN_TIMEOUT_S;
         });
     }
 }

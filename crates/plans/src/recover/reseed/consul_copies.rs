@@ -5,7 +5,7 @@ use super::ReseedChoice;
 use super::consul::SentData;
 use super::steps::ReseedSteps;
 use crate::facts::Member;
-use crate::plan::{CopyRaftDir, FetchTree, LOCAL_HOST, LogReplayable, Phase, SendTree};
+use crate::plan::{AnyCondition, CopyRaftDir, FetchTree, LOCAL_HOST, LogReplayable, Phase, SendTree};
 use crate::recover::fetched_files::SourceFiles;
 use crate::site::Site;
 use crate::site::steps::{free_space, path_absent, path_exists};
@@ -16,6 +16,16 @@ pub(super) struct CopiedLog<'a> {
     pub(super) files: SourceFiles<'a>,
     /// By name of the member.
     pub(super) node_ids: BTreeMap<String, String>,
+}
+
+impl CopiedLog<'_> {
+    pub(super) fn log_replayable(&self) -> AnyCondition {
+        let (host, raft_dir) = match self.files {
+            SourceFiles::OnHost(site) => (site.host.clone(), site.data_part()),
+            SourceFiles::Fetched(files) => (LOCAL_HOST.into(), files.log.clone()),
+        };
+        LogReplayable { host, raft_dir }.into()
+    }
 }
 
 impl ReseedChoice<'_> {
@@ -34,14 +44,6 @@ impl ReseedChoice<'_> {
 impl ReseedSteps<'_> {
     fn prepared_log_path(&self) -> PathBuf {
         self.evidence_dir().join("raft")
-    }
-
-    pub(super) fn require_replayable(&mut self, copied: &CopiedLog<'_>) {
-        let (host, raft_dir) = match copied.files {
-            SourceFiles::OnHost(site) => (site.host.clone(), site.data_part()),
-            SourceFiles::Fetched(files) => (LOCAL_HOST.into(), files.log.clone()),
-        };
-        self.require([LogReplayable { host, raft_dir }.into()]);
     }
 
     /// Returns where it is on this machine.
@@ -111,14 +113,5 @@ impl ReseedSteps<'_> {
             step.effect = vec![path_exists(&site.host, &proof)];
             step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
         });
-    }
-}
-
-impl ReseedChoice<'_> {
-    /// By its own settings.
-    pub(super) fn find_gossip_address(&self, member: &Member) -> Option<String> {
-        let site = self.situation.sites.get(&member.name).filter(|site| !site.is_container())?;
-        let port = site.consul.setup.as_ref()?.address.gossip_port.unwrap_or(8301);
-        Some(format!("{}:{port}", member.peer_urls.first()?.rsplit_once(':')?.0))
     }
 }

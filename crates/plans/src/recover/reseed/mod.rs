@@ -6,13 +6,18 @@
 
 mod alone;
 mod backup;
+#[cfg(test)]
+mod backup_tests;
 mod choose;
 mod consul;
 mod consul_backup;
 mod consul_copies;
+mod consul_gossip;
 mod consul_guards;
 mod consul_restart;
 mod consul_store;
+#[cfg(test)]
+mod consul_tests;
 #[cfg(test)]
 mod hazard_tests;
 mod listed_ids;
@@ -30,6 +35,7 @@ mod zookeeper;
 mod zookeeper_lists;
 mod zookeeper_guards;
 mod zookeeper_login;
+mod zookeeper_standalone;
 
 pub(super) use rollback::ROLLBACK_NOTES;
 
@@ -229,6 +235,7 @@ impl ReseedChoice<'_> {
     fn notes(&self, data: &dyn Reseed<'_>) -> Vec<String> {
         let mut notes = data.list_notes(self);
         notes.extend(match self.alone {
+            None if self.is_standalone() => None,
             None if self.is_rebuilt && self.has_new_list() => {
                 let names: Vec<String> = self.joiners.iter().map(|(member, _)| member.label()).collect();
                 Some(format!("All servers stop, and start as a cluster of {}.", names.join(", ")))

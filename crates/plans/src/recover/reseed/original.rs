@@ -80,6 +80,12 @@ impl ReseedChoice<'_> {
         let of_data = match &backup.files {
             FileFacts::Consul(files) => files.snapshot.as_ref().and_then(find_outside_contacts),
             FileFacts::Vault(files) => files.data.as_ref().and_then(|data| find_revoked_leases(data.leases)),
+            // A standalone server has no list to write.
+            FileFacts::Zookeeper(files)
+                if self.is_standalone() && files.tree.as_ref().is_some_and(|tree| tree.config.is_empty()) =>
+            {
+                None
+            }
             FileFacts::Zookeeper(_) => find_kept_member_list(steps),
             // Its data names no other server.
             FileFacts::Etcd(_) => None,

@@ -21,16 +21,14 @@ pub(super) const SERVE_TIMEOUT_S: u32 = 300;
 pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &dyn Reseed<'_>) -> Vec<Step> {
     let mut list = ReseedSteps { chosen, steps: StepList::default() };
     list.steps.keep_evidence(&list.evidence_dir(), "copies and records", chosen.still_as_planned());
-    if let Some(survivor) = chosen.alone
-        && data.needs_log_replay()
-    {
-        list.require(survivor.log_replayable());
-    }
     if chosen.stopped_survivor().is_some() || chosen.is_rebuilt {
         list.require(chosen.lost_ports_closed());
     }
     list.mark_begun();
+    let begun = list.steps.0.len();
     data.keep_data(&mut list);
+    // A snapshot covers the entries that cannot be replayed. Without that step, the run does not even begin.
+    let replay_check = if list.steps.0.len() > begun { list.steps.0.len() } else { 0 };
     match chosen.alone {
         Some(survivor) => list.recover_alone(survivor, data),
         None => {
@@ -39,6 +37,9 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &dyn Reseed<'_>) -> V
         }
     }
     list.finish_recovery(data);
+    let pre = &mut list.steps.0[replay_check].pre;
+    let replayable = data.find_replay_condition(chosen).filter(|condition| !pre.contains(condition));
+    pre.extend(replayable);
     let answering = chosen.common.members.iter().filter(|member| member.reachable);
     let lost = chosen.joiners.iter().chain(&chosen.retired).chain(&chosen.held).map(|(member, _)| *member);
     let lost = lost.chain(chosen.alone.map(|alone| alone.member));
@@ -379,7 +380,7 @@ impl ReseedSteps<'_> {
             if c.alone.is_some() { 1 + c.list_returning().count() } else { c.count_serving(&c.joiners) };
         let endpoint = c.find_first_url(data);
         let files = data.copied_files();
-        let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
+        let save = SaveBackup { endpoint, files, complete: true, to: to.clone(), record: None };
         let except =
             c.left_out.iter().filter(|member| c.list_returning().all(|(other, _)| other.name != member.name));
         let except = except.map(|member| member.id.clone()).filter(|id| !id.is_empty() && !c.is_rebuilt);

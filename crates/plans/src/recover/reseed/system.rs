@@ -48,8 +48,8 @@ pub(super) trait Reseed<'a> {
     /// Whether the survivor can become the only voter.
     fn check_alone(&self, chosen: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> Result<(), Refusal>;
 
-    /// Whether a lone survivor has only its log to start from.
-    fn needs_log_replay(&self) -> bool;
+    /// That the servers can start from the log of the source. It is checked before any server stops.
+    fn find_replay_condition(&self, chosen: &ReseedChoice<'_>) -> Option<AnyCondition>;
 
     /// Adds the steps that keep a copy of the data, before anything is changed.
     fn keep_data(&self, list: &mut ReseedSteps<'_>);

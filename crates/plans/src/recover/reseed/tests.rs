@@ -226,7 +226,7 @@ fn a_zookeeper_server_starts_only_with_the_list_of_the_ensemble() {
     assert!(plan.steps.iter().any(|step| step.what.starts_with("Rename /etc/zoo.cfg.dynamic.next")));
 }
 
-fn keep_only_backup(situation: &mut Situation, files: FileFacts) {
+pub(super) fn keep_only_backup(situation: &mut Situation, files: FileFacts) {
     let members = &mut situation.facts.common.members;
     (members[0].reachable, members[0].trouble) = (false, members[1].trouble.clone());
     let site = situation.sites.get_mut("n1").expect("a site");

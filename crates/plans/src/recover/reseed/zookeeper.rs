@@ -40,6 +40,7 @@ pub(super) struct CopiedData<'a> {
     servers: Vec<ListedServer>,
     /// Where the recovered ensemble is saved from.
     first: &'a Site,
+    is_standalone: bool,
 }
 
 /// The server whose files are the newest. `None` for a backup.
@@ -96,6 +97,9 @@ pub(super) fn choose_data<'a>(
     source: Option<&'a Member>,
 ) -> Result<CopiedData<'a>, Refusal> {
     let situation = chosen.situation;
+    if chosen.is_standalone() {
+        return Ok(CopiedData { is_standalone: true, ..choose_backup(chosen, Vec::new())? });
+    }
     let is_listed_again = chosen.is_rebuilt || chosen.alone.is_some();
     let servers = if is_listed_again { list_servers(chosen)? } else { Vec::new() };
     for (member, site) in chosen.joiners.iter().filter(|_| !is_listed_again) {
@@ -120,6 +124,7 @@ pub(super) fn choose_data<'a>(
         backup: None,
         servers,
         first: chosen.joiners.first().filter(|_| chosen.is_rebuilt).map_or(site, |(_, first)| first),
+        is_standalone: false,
     })
 }
 
@@ -163,6 +168,7 @@ fn choose_backup<'a>(
         backup: Some(backup),
         servers,
         first: site,
+        is_standalone: false,
     })
 }
 
@@ -223,6 +229,9 @@ impl CopiedData<'_> {
         let name = self.source.label();
         let position = &self.position;
         let copy = match is_alone {
+            _ if self.is_standalone => {
+                format!("{name} starts with the backup, which goes up to {position}, and stays standalone.")
+            }
             _ if self.backup.is_some() => {
                 format!("All servers start with the backup, which goes up to {position}.")
             }
@@ -238,11 +247,13 @@ impl CopiedData<'_> {
                 format!("The lost members get a copy of the files of {name}, which go up to {position}.")
             }
         };
-        let epoch = format!(
-            "The next epoch is {}: a lost server that returns loses every election. A majority of them can still serve old \
-             data: keep them off.",
-            self.accepted_epoch + 1
-        );
+        let effect = match self.is_standalone {
+            true => "zxids never go back, so clients can connect again.",
+            false => {
+                "a lost server that returns loses every election. A majority of them can still serve old data: keep them off."
+            }
+        };
+        let epoch = format!("The next epoch is {}: {effect}", self.first_term());
         let counters = "If writes are lost, node versions and sequence numbers can repeat: tell the owners of clients such \
                         as HBase.";
         vec![copy, epoch, counters.to_owned()]
@@ -271,7 +282,8 @@ impl<'a> Reseed<'a> for CopiedData<'a> {
     }
 
     fn first_term(&self) -> u64 {
-        self.accepted_epoch + 1
+        // An election begins the next one.
+        self.accepted_epoch + u64::from(!self.is_standalone)
     }
 
     fn restored_index(&self) -> Option<u64> {
@@ -304,8 +316,8 @@ impl<'a> Reseed<'a> for CopiedData<'a> {
 
     fn take_stopped_data(&self, _: &mut ReseedSteps<'_>) {}
 
-    fn needs_log_replay(&self) -> bool {
-        false
+    fn find_replay_condition(&self, _: &ReseedChoice<'_>) -> Option<AnyCondition> {
+        None
     }
 
     fn keep_data(&self, list: &mut ReseedSteps<'_>) {
@@ -360,8 +372,13 @@ impl ReseedSteps<'_> {
         let to = self.copy_path();
         let name = data.source.label();
         let url = data.source.client_url();
-        let save =
-            SaveBackup { endpoint: url, files: Some(list_dirs(data.site)), complete: false, to: to.clone() };
+        let save = SaveBackup {
+            endpoint: url,
+            files: Some(list_dirs(data.site)),
+            complete: false,
+            to: to.clone(),
+            record: None,
+        };
         self.steps.add(&format!("copy-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
             step.what = format!("Copy the files of {name} to {}, and verify them", to.display());
             step.why = match data.source.reachable {
@@ -381,7 +398,7 @@ impl ReseedSteps<'_> {
             .iter()
             .find(|server| server.name == member.name)
             .map_or(&member.id, |server| &server.id);
-        if matches!(site.identity.known(), Some(None)) {
+        if matches!(site.identity.known(), Some(None)) && !data.is_standalone {
             let path = site.data_dir.join("myid");
             let write = WriteFile {
                 host: site.host.clone(),
@@ -435,6 +452,7 @@ impl ReseedSteps<'_> {
                 site,
                 (&data.servers, own.map_or("", |server| &server.id)),
             ),
+            epoch_begins_ms: data.is_standalone.then(|| self.chosen.situation.now.as_millisecond()),
         };
         let seeded = ServerSeeded {
             host: host.into(),

@@ -182,10 +182,8 @@ pub(super) fn list_coming_lines(
     site: &Site,
     (servers, own): (&[ListedServer], &str),
 ) -> Vec<String> {
-    let situation = chosen.situation;
-    if servers.is_empty()
-        && situation.backup_origin.as_ref().is_none_or(|origin| situation.is_own_backup(origin))
-    {
+    // A backup of this ensemble can be older than a change of its members.
+    if servers.is_empty() && chosen.situation.files_backup.is_none() {
         return Vec::new();
     }
     let is_exchanged = !servers.is_empty() && find_stale_config(chosen, site, (servers, own)).is_some();
@@ -194,8 +192,18 @@ pub(super) fn list_coming_lines(
             let ids = config.read_member_list().map(|list| list.servers).unwrap_or_default().into_keys();
             ids.filter_map(|id| config.find_line(&id)).collect()
         }
+        None if servers.is_empty() => {
+            chosen.list_all_members().map(format_old_line).collect::<Option<_>>().unwrap_or_default()
+        }
         None => servers.iter().map(|server| server.line.clone()).collect::<Option<_>>().unwrap_or_default(),
     }
+}
+
+/// With the addresses that the ensemble last reported, or that the config file declares.
+fn format_old_line(member: &Member) -> Option<String> {
+    let [quorum, election] = member.peer_urls.as_slice() else { return None };
+    is_server_id(&member.id)
+        .then(|| ServerLine::new(quorum, election).with_role(!member.voter).format(&member.id))
 }
 
 fn check_config(

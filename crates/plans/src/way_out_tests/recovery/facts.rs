@@ -199,7 +199,8 @@ impl World {
             term: replica.term,
             last_log_term: replica.position().term,
             last_log_index: replica.position().index,
-            last_contact_ms: (!self.starts.contains_key(&member.name)).then_some(1e5),
+            commit_index: if self.starts.contains_key(&member.name) { 0 } else { replica.position().index },
+            last_contact_ms: Some(1e5),
             ..RaftStats::default()
         };
         ConsulMember {

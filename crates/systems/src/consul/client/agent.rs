@@ -170,7 +170,7 @@ impl Agent {
         })
     }
 
-    /// Whether it has had a leader since its start: until then, it serves no stale reads either (Consul agent/consul/rpc.go
+    /// Whether it has had a leader or granted a vote since its start: until then, it serves no stale reads (Consul agent/consul/rpc.go
     /// `canServeReadRequest`).
     pub(super) fn serves_stale_reads(&self) -> bool {
         self.raft_stats()

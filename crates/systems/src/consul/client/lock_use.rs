@@ -36,9 +36,9 @@ pub struct LockUse {
 impl Consul {
     pub async fn fetch_lock_use(&self, facts: &Facts, deadline: Deadline) -> LockUse {
         let ask = async |member: &Member| {
-            // A server that has had no leader since its start holds the request, and then fails.
+            // A server that has had no leader since its start fails the request, or answers from its last snapshot.
             let native = facts.native.consul()?.find_member(&member.id)?;
-            native.raft.known()?.last_contact_ms?;
+            native.raft.known().filter(|raft| raft.has_had_leader())?;
             let settings = native.settings.known()?;
             let server = ServerConnection::open(self, member.endpoint.as_ref()?).ok()?;
             let response =

@@ -5,8 +5,7 @@ use super::response::ServerResponse;
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperSrvr};
 use std::ops::RangeInclusive;
 
-/// Replaces the list of a leader whose followers report other lines for the same servers, or only other servers,
-/// and that of its observers.
+/// Replaces the list of a leader that cannot be the one it runs with, and that of its observers.
 pub(super) fn replace_outdated_lists(responses: &mut [ServerResponse]) {
     let newer = |leader: &ServerResponse| {
         let newer = responses.iter().find(|follower| is_newer(follower, leader));
@@ -24,10 +23,13 @@ pub(super) fn replace_outdated_lists(responses: &mut [ServerResponse]) {
 fn is_newer(follower: &ServerResponse, leader: &ServerResponse) -> bool {
     let (Some(new), Some(old)) = (static_list(follower), static_list(leader)) else { return false };
     // As after a restore onto other servers. No leader is elected by a list that has none of its voters.
-    let is_foreign = old.servers.keys().all(|id| !new.servers.contains_key(id));
+    let is_foreign =
+        old.servers.iter().all(|(id, line)| new.servers.get(id).is_none_or(|own| own.quorum != line.quorum));
+    // `conf` shows the list that the leader was started with. During a rolling change, that is still the old one.
+    let has_new_servers = |list: &ZookeeperConfig| list.servers.keys().eq(new.servers.keys());
     has_mode(leader, "leader")
         && has_mode(follower, "follower")
-        && (is_foreign || new.servers.keys().eq(old.servers.keys()))
+        && (is_foreign || has_new_servers(old) || leader.conf_list.as_ref().is_some_and(has_new_servers))
         && new.servers != old.servers
         && have_one_log(follower, leader)
 }

@@ -379,7 +379,13 @@ impl VaultSteps<'_> {
             .filter(|id| !is_reused(id))
             .collect();
         let to = self.list.evidence_dir().join("after");
-        let save = SaveBackup { endpoint: serving[0].clone(), files: None, complete: true, to: to.clone() };
+        let save = SaveBackup {
+            endpoint: serving[0].clone(),
+            files: None,
+            complete: true,
+            to: to.clone(),
+            record: None,
+        };
         self.list.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {
             step.what = format!("Save a snapshot to {}, and wait until each server has a vote", to.display());
             step.why = "It is the first backup with the data that was kept. Autopilot gives a vote after 10 to 20 s.".into();

@@ -146,6 +146,25 @@ fn a_leader_may_return_the_list_from_before_a_change_of_addresses() {
 }
 
 #[test]
+fn a_leader_may_return_the_longer_list_of_a_backup() {
+    let five =
+        format!("{ONE_HOST}\nserver.4=127.0.0.1:41:42:participant\nserver.5=127.0.0.1:51:52:participant");
+    let count_servers = |stored: &str, started_with: Option<&str>| {
+        let mut responses = [
+            serving("127.0.0.1:1", "follower", 1, 50, ONE_HOST),
+            serving("127.0.0.1:3", "leader", 3, 20, stored),
+        ];
+        responses[1].conf_list = started_with.and_then(parse_member_list);
+        replace_outdated_lists(&mut responses);
+        responses[1].session.config.known().expect("a list").servers.len()
+    };
+    assert_eq!(count_servers(&five.replace("127.0.0.1", "10.0.0.1"), None), 3, "other hosts");
+    assert_eq!(count_servers(&five, Some(ONE_HOST)), 3, "the same hosts");
+    assert_eq!(count_servers(&five, Some(&five)), 5, "a rolling change has not reached it");
+    assert_eq!(count_servers(&five, None), 5, "nothing shows which list it runs with");
+}
+
+#[test]
 fn containers_are_reached_at_published_ports() {
     // The names do not resolve here, and the ports are published in another order.
     let unresolved = |host: &str| ServerResponse {
