@@ -2,6 +2,7 @@
 
 use super::agent::Agent;
 use super::connect::is_token_refusal;
+use super::declared_names::add_declared_names;
 use super::last_run::{build_last_run, list_term_growth};
 use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::native_facts::to_consul_facts;
@@ -91,7 +92,7 @@ fn choose_membership(
             if let Some(last) = last {
                 add_missing_names(&mut listed, &last.members);
             }
-            add_declared_names(&mut listed, consul);
+            add_declared_names(&mut listed, &consul.connection.target.members);
             return (listed, Observed::Known(MembershipSource::Cluster));
         }
         MainCluster::Several(clusters) => {
@@ -138,26 +139,6 @@ fn recall_membership(
 fn add_missing_names(members: &mut ListedMembers, known: &ListedMembers) {
     for (id, member) in members.iter_mut().filter(|(_, member)| member.name.is_empty()) {
         member.name = known.get(id).map(|known| known.name.clone()).unwrap_or_default();
-    }
-}
-
-/// A server that was restarted knows lost ones only by id and address. The config file has the name of the one server on a host.
-pub(super) fn add_declared_names(members: &mut ListedMembers, consul: &Consul) {
-    let declared = consul.connection.target.members.iter();
-    let hosts: Vec<(&String, String)> = declared
-        .filter_map(|(name, member)| Some((name, parse_address(member.endpoint.as_ref()?).ok()?.host)))
-        .collect();
-    for (name, host) in &hosts {
-        let is_unique = hosts.iter().filter(|(_, other)| other == host).count() == 1;
-        let is_unused = members.values().all(|member| member.name != **name);
-        let mut there = members.values_mut().filter(|member| rpc_host(member).as_ref() == Some(host));
-        if let (Some(member), None) = (there.next(), there.next())
-            && is_unique
-            && is_unused
-            && member.name.is_empty()
-        {
-            member.name.clone_from(name);
-        }
     }
 }
 

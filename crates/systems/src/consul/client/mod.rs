@@ -5,6 +5,7 @@ mod anonymous;
 mod commit;
 mod client_agent;
 mod connect;
+mod declared_names;
 mod discover;
 mod forming;
 mod gossip_keys;
@@ -110,7 +111,7 @@ impl Backend for Consul {
     }
 
     fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
-        merge::add_declared_names(&mut members, self);
+        declared_names::add_declared_names(&mut members, &self.connection.target.members);
         self.connection.save_last_run(
             options,
             LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
