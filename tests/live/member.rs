@@ -126,6 +126,20 @@ fn a_cluster_lives(version: &str) {
 
 for_each_etcd!(a_cluster_lives);
 
+#[test]
+fn a_new_member_has_the_peer_url_of_the_config_file() {
+    let cluster = Cluster::etcd(versions::etcd(), 3);
+    cluster.wait_for_quorum_state("healthy");
+    member(&cluster, &["add", "n4", "--dry-run"]).exits(64).says(&["--peer-urls", "`peer_url`"]);
+    let config = std::fs::read_to_string(cluster.config()).expect("readable");
+    let table =
+        config.lines().find(|line| line.ends_with(".members.n3]")).expect("a member").replace("n3]", "n4]");
+    let peer = url();
+    std::fs::write(cluster.config(), format!("{config}\n{table}\npeer_url = {peer:?}\n")).expect("written");
+    let planned = member(&cluster, &["add", "n4", "--dry-run"]).exits(0).json();
+    assert_eq!(planned["steps"][0]["change"]["peer_urls"][0], peer.as_str());
+}
+
 /// What a hint suggests works as it stands, in another directory too.
 fn type_suggested_command(cluster: &Cluster, refused: &CommandResult) {
     let command = refused.stderr.split('`').find(|part| part.starts_with("quorate ")).expect("a command");

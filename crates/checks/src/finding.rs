@@ -236,11 +236,20 @@ pub struct Gap {
     pub decides_restart: bool,
     /// Whether a healthy cluster never shows the datum to this machine.
     pub is_out_of_sight: bool,
+    /// The next step, where the missing datum is itself the emergency.
+    pub remedy: Option<&'static str>,
 }
 
 impl Gap {
     pub fn new(member: Option<String>, missing: impl Into<String>, at_worst: Severity) -> Gap {
-        Gap { member, missing: missing.into(), at_worst, decides_restart: false, is_out_of_sight: false }
+        Gap {
+            member,
+            missing: missing.into(),
+            at_worst,
+            decides_restart: false,
+            is_out_of_sight: false,
+            remedy: None,
+        }
     }
 }
 

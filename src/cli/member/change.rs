@@ -12,7 +12,7 @@ use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::maintain::new_server::NewServer;
-use crate::maintain::peer_urls::check_peer_urls;
+use crate::maintain::peer_urls::{check_peer_urls, find_peer_urls};
 use crate::membership::MembershipChange;
 use crate::plan::member_change::RETRY_INTERVAL;
 use crate::transport::Deadline;
@@ -77,6 +77,7 @@ pub(in crate::cli) struct AddArgs {
     target: TargetArgs,
     /// Peer URLs of the new member
     ///
+    /// Default: its `peer_url` in the config file, else those in the settings of its declared server.
     /// ZooKeeper: HOST:2888,HOST:3888, and HOST:2181 if its client port is not that of the others. Consul and Vault need none.
     #[arg(long, value_delimiter = ',', value_name = "URL,…")]
     peer_urls: Vec<String>,
@@ -190,15 +191,14 @@ pub(in crate::cli) struct LeadArgs {
 pub(super) fn add_member(args: &AddArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_member(&args.target)?;
     let mut subject = ObservedCluster::observe_for_change(&target, context)?;
-    check_peer_urls(subject.target.backend, &args.peer_urls)?;
-    declare_containers(&mut subject, &args.machine)?;
-    let new = NewServer {
-        name: &name,
-        listed_name: &name,
-        peer_urls: &args.peer_urls,
-        learner: !args.voter,
-        old: None,
+    let peer_urls = match args.peer_urls.is_empty() {
+        true => block_on(find_peer_urls(&subject.target, &name, args.machine.limits.host_timeout))?,
+        false => args.peer_urls.clone(),
     };
+    check_peer_urls(subject.target.backend, &peer_urls)?;
+    declare_containers(&mut subject, &args.machine)?;
+    let new =
+        NewServer { name: &name, listed_name: &name, peer_urls: &peer_urls, learner: !args.voter, old: None };
     change_with_machine(&subject, &new, &args.machine, &args.how, context)
 }
 

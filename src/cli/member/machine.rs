@@ -34,7 +34,7 @@ pub(super) struct MachineOptions {
     #[arg(long, hide_short_help = true)]
     assume_paused: bool,
     #[command(flatten)]
-    limits: MachineArgs,
+    pub(super) limits: MachineArgs,
     /// The command has none of these options, so no advice may add one.
     #[arg(skip)]
     is_implied: bool,

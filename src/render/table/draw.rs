@@ -115,7 +115,8 @@ fn write_short_entry(entry: &Entry<'_>, page: &mut Page) {
         None => fit_summary(entry, width, rows),
     };
     page.write_beside(&format_mark(entry.standing, page), INDENT.len(), &text);
-    if let Some(remedy) = entry.findings[0].remedy.as_ref().filter(|_| entry.standing == Standing::Unknown) {
+    let remedy = entry.findings.iter().find_map(|finding| finding.remedy.as_ref());
+    if let Some(remedy) = remedy.filter(|_| entry.standing == Standing::Unknown) {
         page.item(INDENT, &format!("fix: {}", escape(remedy)));
     }
 }

@@ -100,8 +100,9 @@ fn label_with_gossip_address((member, native): &Server) -> String {
 pub(super) const NEW_NODE_ID: &str = "Stop the copy, not the original. Rename its data directory and start it again: it \
                                       creates a new node id.";
 
-const JOIN: &str = "Join them: `consul join ADDRESS` on one server, with the addresses above. No data is lost, and a \
-                    leader is elected in seconds. Then set these addresses as retry_join on every server.";
+/// A server without a leader cannot check a token, and refuses a join with 403.
+const JOIN: &str = "Set the addresses above as retry_join on every server, and restart that server: no data is lost. Without \
+                    ACLs, `consul join ADDRESS` on it saves the restart.";
 
 fn describe_separation(cause: Separation) -> (&'static str, &'static str) {
     match cause {
@@ -123,8 +124,8 @@ fn describe_separation(cause: Separation) -> (&'static str, &'static str) {
         Separation::OtherJoinAddress => ("did not join {others}: retry_join has other addresses", JOIN),
         Separation::Network => (
             "did not join {others}, although retry_join is set: a name did not resolve at its start, or the network blocks the gossip port",
-            "Join them: `consul join ADDRESS` on that server, with an address above. If it fails, open the gossip port \
-             (8301, TCP and UDP) between the servers.",
+            "Restart that server, so that it tries again. Without ACLs, `consul join ADDRESS` on it, with an address above, saves \
+             the restart. If it fails, open the gossip port (8301, TCP and UDP) between the servers.",
         ),
     }
 }

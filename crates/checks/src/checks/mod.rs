@@ -376,7 +376,7 @@ fn finding_from_gap(check: &'static Check, gap: Gap) -> Finding {
         summary: format!("{UNKNOWN_PREFIX}{}", gap.missing),
         member: gap.member,
         evidence: Vec::new(),
-        remedy: None,
+        remedy: gap.remedy,
         waiver: None,
         is_out_of_sight: gap.is_out_of_sight,
     }

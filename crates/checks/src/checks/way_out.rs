@@ -15,9 +15,9 @@ pub(super) const NEW_ADDRESSES: Remedy = Remedy {
                 server, in zoo.cfg or its dynamicConfigFile, and restart the servers: no data is lost. If they still elect no \
                 leader: `quorate recover run`. If the old addresses are right, as behind NAT, set quorumListenOnAllIPs=true and \
                 check the network instead.",
-    consul: "The addresses of the voters have changed: see peer-urls. Join them: `consul join ADDRESS` on one server, with the \
-             new address of each other one. No data is lost. Then set these addresses as retry_join on every server. If they \
-             still elect no leader: `quorate recover run`.",
+    consul: "The addresses of the voters have changed: see peer-urls. Set the new ones as retry_join on every server, and restart \
+             the servers: no data is lost. Without ACLs, `consul join ADDRESS` on one server saves the restart. If they still \
+             elect no leader: `quorate recover run`.",
     vault: "The addresses of the voters have changed: see peer-urls. Keep all data directories, and call the key holders. \
             `quorate recover run` gives the cluster the new addresses: it shows the plan and asks first. If the old addresses \
             are right, as behind NAT, repair the network instead.",

@@ -1,9 +1,30 @@
-//! The forms of the addresses at which members reach each other.
+//! The addresses at which members reach each other: their forms, and those of a new member.
 
-use crate::facts::BackendKind;
+use super::observe::find_sites;
+use crate::facts::{BackendKind, Member};
 use crate::failure::Failure;
+use crate::host::Hosts;
 use crate::profile::JoinMethod;
+use crate::recover::read_own_urls;
+use crate::site::gather::FileReading;
+use crate::site::parse_peer_urls;
+use crate::target::Target;
 use crate::transport::address::Address;
+use std::time::Duration;
+
+/// By `peer_url` in the config file, else by the settings of its server. Empty if neither tells, or if its system needs none.
+pub async fn find_peer_urls(target: &Target, name: &str, host_timeout: Duration) -> Vec<String> {
+    let declared = match target.backend.profile().members.joining {
+        JoinMethod::AsLearner | JoinMethod::ByNumber => target.members.get(name),
+        JoinMethod::ByGossip | JoinMethod::ByRequest => None,
+    };
+    let Some(declared) = declared else { return Vec::new() };
+    if let Some(text) = &declared.peer_url {
+        return parse_peer_urls(target.backend, text).unwrap_or_default();
+    }
+    let sites = find_sites(target, &[name], &Hosts::new(host_timeout), FileReading::None).await;
+    sites.get(name).and_then(|site| read_own_urls(site, &Member::default(), false)).unwrap_or_default()
+}
 
 /// As the system writes the addresses of its members.
 pub fn check_peer_urls(backend: BackendKind, urls: &[String]) -> Result<(), Failure> {
@@ -16,7 +37,7 @@ pub fn check_peer_urls(backend: BackendKind, urls: &[String]) -> Result<(), Fail
     match urls.iter().find(|url| !valid(url)) {
         None if enough => Ok(()),
         None => Err(Failure::usage(format!("{} needs the addresses of the new member", backend.name()))
-            .hint(format!("give --peer-urls {form}"))),
+            .hint(format!("give --peer-urls {form}, or set its `peer_url` in the config file"))),
         Some(url) => {
             Err(Failure::usage(format!("--peer-urls: `{url}` is not an address"))
                 .hint(format!("write {form}")))

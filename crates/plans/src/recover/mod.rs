@@ -70,5 +70,6 @@ pub mod trial;
 
 pub(crate) use backup_origin::compare_origins;
 
+pub(crate) use destination::read_own_urls;
 pub use duration::format_estimate;
 pub use planner::plan_recovery;

@@ -73,7 +73,11 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                     "A third server is listed without a vote. If it has just joined, wait until autopilot promotes it. Otherwise add a \
                      voter: `quorate member add`."
                 }
-                false => "Add a third voter now, while both voters serve: `quorate member add`.",
+                false => match facts.backend.profile().members.joining {
+                    JoinMethod::AsLearner => "Add a third voter now, while both voters serve: `quorate member add --peer-urls=PEER_URL`.",
+                    JoinMethod::ByNumber => "Add a third voter now, while both voters serve: `quorate member add --peer-urls=HOST:2888,HOST:3888`.",
+                    JoinMethod::ByGossip | JoinMethod::ByRequest => "Add a third voter now, while both voters serve: `quorate member add`.",
+                },
             }),
         ),
         _ if facts.votes != VoteRule::Majority => Outcome::NotApplicable(

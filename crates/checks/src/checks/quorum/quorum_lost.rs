@@ -19,7 +19,7 @@ use crate::facts::{
     BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, ServerActivity,
     Trouble, TroubleKind,
 };
-use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Basis, Check, Family, Gap, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
 use crate::quorum::{self, Quorum, QuorumState};
@@ -64,6 +64,10 @@ const VOTER_CANNOT_JOIN: &str = "A voter was added, and cannot join, because the
 const RESTORE_ONTO_NEW_HOSTS: &str = "If the old voters still run, repair the network or the addresses, and recover nothing. If their \
     disks are in the new hosts: `quorate recover run`. If they are lost, restore a backup: `quorate recover run --snapshot FILE`. Both \
     show the plan and ask first.";
+
+const FIND_HOSTS: &str = "Check the addresses, and try from another machine: the cluster may serve, and only this one be cut off. If \
+    the servers are stopped, start them. If their hosts are lost for good, put new ones into the config file, and restore a backup: \
+    `quorate recover run --snapshot FILE` shows the plan and asks first.";
 
 const NOTHING_TO_RECOVER: &str =
     "The cluster has never had a leader, so there is nothing to recover: see unstarted-member.";
@@ -166,9 +170,25 @@ fn judge_quorum(facts: &CommonFacts, quorum: Quorum) -> Outcome {
             );
             Outcome::unknown(why, Severity::Critical)
         }
-        QuorumState::Unknown => Outcome::unknown(quorum.why, Severity::Critical),
+        QuorumState::Unknown => {
+            let remedy = has_no_contact(facts).then_some(FIND_HOSTS);
+            Outcome::Judged {
+                problems: Vec::new(),
+                gaps: vec![Gap { remedy, ..Gap::new(None, quorum.why, Severity::Critical) }],
+            }
+        }
         _ => Outcome::Clear(vec![("serving", Value::from(quorum.serving)), ("voters", quorum.voters.into())]),
     }
+}
+
+/// Whether no connection came about. Any other failure, as of TLS or a login, shows that a server runs.
+fn has_no_contact(facts: &CommonFacts) -> bool {
+    let is_absent = |kind: TroubleKind| {
+        kind.means_out_of_reach() || kind.proves_down() || kind == TroubleKind::DnsFailure
+    };
+    !facts.endpoints.is_empty()
+        && facts.reachable_members().next().is_none()
+        && facts.endpoints.iter().all(|at| at.reach.trouble().is_some_and(|trouble| is_absent(trouble.kind)))
 }
 
 /// Whether the cluster is named by hosts that are on and run no server, while the voters of an earlier check are out of reach.
@@ -278,6 +298,23 @@ mod tests {
             Severity::Critical,
         );
         assert_unknown(&CHECK, &with(TroubleKind::ConnectTimeout).stop_member("n1"), Severity::Critical);
+    }
+
+    #[test]
+    fn a_cluster_of_which_no_host_answers_has_a_next_step() {
+        let find_remedy = |kind| {
+            let sample = etcd_cluster(3)
+                .make_unreachable("n1", kind)
+                .make_unreachable("n2", kind)
+                .make_unreachable("n3", kind);
+            let Outcome::Judged { gaps, .. } = sample.run_check(&CHECK) else {
+                unreachable!("it is unknown")
+            };
+            gaps[0].remedy
+        };
+        assert_eq!(find_remedy(TroubleKind::ConnectTimeout), Some(FIND_HOSTS));
+        assert_eq!(find_remedy(TroubleKind::DnsFailure), Some(FIND_HOSTS));
+        assert_eq!(find_remedy(TroubleKind::WrongCa), None, "the servers run");
     }
 
     #[test]

@@ -19,6 +19,7 @@ use crate::facts::{CommonFacts, Member, StartMounts};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{PortsClosed, Step};
 use crate::site::Site;
+pub(crate) use peers::read_own_urls;
 pub(super) use peers::{find_own_line, is_address_of, is_same_host};
 
 /// Before the name of a member, for whatever runs at its old address.

@@ -49,7 +49,7 @@ pub(super) fn find_place(
 }
 
 /// `is_copy`: its settings may be those of the original.
-fn read_own_urls(site: &Site, member: &Member, is_copy: bool) -> Option<Vec<String>> {
+pub(crate) fn read_own_urls(site: &Site, member: &Member, is_copy: bool) -> Option<Vec<String>> {
     match site.backend {
         BackendKind::Etcd => {
             let peers = &site.etcd.peers;

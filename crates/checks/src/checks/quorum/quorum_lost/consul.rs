@@ -69,7 +69,7 @@ fn remedy_without_cause(consul: &ConsulFacts, facts: &CommonFacts) -> LossRemedy
     let survivors = || facts.voters().filter(|member| member.reachable);
     let serves_snapshot = |id: &str| {
         let raft = consul.find_member(id).and_then(|native| native.raft.known());
-        raft.is_some_and(|raft| raft.last_contact_ms.is_some())
+        raft.is_some_and(|raft| raft.has_had_leader())
     };
     if quorum::have_quorum(facts, survivors()) {
         MAJORITY_RUNS
@@ -124,8 +124,8 @@ fn explain_forming(forming: &FormingCluster, consul: &ConsulFacts, is_apart: boo
     let Some(expect) = forming.expected.last() else {
         let message = "no server has bootstrap_expect, so none of them may create a cluster";
         return Some(Problem::new(Severity::Critical, message).with_remedy(
-            "If they belong to an existing cluster, join them: `consul join ADDRESS`, with the address of one of its \
-             servers. If not, set bootstrap_expect to the number of servers on every server, and restart them.",
+            "If they belong to an existing cluster, set its servers as retry_join, and restart them. Without ACLs, \
+             `consul join ADDRESS` saves the restart. If not, set bootstrap_expect to the number of servers on every server, and restart them.",
         ));
     };
     if forming.expected.len() > 1 {
@@ -141,7 +141,8 @@ fn explain_forming(forming: &FormingCluster, consul: &ConsulFacts, is_apart: boo
         let message = "bootstrap_expect is {expect}; servers found: {servers}";
         let problem = Problem::new(Severity::Critical, message).with_value("expect", *expect);
         return Some(problem.with_value("servers", servers).with_remedy(
-            "Start the missing servers. If one is running, join it: `consul join ADDRESS`. Lower bootstrap_expect only if \
+            "Start the missing servers. If one is running, set the others as its retry_join, and restart it. Without ACLs, \
+             `consul join ADDRESS` saves the restart. Lower bootstrap_expect only if \
              no other server has ever run, and none will: otherwise these servers create a second cluster.",
         ));
     }
@@ -270,6 +271,8 @@ mod tests {
         let lost = consul_cluster(3).stop_member("n2").stop_member("n3");
         assert_eq!(first(&lost).1, START_LOST_SERVERS.start);
         let mut restarted = lost;
+        restarted.raft_stats_mut("n1").commit_index = 0;
+        assert_eq!(first(&restarted).1, COPY_DATA_FIRST.start, "it has only granted a vote");
         restarted.raft_stats_mut("n1").last_contact_ms = None;
         assert_eq!(first(&restarted).1, COPY_DATA_FIRST.start);
         assert_eq!(first(&consul_cluster(3).without_leader()).1, MAJORITY_RUNS.start);
