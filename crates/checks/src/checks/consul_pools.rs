@@ -101,7 +101,7 @@ pub(super) const NEW_NODE_ID: &str = "Stop the copy, not the original. Rename it
                                       creates a new node id.";
 
 /// A server without a leader cannot check a token, and refuses a join with 403.
-const JOIN: &str = "Set the addresses above as retry_join on every server, and restart that server: no data is lost. Without \
+const JOIN: &str = "Set the addresses above as retry_join on every server, and restart that server. No data is lost. Without \
                     ACLs, `consul join ADDRESS` on it saves the restart.";
 
 fn describe_separation(cause: Separation) -> (&'static str, &'static str) {

@@ -16,7 +16,7 @@ pub(super) const NEW_ADDRESSES: Remedy = Remedy {
                 leader: `quorate recover run`. If the old addresses are right, as behind NAT, set quorumListenOnAllIPs=true and \
                 check the network instead.",
     consul: "The addresses of the voters have changed: see peer-urls. Set the new ones as retry_join on every server, and restart \
-             the servers: no data is lost. Without ACLs, `consul join ADDRESS` on one server saves the restart. If they still \
+             the servers. No data is lost. Without ACLs, `consul join ADDRESS` on one server saves the restart. If they still \
              elect no leader: `quorate recover run`.",
     vault: "The addresses of the voters have changed: see peer-urls. Keep all data directories, and call the key holders. \
             `quorate recover run` gives the cluster the new addresses: it shows the plan and asks first. If the old addresses \
