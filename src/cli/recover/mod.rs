@@ -100,7 +100,7 @@ struct PlanningArgs {
     allow_inexact: bool,
     /// Do not look whether the repository has newer data than the members
     ///
-    /// Without it, a plan uses the repository of `snapshots` in the config file if that is newer than every disk.
+    /// Without it, a plan uses a backup in `snapshots` of the config file if that is newer than every disk.
     #[arg(long, conflicts_with = "snapshot", hide_short_help = true)]
     ignore_repository: bool,
     /// Accept a snapshot that was saved from another cluster

@@ -224,7 +224,7 @@ fn refuse_other_history(situation: &Situation, name: &String) -> Refusal {
 fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
     let repair = match common.backend.profile().members.joining {
         JoinMethod::ByGossip => {
-            "If their addresses have changed, run `consul join ADDRESS` on one of them for each other one."
+            "If their addresses have changed, set the new ones as `retry_join` on each of them, and restart it."
         }
         JoinMethod::ByRequest => {
             "Unseal each that is sealed: `vault operator unseal`. If their addresses have changed: \

@@ -42,6 +42,7 @@ pub mod earlier_runs;
 mod lasting;
 mod lone_voter;
 mod lost_members;
+mod no_survivor;
 mod observe;
 mod other_disks;
 mod planner;
@@ -76,5 +77,6 @@ pub mod trial;
 
 pub(crate) use backup_origin::compare_origins;
 
+pub(crate) use destination::read_own_urls;
 pub use duration::format_estimate;
 pub use planner::plan_recovery;

@@ -1,7 +1,6 @@
 //! Which data the new cluster begins with, where it begins, and what forbids it.
 
 use super::MARGIN_BYTES;
-use super::damaged_disks::refuse_damaged_disk;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{GivenSnapshot, MemberSite, RecoveryChoice, Refusal, RefusalRule, Site, Situation, preflight};
 use crate::advice::Advice;
@@ -13,6 +12,7 @@ use crate::recover::destination::Destination;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{advise_to_use_backup, refuse_undecided};
+use crate::recover::no_survivor::refuse_no_survivor;
 use crate::site::startable::{check_mount_owners, check_startable};
 
 /// The id of the cluster that is lost.
@@ -33,7 +33,7 @@ pub(in crate::recover) fn identify_old_cluster(
             Ok(identify_cluster(common))
         }
         ([], Some(id)) => Ok(id),
-        ([], None) => Err(refuse_damaged_disk(situation).unwrap_or_else(|| refuse_no_survivor(situation))),
+        ([], None) => Err(refuse_no_survivor(situation)),
         _ => Err(refuse_undecided("the endpoints do not all belong to one cluster")),
     }
 }
@@ -186,33 +186,10 @@ fn find_survivors<'a>(
     Ok(found)
 }
 
-fn refuse_no_survivor(situation: &Situation) -> Refusal {
-    // A database whose log is only not found may be all that is needed.
-    let unread = situation.sites.iter().filter(|(_, site)| site.unread_reason().is_some());
-    if let Some(refusal) = unread.filter_map(|(name, site)| site.check_log_known(name).err()).next() {
-        return refusal;
-    }
-    if let Some(name) = situation.missing_keys.keys().next() {
-        let why = format!(
-            "no voter answers, and the disk of {name} is not used: {}",
-            situation.explain_no_site(name)
-        );
-        return Refusal::new(RefusalRule::NoSurvivor, why, situation.advise_to_declare(name));
-    }
-    Refusal::new(
-        RefusalRule::NoSurvivor,
-        "no voter answers, and no voter's disk could be read",
-        advise_to_use_backup(
-            "If a disk is left, add host, data_dir and service of its member to the config file. If several are left, \
-             `quorate inspect --survivors DIR…` shows which one has the newest data.",
-        ),
-    )
-}
-
 /// Every voter that is left is damaged.
 fn refuse_all_damaged(situation: &Situation, damaged: &[Survivor<'_>]) -> Refusal {
     let Some((survivor, damage)) = damaged.iter().find_map(|one| Some((one, one.database_damage()?))) else {
-        return refuse_damaged_disk(situation).unwrap_or_else(|| refuse_no_survivor(situation));
+        return refuse_no_survivor(situation);
     };
     let name = survivor.member.label();
     Refusal::new(

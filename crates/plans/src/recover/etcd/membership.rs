@@ -156,7 +156,7 @@ impl Site {
 
     /// Why its data could not be read completely; `None` when it was, or when there is none. What was not read may be
     /// whole: it is never counted as lost.
-    pub(super) fn unread_reason(&self) -> Option<String> {
+    pub(in crate::recover) fn unread_reason(&self) -> Option<String> {
         let disk = match &self.disk {
             Observed::Known(disk) => disk.as_ref().filter(|disk| disk.db_bytes > 0)?,
             Observed::Unknown(why) => return self.is_stopped().then(|| why.clone()),
@@ -178,7 +178,7 @@ impl Site {
     }
 
     /// An old log that is left in place would make a member that joins one of the old cluster again.
-    pub(super) fn check_log_known(&self, name: &str) -> Result<(), Refusal> {
+    pub(in crate::recover) fn check_log_known(&self, name: &str) -> Result<(), Refusal> {
         let Some(why) = &self.wal_unknown else { return Ok(()) };
         Err(Refusal::new(
             RefusalRule::NoSite,

@@ -11,7 +11,6 @@ mod several_clusters;
 mod survivor;
 mod steps;
 mod other_runs;
-mod damaged_disks;
 mod summary;
 
 pub(super) use choose::identify_old_cluster;

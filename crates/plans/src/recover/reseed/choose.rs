@@ -5,12 +5,11 @@ use super::backup::is_backup_newest;
 use crate::copies::{Kinship, Relation};
 use crate::facts::{BackendKind, CommonFacts, Member, MembershipSource};
 use crate::plan::identify_cluster;
-use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::refusal::Refusal;
 use crate::quorum;
 use crate::recover::classify::LeftMembers;
 use crate::recover::destination::Destination;
-use crate::recover::disks::DiskContent;
-use crate::recover::lost_members::advise_to_use_backup;
+use crate::recover::no_survivor::refuse_no_survivor;
 use crate::recover::situation::Situation;
 
 /// What has to be fenced: the members that are reported or remembered, and those of the backup that the operator has called dead.
@@ -129,7 +128,7 @@ fn list_source_disks<'a>(
         return Ok(disks);
     }
     if others.is_empty() {
-        return if named.is_empty() { Err(refuse_no_survivor(situation, common)) } else { Ok(named) };
+        return if named.is_empty() { Err(refuse_no_survivor(situation)) } else { Ok(named) };
     }
     let contains = |disk: &Member, other: &Member| {
         let verdict = situation.relate_members(&disk.name, &other.name);
@@ -149,30 +148,4 @@ pub(super) fn find_observers(common: &CommonFacts) -> impl Iterator<Item = &Memb
         BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => &[],
     };
     members.iter().filter(is_observer)
-}
-
-fn refuse_no_survivor(situation: &Situation, common: &CommonFacts) -> Refusal {
-    let damaged = situation.sites.iter().find_map(|(name, site)| match situation.judge_disk(name, site) {
-        DiskContent::Damaged(why) => {
-            let why = format!("the files of {name} are damaged, and no other voter is left: {why}");
-            Some(Refusal::new(RefusalRule::NoSurvivor, why, situation.advise_to_salvage(site)))
-        }
-        DiskContent::Empty | DiskContent::Unread(_) | DiskContent::Intact => None,
-    });
-    if let Some(refusal) = damaged {
-        return refusal;
-    }
-    let is_empty = !situation.given_up.is_empty() || common.voters().any(|voter| voter.reachable);
-    let why = if is_empty {
-        "no voter that runs has data"
-    } else {
-        "no voter answers, and no disk with data was found"
-    };
-    Refusal::new(
-        RefusalRule::NoSurvivor,
-        why,
-        advise_to_use_backup(
-            "If a disk is left, add `host`, `data_dir` and `service` of its member to the config file.",
-        ),
-    )
 }

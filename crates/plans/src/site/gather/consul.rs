@@ -78,23 +78,20 @@ pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, S
     }
 }
 
-/// Of the running server with the newest data, to find the applications in it, and of those that do not answer: their files may
-/// be damaged.
+/// Of all servers if one that does not answer has a log, because they have to be compared. Otherwise only of the running server
+/// with the newest data, to find the applications in it.
 pub async fn read_consul_survivor(
     hosts: &Hosts,
     sites: &mut BTreeMap<String, Site>,
     copies: &BTreeMap<String, SeenCopy>,
     answers: impl Fn(&str) -> bool,
 ) {
+    if sites.iter().any(|(name, site)| !answers(name) && site.may_have_log()) {
+        return read_consul_landmarks(hosts, sites).await;
+    }
     let running = sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&true));
     if let Some((_, site)) = running.max_by_key(|(name, _)| copies.get(*name).and_then(|copy| copy.position))
         && measure_stored_state(hosts, site).await.is_some_and(|bytes| bytes <= MAX_SEARCHED_BYTES)
-    {
-        site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
-    }
-    for (_, site) in sites
-        .iter_mut()
-        .filter(|(name, site)| !answers(name) && site.may_have_log() && site.raft.landmarks.is_none())
     {
         site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
     }
