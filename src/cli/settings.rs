@@ -109,9 +109,16 @@ pub struct TargetArgs {
     /// The command's own time limit, if the user has set one.
     #[arg(skip)]
     pub search_timeout: Option<std::time::Duration>,
+    /// The name of a retired member, or the id of the run that has retired some, if the command needs them as members.
+    #[arg(skip)]
+    pub reinstated: Option<String>,
 }
 
 impl TargetArgs {
+    pub(super) fn reinstate(&self, name_or_run: Option<&String>) -> TargetArgs {
+        TargetArgs { reinstated: name_or_run.cloned(), ..self.clone() }
+    }
+
     pub(super) fn api_access(&self, context: &Context) -> ApiAccess {
         match &context.kubectl {
             Some(kubectl) => kubectl.access.clone(),
@@ -451,6 +458,7 @@ fn declared_target(
     args: &TargetArgs,
     context: &Context,
 ) -> Result<Target, Failure> {
+    let members = cluster.list_members_with(args.reinstated.as_ref());
     Ok(Target {
         name: name.to_owned(),
         backend: cluster.backend,
@@ -462,9 +470,11 @@ fn declared_target(
         kubernetes_prefix: cluster.kubernetes_prefix.clone(),
         timeout: cluster.gate.timeout,
         snapshots: cluster.snapshots.clone(),
-        members: cluster.members.clone(),
+        retired_endpoints: cluster.list_retired_endpoints(),
+        seeks_other_clusters: true,
         found_here: false,
         containers: None,
-        dialer: tunnels::open_tunnels(cluster)?,
+        dialer: tunnels::open_tunnels(&members)?,
+        members,
     })
 }

@@ -1,7 +1,7 @@
 //! A cluster of the config file: its endpoints, credentials and backups.
 
 use super::raw::RawCluster;
-use super::{ClusterConfig, ClusterGate, ConfigSource, SaslSettings, endpoints, values};
+use super::{ClusterConfig, ClusterGate, ConfigSource, RetiredMember, SaslSettings, endpoints, values};
 use crate::address::redact_credentials;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
@@ -64,11 +64,16 @@ impl ConfigSource<'_> {
                 .failure_at(raw.backend.span(), message)
                 .hint("write at least one, such as \"https://10.0.0.1:2379\""));
         }
-        let members = raw
-            .members
-            .into_iter()
-            .map(|(member, raw)| Ok((member.clone(), self.parse_member(name, &member, backend, raw)?)))
-            .collect::<Result<_, Failure>>()?;
+        let mut members = BTreeMap::new();
+        let mut retired = BTreeMap::new();
+        for (key, mut entry) in raw.members {
+            let run = entry.retired.take();
+            let member = self.parse_member(name, &key, backend, entry)?;
+            match run {
+                Some(run) => _ = retired.insert(key, RetiredMember { run, member }),
+                None => _ = members.insert(key, member),
+            }
+        }
         let misplaced = match backend {
             BackendKind::Consul => None,
             BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => {
@@ -138,6 +143,8 @@ impl ConfigSource<'_> {
             accept: self.parse_accepted(name, &raw.accept)?,
             baseline: raw.baseline.map(|path| self.resolve_path(&path)),
             members,
+            retired,
+            retired_endpoints: self.parse_retired_endpoints(name, backend, raw.retired_endpoints)?,
             gate,
         })
     }

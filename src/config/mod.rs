@@ -10,6 +10,8 @@ mod shard;
 pub mod values;
 mod validate;
 mod raw;
+mod retired;
+pub mod update;
 mod waiver;
 
 use crate::checks;
@@ -28,6 +30,7 @@ pub use backups::{KEEP_EXAMPLE, MAX_KEEP_DAYS};
 pub use containers::ContainerPlace;
 pub use gate::{ClusterGate, parse_bytes};
 use raw::RawConfig;
+pub use retired::RetiredMember;
 pub use shard::{Shard, hash_name};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -99,6 +102,10 @@ pub struct ClusterConfig {
     pub accept: Vec<HazardName>,
     pub baseline: Option<PathBuf>,
     pub members: BTreeMap<String, DeclaredMember>,
+    /// The entries of `members` that have `retired`.
+    pub retired: BTreeMap<String, RetiredMember>,
+    /// By the run that has taken them out of `endpoints`.
+    pub retired_endpoints: BTreeMap<String, Vec<String>>,
     pub gate: ClusterGate,
 }
 

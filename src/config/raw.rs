@@ -38,6 +38,10 @@ pub(super) struct RawCluster {
     /// `k8s://NAMESPACE/STATEFULSET`, `docker://PROJECT` or `docker://CONTAINER`
     #[schemars(with = "Vec<String>")]
     pub(super) endpoints: Vec<Spanned<String>>,
+    /// Former `endpoints`, by the run that has taken them out. `check` only asks whether they serve a second cluster
+    #[serde(default)]
+    #[schemars(with = "BTreeMap<String, Vec<String>>")]
+    pub(super) retired_endpoints: BTreeMap<String, Vec<Spanned<String>>>,
     /// Kubeconfig for `k8s://`; default: that of kubectl
     #[schemars(with = "Option<PathBuf>")]
     pub(super) kubeconfig: Option<Spanned<PathBuf>>,
@@ -161,6 +165,8 @@ pub(super) struct RawAuth {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawMember {
+    /// The run in which it has left the cluster, or any other text. `check` then only asks whether it serves a second cluster
+    pub(super) retired: Option<String>,
     /// Failure domain, such as the data centre or the rack
     pub(super) zone: Option<String>,
     /// Client URL

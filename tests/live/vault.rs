@@ -20,6 +20,7 @@ cases!(passes {} matrix {
     rollback("test_recover.Recover.test_rolls_back_until_a_client_writes"),
     two_survivors("test_recover.Recover.test_takes_the_best_of_two_sealed_survivors"),
     left_out("test_recover.Recover.test_leaves_out_servers_without_a_host"),
+    returned_cluster("test_recover.Recover.test_old_servers_that_return_are_a_split_brain"),
     backup("test_recover.Recover.test_restores_a_backup"),
     revoked_token("test_recover.Recover.test_a_revoked_token_does_not_return_unnamed"),
     renewed_lease("test_recover.Recover.test_a_renewed_lease_and_a_deleted_user_do_not_go_back_unnamed"),

@@ -6,6 +6,7 @@ import os
 import random
 import shutil
 import signal
+import tomllib
 
 from harness import VaultTest, until
 
@@ -129,6 +130,37 @@ class Recover(VaultTest):
         self.quorate("member", "add", "n1", "--yes")
         self.quorate("member", "add", "n2", "--yes")
         self.assert_whole()
+
+    def test_old_servers_that_return_are_a_split_brain(self):
+        self.start_cluster()
+        n1, n2, n3 = self.servers
+        new = [self.add_server(f"n{number}", number) for number in (4, 5)]
+        for server in new:
+            server.configure({})
+        self.declare([n3, *new])
+        config = self.dir / "quorate.toml"
+        self.write_secret_file("stale.toml", config.read_text())
+        self.quorate("check", codes=(0, 1, 2, 3))
+        n1.kill()
+        n2.kill()
+        self.servers = [n3, *new]
+        self.quorate(*RECOVER, "--assume-dead=n1,n2", says=["Updated", "Backup:"])
+        self.assert_whole()
+        self.assertEqual(set(tomllib.loads(config.read_text())["clusters"]["prod"]["endpoints"]), {one.url for one in self.servers})
+        # The old servers would depose the leader of the recovered cluster through a member that both list.
+        n3.kill()
+        self.servers = new
+        self.write()
+        self.quorate("member", "remove", "n3", "--yes", says=["n3 is retired"])
+        self.assert_whole()
+        self.quorate("check", "--only=split-brain,snapshot-age", "--timeout=8s")
+        self.servers = [n1, n2]
+        n1.start()
+        n2.start()
+        self.find_active()
+        for file in ("quorate.toml", "stale.toml"):
+            self.quorate("check", "--only=split-brain", "--timeout=8s", "--config", file, codes=[2], says=["split-brain"])
+            self.quorate("backup", "--config", file, codes=[4], says=["split brain"])
 
     def restore_twice(self):
         self.quorate("snapshot", "save", "--to", "a.snap")

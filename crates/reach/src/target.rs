@@ -36,6 +36,10 @@ pub struct Target {
     pub snapshots: Option<PathBuf>,
     /// Members in the config file, or found on this machine, by name.
     pub members: BTreeMap<String, DeclaredMember>,
+    /// Client URLs of former members. They get no password or token that an address from a member list would not get.
+    pub retired_endpoints: Vec<String>,
+    /// Whether an observation also asks the addresses of the config file that belong to no member.
+    pub seeks_other_clusters: bool,
     /// Whether it is the server of this machine: commands find it again without a TARGET.
     pub found_here: bool,
     pub dialer: Dialer,
@@ -163,6 +167,8 @@ impl Target {
             timeout: None,
             snapshots: None,
             members: BTreeMap::new(),
+            retired_endpoints: Vec::new(),
+            seeks_other_clusters: true,
             found_here: false,
             dialer: Dialer::default(),
             containers: None,

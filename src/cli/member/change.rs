@@ -189,7 +189,7 @@ pub(in crate::cli) struct LeadArgs {
 
 pub(super) fn add_member(args: &AddArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_member(&args.target)?;
-    let mut subject = ObservedCluster::observe_for_change(&target, context)?;
+    let mut subject = ObservedCluster::observe_for_change(&target.reinstate(Some(&name)), context)?;
     check_peer_urls(subject.target.backend, &args.peer_urls)?;
     declare_containers(&mut subject, &args.machine)?;
     let new = NewServer {

@@ -5,7 +5,8 @@ use super::change::ChangeOptions;
 use super::observe_options;
 use crate::backend::membership::{JoinSettings, ListedMembers, Membership};
 use crate::cli::runs::{
-    RunMode, RunSession, journal_failure, name_consent, open_driver, warn_about_open_upkeep,
+    RunMode, RunSession, journal_failure, name_consent, open_driver, update_config_file,
+    warn_about_open_upkeep,
 };
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
@@ -208,6 +209,9 @@ fn run_list_changes(
         RunSession { plan, driver, target, way: RunMode::Run, yes, shows_steps: false, shared: None };
     let ended = session.execute(&mut journal, consent, context, async {});
     let failure = record_results(subject, report, driver.take_change_results())?;
+    let ordered = if ended.is_ok() { order.changes } else { &[] };
+    let updated = update_config_file((plan, journal.lines()), ordered, target, context);
+    render::escape_lines(&updated.text).lines().for_each(|line| context.notify(line));
     // After an addition, it would say that quorate has started the new server.
     let is_only_removal = server.is_some() && !report.steps.iter().any(is_addition);
     report.machine = is_only_removal.then(|| RunProgress::new(plan, journal.lines()));

@@ -5,7 +5,9 @@ use super::change::ChangeOptions;
 use super::execute::{ChangeRequest, change_list, forecast_changes, list_requests, record_results};
 use super::removal::Removal;
 use crate::advice::{Advice, LIST_ONLY, Repeat};
-use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
+use crate::cli::runs::{
+    HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun, open_driver, update_config_file,
+};
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::facts::Member;
 use crate::failure::Failure;
@@ -244,6 +246,6 @@ impl MachineWork<'_> {
         })?;
         let started = report.steps.iter_mut().filter(|step| step.outcome == ChangeOutcome::OnStart);
         started.for_each(|step| step.outcome = ChangeOutcome::Done);
-        Ok(left)
+        Ok(update_config_file((plan, journal.lines()), &[], target, context).text + &left)
     }
 }

@@ -55,7 +55,7 @@ pub(in crate::cli) struct ReplaceArgs {
 
 pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> {
     let (target, word) = split_member(&args.target)?;
-    let mut subject = ObservedCluster::observe_with_machines(&target, context)?;
+    let mut subject = ObservedCluster::observe_with_machines(&target.reinstate(args.name.as_ref()), context)?;
     declare_containers(&mut subject, &args.machine)?;
     let member = find_replaced_member(&subject, &word, args.even_if_alive)?;
     let own_name = name_replacement(member, &subject);

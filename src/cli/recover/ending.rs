@@ -36,6 +36,7 @@ pub(super) fn run_to_end(
         describe_end(session).await + &render::describe_api_servers(&api_servers)
     };
     let mut text = session.execute(journal, consent, context, finish)?;
+    text.push_str(&crate::cli::runs::record_result(session, journal.lines(), consent, context));
     let gone = match session.way {
         RunMode::Resume => read_back_key_restore(session.plan, session.target, context),
         RunMode::Run | RunMode::Rollback | RunMode::Abandon => Ok(Vec::new()),
@@ -161,10 +162,7 @@ fn list_next_steps(session: &RunSession<'_>, context: &Context) -> String {
     // Before an operator is resumed, which would start the application.
     steps.extend(session.plan.list_advice_after().map(|advice| advice.replace(": `", ":\n     `")));
     steps.push(old.to_owned());
-    steps.push(
-        "Restart clients that cache, and take a backup:\n     `quorate runbook show after-recovery`"
-            .to_owned(),
-    );
+    steps.push("Restart clients that cache:\n     `quorate runbook show after-recovery`".to_owned());
     let lines: Vec<String> =
         steps.iter().zip(1..).map(|(step, number)| format!("  {number}. {step}\n")).collect();
     format!("Next:\n{}", lines.concat())

@@ -67,7 +67,7 @@ pub(super) fn execute_new_run(
 
 /// Goes on with a run, or back.
 pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -> Result<u8, Failure> {
-    let mut target = resolve_target(&args.target, context)?;
+    let mut target = resolve_target(&args.target.reinstate(args.run.as_ref()), context)?;
     let _helpers = HelperGuard::new(&target);
     declare_volumes(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;

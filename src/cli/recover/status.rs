@@ -274,7 +274,7 @@ fn report_unreadable_run(
 fn query_old_members(plan: &Plan, context: &Context) -> Vec<OldMember> {
     let named = TargetArgs { targets: vec![plan.cluster.clone()], ..TargetArgs::default() };
     let options = planning::observe_options(context);
-    let found = planning::resolve_target(&named, context)
+    let found = planning::resolve_target(&named.reinstate(Some(&plan.run_id)), context)
         // The run may have found its cluster on this machine.
         .or_else(|unnamed| {
             let local = planning::resolve_target(&TargetArgs::default(), context).ok();

@@ -1,5 +1,6 @@
 //! What all commands share that carry out a plan.
 
+mod config_file;
 mod copies;
 mod key_progress;
 mod supervisor;
@@ -7,16 +8,18 @@ mod upkeep;
 
 pub(super) use crate::plan::session::{RunSession, name_consent};
 pub(super) use crate::plan::ways_on::{RunMode, journal_failure, offer_on_run};
+pub(super) use config_file::update_config_file;
 pub(super) use copies::{encrypt_plain_copies, has_encrypted_backups};
 pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
 use super::observed::observe_options;
 use super::{Context, block_on};
+use crate::consent::Consent;
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::keys::{LiveCluster, list_deleted_again, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::executor::StepEvent;
-use crate::plan::journal::Journal;
+use crate::plan::journal::{Journal, JournalLine};
 use crate::plan::keys::list_some_keys;
 use crate::plan::open_runs::find_open_upkeep;
 use crate::plan::operator::Operator;
@@ -134,6 +137,18 @@ pub(super) fn require_none_deleted(gone: &[Vec<u8>]) -> Result<(), Failure> {
     Err(Failure::failed(format!("Kubernetes has deleted {} again", list_some_keys(gone.iter().map(Vec::as_slice))))
         .hint("create owners that are missing, pause GitOps tools, and restart kube-controller-manager, which remembers deleted owners")
         .hint("then restore again, with the --to-revision that the preview has shown"))
+}
+
+/// After a run, a resume or a rollback has ended: updates the config file, and the backups. Returns a line for each, not yet escaped.
+pub(super) fn record_result(
+    session: &RunSession<'_>,
+    lines: &[JournalLine],
+    consent: &Consent,
+    context: &Context,
+) -> String {
+    let run = (session.plan, lines);
+    let updated = update_config_file(run, &[], session.target, context);
+    updated.text + &super::snapshot::settle_backup(run, &updated.target, consent, context)
 }
 
 /// An interrupted run of upkeep may be why a member is down, and blocks no repair.

@@ -1,17 +1,18 @@
 //! The routes that the config file asks for.
 
 use crate::address::Address;
-use crate::config::ClusterConfig;
 use crate::dialer::Dialer;
 use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::host::ssh::add_tunnels;
+use crate::target::DeclaredMember;
+use std::collections::BTreeMap;
 
 const NO_PORT: u16 = 1;
 
-pub(super) fn open_tunnels(cluster: &ClusterConfig) -> Result<Dialer, Failure> {
+pub(super) fn open_tunnels(members: &BTreeMap<String, DeclaredMember>) -> Result<Dialer, Failure> {
     let mut dialer = Dialer::default();
-    for (name, member) in cluster.members.iter().filter(|(_, member)| member.has_tunnel) {
+    for (name, member) in members.iter().filter(|(_, member)| member.has_tunnel) {
         let Some(destination) = member.host.as_ref().and_then(HostSpec::ssh_destination) else { continue };
         let urls = member.endpoint.iter().chain(&member.metrics).chain(&member.admin);
         let parse = |url: &String| {

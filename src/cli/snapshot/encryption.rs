@@ -10,7 +10,7 @@ use crate::snapshot::PlainSecrets;
 use clap::Args;
 use std::path::{Path, PathBuf};
 
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub(super) struct EncryptionArgs {
     /// Public key of age, or a file with some
     ///
@@ -20,9 +20,17 @@ pub(super) struct EncryptionArgs {
     encrypt_to: Vec<String>,
     #[command(flatten)]
     accept: AcceptArgs,
+    /// Set if no hazard may become a question.
+    #[arg(skip)]
+    is_unattended: bool,
 }
 
 impl EncryptionArgs {
+    /// What the config file says.
+    pub(super) fn unattended() -> EncryptionArgs {
+        EncryptionArgs { is_unattended: true, ..EncryptionArgs::default() }
+    }
+
     pub(super) fn read_recipients(&self, cluster: &str, context: &Context) -> Result<Recipients, Failure> {
         if !self.encrypt_to.is_empty() {
             return Recipients::parse(&self.encrypt_to);
@@ -45,7 +53,8 @@ impl EncryptionArgs {
         let declared = load_config(context)?.clusters.remove(cluster);
         let is_stated =
             declared.as_ref().is_some_and(|declared| declared.accept.contains(&HazardName::PlainSecrets));
-        let acceptance = self.accept.to_acceptance(true).and_if(is_stated, HazardName::PlainSecrets);
+        let acceptance =
+            self.accept.to_acceptance(!self.is_unattended).and_if(is_stated, HazardName::PlainSecrets);
         if acceptance.has(HazardName::PlainSecrets) {
             return Ok(None);
         }

@@ -1,5 +1,6 @@
 //! `quorate snapshot`: backups, from the stream of a member to the last one that may be deleted.
 
+mod after_recovery;
 #[cfg(test)]
 mod choice_tests;
 mod diff;
@@ -19,6 +20,7 @@ mod sealed;
 mod split;
 mod verify;
 
+pub(super) use after_recovery::settle_backup;
 pub(crate) use list::ListReport;
 pub(crate) use prune::PruneReport;
 pub(crate) use rebuild::RebuildReport;

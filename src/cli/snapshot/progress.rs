@@ -18,11 +18,17 @@ pub(super) struct SaveDisplay<'w> {
     context: &'w Context,
     /// Of the latest stream.
     progress: RefCell<Option<Progress<'w>>>,
+    has_lines: bool,
 }
 
 impl<'w> SaveDisplay<'w> {
     pub(super) fn new(context: &'w Context) -> SaveDisplay<'w> {
-        SaveDisplay { context, progress: RefCell::default() }
+        SaveDisplay { context, progress: RefCell::default(), has_lines: true }
+    }
+
+    /// Only the progress of a long stream is left.
+    pub(super) fn without_lines(self) -> SaveDisplay<'w> {
+        SaveDisplay { has_lines: false, ..self }
     }
 }
 
@@ -35,6 +41,9 @@ impl SaveWatcher for SaveDisplay<'_> {
         let context = self.context;
         let mut progress = self.progress.borrow_mut();
         match event {
+            SaveEvent::Began { .. } if !self.has_lines => *progress = Some(Progress::new(context)),
+            SaveEvent::Skipped { .. } | SaveEvent::Verified { .. } | SaveEvent::Fell(_)
+                if !self.has_lines => {}
             SaveEvent::Skipped { why, next } => context.notify(&escape(&format!("{why}; trying {next}"))),
             SaveEvent::Began { member, announced_bytes } => {
                 *progress = Some(Progress::new(context));

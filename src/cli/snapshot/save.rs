@@ -3,7 +3,7 @@
 use super::encryption::EncryptionArgs;
 use super::progress::SaveDisplay;
 use super::sealed::SealedOutput;
-use super::split::check_one_cluster;
+use super::split::choose_side;
 use crate::backend::{self, ObserveOptions};
 use crate::cli::backup_source::explain_missing_place;
 use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
@@ -68,7 +68,7 @@ pub(in crate::cli) struct SaveArgs {
     to: Option<PathBuf>,
     /// Member to save from
     ///
-    /// Give its name, id or address. Default: the most recent one that is not the leader; for Consul and Vault, the leader.
+    /// Give its name, id or address; in a split brain, an address chooses the side. Default: the most recent one that is not the leader; for Consul and Vault, the leader.
     #[arg(long = "member", alias = "from", value_name = "MEMBER")]
     from: Option<String>,
     /// Save one snapshot per member to DIR
@@ -111,6 +111,45 @@ pub(in crate::cli) struct BackupArgs {
     save: SaveArgs,
 }
 
+/// What to save, and how.
+pub(super) struct SaveRequest<'a> {
+    pub(super) options: SaveOptions<'a>,
+    /// Whether the snapshot counts as a backup of the cluster.
+    pub(super) is_backup: bool,
+    /// How the names of new files begin.
+    stem: &'a str,
+    encryption: EncryptionArgs,
+    /// Whether its progress is left out of a log.
+    is_quiet: bool,
+}
+
+impl SaveArgs {
+    fn to_request<'a>(&'a self, target: &'a Target) -> SaveRequest<'a> {
+        let SaveArgs { all_members, force, timeout, idle, .. } = *self;
+        SaveRequest {
+            options: SaveOptions { from: self.from.as_deref(), all_members, force, timeout, idle },
+            is_backup: false,
+            stem: &target.name,
+            encryption: self.encryption.clone(),
+            is_quiet: false,
+        }
+    }
+}
+
+impl<'a> SaveRequest<'a> {
+    /// As `quorate backup` without options.
+    pub(super) fn for_recovery(stem: &'a str, target: &Target) -> SaveRequest<'a> {
+        let (timeout, idle) = (target.raise_timeout(Duration::from_secs(5)), Duration::from_secs(30));
+        SaveRequest {
+            options: SaveOptions { from: None, all_members: false, force: false, timeout, idle },
+            is_backup: true,
+            stem,
+            encryption: EncryptionArgs::unattended(),
+            is_quiet: true,
+        }
+    }
+}
+
 /// `snapshot save -o json`.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct SaveReport {
@@ -132,7 +171,16 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
         check_target_or_path(only, &config, context)?;
     }
     let (target, place) = parse_target_and_output(args, &config)?;
-    save_cluster(&load_one_target(&target, context)?, place, args, context)
+    let target = load_one_target(&target, context)?;
+    if let (None, Some(watched)) = (&place, &target.snapshots) {
+        let line = format!(
+            "warning: saving to the current directory; `check` looks in {}, where `quorate backup` saves",
+            watched.display()
+        );
+        context.notify(&render::escape(&line));
+    }
+    let place = place.unwrap_or_else(|| PathBuf::from("."));
+    save_and_report(&target, &place, &args.to_request(&target), args.output, context)
 }
 
 pub(in crate::cli) fn run_backup(
@@ -149,37 +197,51 @@ pub(in crate::cli) fn run_backup(
     let Some(place) = &target.snapshots else {
         return Err(explain_missing_place(&target.name, context).hint(ELSEWHERE));
     };
-    // With its last slash, a directory that is missing is not taken for a file.
-    let place = if is_bucket(place) { place.clone() } else { place.join("") };
-    save_cluster(&target, Some(place), args, context)
+    let request = SaveRequest { is_backup: true, ..args.to_request(&target) };
+    save_and_report(&target, &locate_backups(place), &request, args.output, context)
+}
+
+/// With its last slash, a directory that is missing is not taken for a file.
+pub(super) fn locate_backups(place: &Path) -> PathBuf {
+    if is_bucket(place) { place.to_owned() } else { place.join("") }
 }
 
 fn load_one_target(args: &TargetArgs, context: &Context) -> Result<Target, Failure> {
     let Settings { targets, .. } = load_settings(args, context)?;
     let [target] = <[Target; 1]>::try_from(targets)
         .map_err(|_| Failure::usage("snapshot save saves one cluster at a time").hint("name one target"))?;
+    context.subject.get_or_init(|| target.clone());
     Ok(target)
 }
 
-fn save_cluster(
+fn save_and_report(
     target: &Target,
-    place: Option<PathBuf>,
-    args: &SaveArgs,
+    place: &Path,
+    request: &SaveRequest<'_>,
+    format: OutputFormat,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let backend = backend::open_backend(target)?;
-    let Some(api) = backend.snapshots() else {
-        return Err(Failure::usage(format!("snapshots of {} are not supported yet", target.backend.name())));
-    };
-    if let (None, Some(watched)) = (&place, &target.snapshots) {
-        let line = format!(
-            "warning: saving to the current directory; `check` looks in {}, where `quorate backup` saves",
-            watched.display()
-        );
-        context.notify(&render::escape(&line));
+    let is_stdout = place == Path::new("-");
+    if is_stdout && (request.options.all_members || format == OutputFormat::Json) {
+        return Err(Failure::usage("standard output takes one snapshot, and nothing else")
+            .hint("leave out --all-members and -o json, or give a directory"));
     }
-    let place = place.unwrap_or_else(|| PathBuf::from("."));
-    let output = choose_output(&place, target, args, context)?;
+    let (report, saved) = save_cluster(target, place, request, context)?;
+    if !is_stdout && (saved.is_ok() || !report.snapshots.is_empty()) {
+        context.answer(format, &report, |page| write_report(&report, page))?;
+    }
+    saved.map(|()| 0)
+}
+
+/// With `--all-members`, some snapshots can be saved although the inner result is a failure.
+pub(super) fn save_cluster(
+    target: &Target,
+    place: &Path,
+    request: &SaveRequest<'_>,
+    context: &Context,
+) -> Result<(SaveReport, Result<(), Failure>), Failure> {
+    let backend = backend::open_backend(target)?;
+    let output = choose_output(place, target, request, context)?;
     let (place, swept, earlier) = match &output {
         Output::Plain(place) => {
             let swept = remove_abandoned_files(place.directory());
@@ -190,11 +252,11 @@ fn save_cluster(
         }
         Output::Sealed(sealed) => {
             let (swept, earlier) = sealed.prepare(context)?;
-            (sealed.to_scratch(&target.name), swept, earlier)
+            (sealed.to_scratch(request.stem), swept, earlier)
         }
     };
-    let options = ObserveOptions {
-        timeout: args.timeout,
+    let look = ObserveOptions {
+        timeout: request.options.timeout,
         deep: false,
         for_checks: false,
         window: None,
@@ -203,33 +265,37 @@ fn save_cluster(
     };
     let mut report = SaveReport { schema: "quorate.snapshot-save/v1", snapshots: Vec::new(), swept };
     let saved: Result<(), Failure> = block_on(async {
-        let facts = backend.observe(&options).await;
+        let (mut backend, mut options) = (backend, SaveOptions { ..request.options });
+        let mut facts = backend.observe(&look).await;
+        let side = choose_side(&facts, target, request, context)?;
+        if let Some(side) = &side {
+            backend = backend::open_backend(side)?;
+            options.from = options.from.filter(|_| !side.backend.profile().backups.needs_leader);
+            facts = backend.observe(&look).await;
+            // The member list of this side can have addresses of the other.
+            facts.common.cluster_ids.truncate(1);
+        }
+        let Some(api) = backend.snapshots() else {
+            return Err(Failure::usage(format!(
+                "snapshots of {} are not supported yet",
+                target.backend.name()
+            )));
+        };
         let mut reported = facts.clone();
         quorum::mark_vouched_members(&mut reported);
-        let quorum = quorum::assess_quorum(&reported.common);
-        let origin = ClusterOrigin::from_facts(&facts, &context.host_name());
-        let backend = backend.as_ref();
-        let options = SaveOptions {
-            from: args.from.as_deref(),
-            all_members: args.all_members,
-            force: args.force,
-            timeout: args.timeout,
-            idle: args.idle,
-        };
-        let watcher = &SaveDisplay::new(context);
+        let display = SaveDisplay::new(context);
         let run = SaveRun {
             options,
-            watcher,
-            target,
-            backend,
+            watcher: &if request.is_quiet { display.without_lines() } else { display },
+            target: side.as_ref().unwrap_or(target),
+            backend: backend.as_ref(),
             api,
             facts: &facts,
-            quorum,
+            quorum: quorum::assess_quorum(&reported.common),
             is_diverged: crate::checks::has_diverged(&facts),
-            origin,
+            origin: ClusterOrigin::from_facts(&facts, &context.host_name()),
             earlier: &earlier,
         };
-        check_one_cluster(&run, context)?;
         tokio::select! {
             saved = run.save_snapshots(&place, &mut report.snapshots) => saved,
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed("interrupted: nothing was saved")),
@@ -237,15 +303,11 @@ fn save_cluster(
     })?;
     let saved = match &output {
         Output::Plain(_) => saved,
-        Output::Sealed(sealed) => saved.and(sealed.deliver(&mut report.snapshots, target, context)),
+        Output::Sealed(sealed) => {
+            saved.and(sealed.deliver(&mut report.snapshots, target, request.is_quiet, context))
+        }
     };
-    if matches!(&output, Output::Sealed(sealed) if sealed.is_stdout()) {
-        return saved.map(|()| 0);
-    }
-    if saved.is_ok() || !report.snapshots.is_empty() {
-        context.answer(args.output, &report, |page| write_report(&report, page))?;
-    }
-    saved.map(|()| 0)
+    Ok((report, saved))
 }
 
 /// The target and the output path. The last positional argument is the path if there are two, or if it cannot be a
@@ -283,23 +345,19 @@ enum Output {
 fn choose_output(
     place: &Path,
     target: &Target,
-    args: &SaveArgs,
+    request: &SaveRequest<'_>,
     context: &Context,
 ) -> Result<Output, Failure> {
     let cluster = &target.name;
-    let recipients = args.encryption.read_recipients(cluster, context)?;
+    let recipients = request.encryption.read_recipients(cluster, context)?;
     let sealed = if place == Path::new("-") {
-        if args.all_members || args.output == OutputFormat::Json {
-            return Err(Failure::usage("standard output takes one snapshot, and nothing else")
-                .hint("leave out --all-members and -o json, or give a directory"));
-        }
         SealedOutput::to_stdout(recipients, context)?
     } else if place.to_string_lossy().contains("://") && !place.exists() {
-        let guard = args.encryption.guard_bucket(place, &recipients, cluster, context)?;
+        let guard = request.encryption.guard_bucket(place, &recipients, cluster, context)?;
         SealedOutput::to_repository(place, None, target, recipients, context)?.with_guard(guard)
     } else {
         crate::cli::files::check_destination(place, context)?;
-        let local = resolve_destination(place, cluster, args)?;
+        let local = resolve_destination(place, request)?;
         match &local {
             _ if recipients.is_empty() => return Ok(Output::Plain(local)),
             SnapshotDestination::File(path) if path.exists() => {
@@ -320,14 +378,14 @@ fn choose_output(
     Ok(Output::Sealed(Box::new(sealed)))
 }
 
-fn resolve_destination(place: &Path, cluster: &str, args: &SaveArgs) -> Result<SnapshotDestination, Failure> {
+fn resolve_destination(place: &Path, request: &SaveRequest<'_>) -> Result<SnapshotDestination, Failure> {
     let target = if place.is_dir() && !is_snapshot_directory(place) {
-        SnapshotDestination::Directory { dir: place.to_owned(), stem: cluster.to_owned() }
+        SnapshotDestination::Directory { dir: place.to_owned(), stem: request.stem.to_owned() }
     } else {
         SnapshotDestination::File(place.to_owned())
     };
     let ends_as_directory = place.as_os_str().as_encoded_bytes().ends_with(b"/");
-    if args.all_members && !ends_as_directory && matches!(target, SnapshotDestination::File(_)) {
+    if request.options.all_members && !ends_as_directory && matches!(target, SnapshotDestination::File(_)) {
         return Err(Failure::usage(format!("{} is not a directory", place.display()))
             .hint("--all-members saves several files: give a directory that exists"));
     }
@@ -337,7 +395,7 @@ fn resolve_destination(place: &Path, cluster: &str, args: &SaveArgs) -> Result<S
             Failure::usage(format!("there is no directory {}", dir.display())).hint("create it first")
         );
     }
-    match target.check_writable(args.force) {
+    match target.check_writable(request.options.force) {
         Ok(()) => Ok(target),
         Err(error @ SaveError::Exists(_)) => {
             Err(Failure::from(error)

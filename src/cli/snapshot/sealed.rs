@@ -53,10 +53,6 @@ impl SealedOutput {
         SealedOutput { guard, ..self }
     }
 
-    pub(super) fn is_stdout(&self) -> bool {
-        self.repository.is_none()
-    }
-
     /// Returns what killed runs had left, and the earlier snapshots. A place that takes no snapshot fails here, before a member
     /// is loaded.
     pub(super) fn prepare(&self, context: &Context) -> Result<(Vec<String>, Vec<StoredSnapshot>), Failure> {
@@ -78,6 +74,7 @@ impl SealedOutput {
         &self,
         saved: &mut Vec<SavedSnapshot>,
         cluster: &Target,
+        is_quiet: bool,
         context: &Context,
     ) -> Result<(), Failure> {
         interrupt::stop_catching();
@@ -97,7 +94,9 @@ impl SealedOutput {
                     .map_err(|error| Failure::failed(format!("cannot write to standard output: {error}")));
             };
             let options = StoreOptions { recipients: &self.recipients, name: name.as_deref() };
-            context.notify(&format!("storing it in {}", repository.place()));
+            if !is_quiet {
+                context.notify(&format!("storing it in {}", repository.place()));
+            }
             let manifest = repository.store_snapshot(plain.path.as_ref(), &plain.manifest, &options)?;
             let path = repository.name_file(&manifest.file);
             saved.push(SavedSnapshot { manifest_path: format!("{path}.json"), path, manifest, ..plain });

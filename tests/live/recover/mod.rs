@@ -23,6 +23,7 @@ mod journals;
 mod kill_helpers;
 mod kinds;
 mod lagging_survivors;
+mod lasting_result;
 mod consul_wal;
 mod limits;
 mod lineage;

@@ -58,6 +58,16 @@ fn a_new_machine_takes_the_place_of_a_lost_one() {
     names.sort_unstable();
     assert_eq!(names, ["n1", "n3", "n4"], "{list:#}");
     assert_eq!(Ctl::new(&cluster, 0).does(&["get", "before", "--print-value-only"]), "1\n");
+    let declared =
+        || quorate::config::read_config(config.as_ref(), None).expect("valid").clusters.remove("etcd");
+    let updated = declared().expect("the cluster");
+    assert_eq!(updated.endpoints, [cluster.endpoint_of("n1"), client, cluster.endpoint_of("n3")]);
+    assert_eq!(updated.list_retired_endpoints(), [cluster.endpoint_of("n2")]);
+    let run = format!("--run={}", updated.retired["n2"].run);
+    cluster.home.run(&["recover", "rollback", "--yes", "--config", &config, &run]).exits(0);
+    let undone = declared().expect("the cluster");
+    assert!(undone.endpoints == cluster.endpoints() && undone.retired.is_empty(), "{undone:?}");
+    cluster.home.run(&["recover", "run", "--yes", "--config", &config, "--replace", &replace]).exits(0);
     let stop = cluster.home.path("n4.sh");
     assert!(std::process::Command::new(stop).arg("stop").status().expect("it runs").success());
 }

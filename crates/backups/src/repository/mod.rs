@@ -29,6 +29,7 @@ mod recovery_point;
 mod replay;
 mod seal;
 mod segment;
+mod set_aside;
 mod survey;
 #[cfg(test)]
 mod tests;

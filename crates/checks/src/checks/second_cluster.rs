@@ -1,4 +1,4 @@
-//! A second etcd cluster answers at the address of a member. Which of the two is the right one cannot be told by counting members:
+//! A second cluster answers at the address of a member, or at one of the config file. Which of the two is the right one cannot be told by counting members:
 //! after a recovery from one survivor, the old members that return are the majority.
 
 use crate::facts::{EtcdStatus, Facts};
@@ -8,9 +8,12 @@ const MAY_BE_RECOVERED: &str = "The other cluster has the higher revision, so it
     Change nothing there. `quorate recover status`, where the recovery ran, names the old members: stop those, and keep them off \
     until their data is gone.";
 
-const IS_RECOVERED: &str = "The members that answer in the table are the old cluster, which has come back after a recovery. The other \
-    cluster is the recovered one: its revisions were raised. Change nothing there. Stop the old members now: `quorate recover status`, \
-    where the recovery ran, has the commands.";
+/// Raised revisions do not show whether that recovery was finished.
+const IS_FROM_RECOVERY: &str = "The other cluster was made by a recovery: its revisions were raised. Change nothing there yet. \
+    `quorate recover status`, where the recovery ran, shows whether that run is finished. If it is, the members that answer in the \
+    table are the old cluster: stop them with the commands that it prints. If it was abandoned, stop the other cluster.";
+
+const START_NOTHING: &str = "Start no member while two clusters serve: see split-brain.";
 
 /// A recovery raises revisions by a billion, less what the old cluster has written since.
 const RAISED_BY: u64 = 900_000_000;
@@ -30,6 +33,12 @@ const ABOUT_THE_MEMBER: [&str; 7] = [
 ];
 
 pub(super) fn fit_remedies(findings: &mut [Finding], facts: &Facts) {
+    if !facts.common.foreign_servers.is_empty() {
+        let is_meant = |slug| slug != "split-brain" && ABOUT_THE_MEMBER.contains(&slug);
+        let failed =
+            findings.iter_mut().filter(|finding| finding.remedy.is_some() && is_meant(finding.check.slug));
+        return failed.for_each(|finding| super::way_out::replace_remedy(finding, START_NOTHING));
+    }
     let Some((remedy, other)) = choose_remedy(facts) else { return };
     let is_meant = |slug: &str| {
         if remedy == STARTED_ALONE { slug == "split-brain" } else { ABOUT_THE_MEMBER.contains(&slug) }
@@ -66,7 +75,7 @@ fn choose_remedy(facts: &Facts) -> Option<(&'static str, String)> {
     let highest = own.iter().map(|status| status.revision).max()?;
     let remedy = match others[..] {
         _ if others.iter().any(|other| other.revision > highest.saturating_add(RAISED_BY)) => {
-            Some(IS_RECOVERED)
+            Some(IS_FROM_RECOVERY)
         }
         _ if others.iter().any(|other| other.revision > highest) => Some(MAY_BE_RECOVERED),
         [only]
@@ -101,13 +110,22 @@ mod tests {
 
     #[test]
     fn a_recovered_member_is_not_told_to_join_the_old_cluster() {
-        for (revision, remedy) in [(1_000_000_000, IS_RECOVERED), (1_000_000, MAY_BE_RECOVERED)] {
+        for (revision, remedy) in [(1_000_000_000, IS_FROM_RECOVERY), (1_000_000, MAY_BE_RECOVERED)] {
             let remedies = list_remedies(revision);
             assert!(
                 ["split-brain", "quorum-margin"].iter().all(|slug| remedies.contains(&(slug, remedy))),
                 "{remedies:?}"
             );
         }
+    }
+
+    #[test]
+    fn no_member_is_started_while_the_config_file_has_a_second_cluster() {
+        let mut sample = etcd_cluster(3).stop_member("n3");
+        sample.0.common.foreign_servers = vec![crate::facts::ForeignServer::default()];
+        let findings = evaluate_checks(&sample.0, &Policy::default(), &[], &Selection::default());
+        let margin = findings.iter().find(|finding| finding.check.slug == "quorum-margin");
+        assert_eq!(margin.and_then(|finding| finding.remedy), Some(START_NOTHING));
     }
 
     #[test]

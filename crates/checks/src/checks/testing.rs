@@ -53,6 +53,7 @@ pub fn etcd_cluster(n: usize) -> TestFacts {
         votes: VoteRule::Majority,
         forming: None,
         relayed_leader: None,
+        foreign_servers: Vec::new(),
         activity: None,
         workload: None,
         runs: Vec::new(),

@@ -283,6 +283,9 @@ pub struct CommonFacts {
     /// Servers that answer, but are not in `members`. Their role is `Unlisted`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unlisted: Vec<Member>,
+    /// Servers at addresses of the config file that serve a cluster with another member list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub foreign_servers: Vec<super::ForeignServer>,
     /// Where `members` came from; why it is empty otherwise.
     pub membership: Observed<MembershipSource>,
     /// Every list that was seen.

@@ -38,6 +38,10 @@ pub struct MemberMachine {
     /// By what lies beside its data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<super::OpenRun>,
+    /// Whether the last run that has left its journal beside its data is a recovery. If that still holds the server, the data may be of
+    /// a cluster that was given up.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_left_by_recovery: bool,
     /// `None` if its data directory is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start: Option<super::StartFacts>,

@@ -24,6 +24,7 @@ pub(crate) fn build_cluster(members: &str) -> CommonFacts {
         votes: VoteRule::Majority,
         forming: None,
         relayed_leader: None,
+        foreign_servers: Vec::new(),
         activity: None,
         workload: None,
         runs: Vec::new(),

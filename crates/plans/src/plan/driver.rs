@@ -68,7 +68,8 @@ enum Servers {
 
 impl Servers {
     fn open(target: &Target) -> Result<Servers, OpenError> {
-        let target = target.clone();
+        // A run looks many times, and the servers that it is starting may accept a connection and not answer.
+        let target = Target { seeks_other_clusters: false, ..target.clone() };
         Ok(match target.backend {
             BackendKind::Etcd => Servers::Etcd(Etcd::open(target)?),
             BackendKind::Zookeeper => Servers::Zookeeper(Zookeeper::open(target)?),

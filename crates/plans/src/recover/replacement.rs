@@ -25,8 +25,8 @@ const MACHINE_TIMEOUT: Duration = Duration::from_secs(15);
 pub struct GivenReplacement {
     /// The lost member.
     pub old: String,
-    name: String,
-    peer_url: String,
+    pub name: String,
+    pub peer_url: String,
     /// SSH destination, if it is not the host of the URL.
     ssh: Option<String>,
     sudo: bool,
@@ -70,15 +70,16 @@ impl Replacement {
 /// The values of `--replace` that a plan was made with, for members that are not lost. A copy of a journal is not trusted, so
 /// only hosts count that the plan has.
 pub(super) fn list_stated_replacements(plan: &Plan, lost: &[String]) -> Vec<String> {
-    let texts =
-        plan.statements.iter().filter_map(|one| one.says.split_once(OPTION_START)?.1.strip_suffix(')'));
     let is_usable = |given: &GivenReplacement| {
         !lost.contains(&given.name) && plan.hosts.values().any(|host| *host == given.host(&given.peer_url))
     };
-    texts
-        .filter(|text| parse_replacement(text).is_ok_and(|given| is_usable(&given)))
-        .map(str::to_owned)
-        .collect()
+    list_given_replacements(plan).into_iter().filter(is_usable).map(|given| given.to_string()).collect()
+}
+
+pub fn list_given_replacements(plan: &Plan) -> Vec<GivenReplacement> {
+    let texts =
+        plan.statements.iter().filter_map(|one| one.says.split_once(OPTION_START)?.1.strip_suffix(')'));
+    texts.filter_map(|text| parse_replacement(text).ok()).collect()
 }
 
 impl GivenReplacement {

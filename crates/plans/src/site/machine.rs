@@ -243,11 +243,11 @@ async fn look_at_machine(
     let FoundServer { service, mut logs, settings, trace, pid } =
         find_server(backend, member, at, host, deadline).await?;
     let user = service.as_ref().and_then(|service| service.user.as_deref());
-    let (state, files, disk, run, start, addresses) = tokio::join!(
+    let (state, files, disk, runs, start, addresses) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
         read_log_files(member, &settings, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
-        runs::find_open_run(member, host, deadline),
+        runs::read_runs(member, host, deadline),
         read_member_start(backend, member, settings.file.as_deref(), trace.as_ref(), host, deadline),
         read_addresses(host, deadline),
     );
@@ -267,7 +267,8 @@ async fn look_at_machine(
         service,
         data_dir: member.data_dir.as_deref().map(to_text),
         disk,
-        run,
+        run: runs.open,
+        is_left_by_recovery: runs.is_last_a_recovery,
         start,
         ..MemberMachine::default()
     };

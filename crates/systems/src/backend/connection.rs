@@ -14,7 +14,7 @@ use crate::transport::http::HttpClient;
 use crate::transport::limits::MAX_ADDRESSES;
 use crate::transport::{Credentials, Deadline};
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// A target with its addresses parsed and its TLS files read.
 #[derive(Debug)]
@@ -26,6 +26,8 @@ pub(crate) struct Connection {
     /// Set if it keeps its state between observations.
     pub(crate) memory: Option<Arc<RunMemory>>,
     http: Kept<(), HttpClient>,
+    /// The run of the current observation, and the one before it.
+    staged_run: Mutex<Option<(LastRun, Option<LastRun>)>>,
 }
 
 /// Precedes the name in the id of a member that only the config file lists.
@@ -49,7 +51,14 @@ impl Connection {
             parse(endpoint).map_err(|reason| OpenError::Endpoint { endpoint: endpoint.clone(), reason })
         };
         let addresses = target.endpoints.iter().map(parse_endpoint).collect::<Result<_, _>>()?;
-        Ok(Connection { target, addresses, credentials, memory: None, http: Kept::default() })
+        Ok(Connection {
+            target,
+            addresses,
+            credentials,
+            memory: None,
+            http: Kept::default(),
+            staged_run: Mutex::default(),
+        })
     }
 
     /// The client for one observation.
@@ -189,6 +198,19 @@ impl Connection {
         }
     }
 
+    /// Keeps the run until it is known whether the observation shows one cluster.
+    pub(crate) fn stage_last_run(&self, run: LastRun, last: Option<LastRun>) {
+        *self.staged_run.lock().unwrap_or_else(PoisonError::into_inner) = Some((run, last));
+    }
+
+    /// Of several clusters, the wrong one may have been observed. A later recovery would take it for the one that was lost.
+    pub(crate) fn settle_last_run(&self, options: &ObserveOptions, common: &CommonFacts) {
+        let staged = self.staged_run.lock().unwrap_or_else(PoisonError::into_inner).take();
+        if let Some((run, last)) = staged.filter(|_| !common.shows_several_clusters()) {
+            self.save_last_run(options, run, last);
+        }
+    }
+
     /// Best effort: without this file, the next run has no earlier sample and no remembered members.
     pub(crate) fn save_last_run(&self, options: &ObserveOptions, mut run: LastRun, last: Option<LastRun>) {
         if let Some(memory) = &self.memory {
@@ -267,6 +289,7 @@ impl Connection {
             votes: VoteRule::Majority,
             forming: None,
             relayed_leader: None,
+            foreign_servers: Vec::new(),
             activity: None,
             workload: None,
             runs: Vec::new(),

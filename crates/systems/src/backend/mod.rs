@@ -2,6 +2,7 @@
 //!
 //! - `last_run.rs`, `samples.rs`: the counters of earlier checks. `memory.rs`: what one process keeps instead.
 //! - `usage.rs`: what `diagnose` asks. `key_store.rs`: reads and conditional writes of the keys of clients.
+//! - `other_clusters.rs`: a second cluster at the addresses of the config file.
 //! - `upkeep_mark.rs`: the key that keeps a second operator out. `hashicorp/`: what Consul and Vault share.
 
 pub(crate) mod clock;
@@ -14,6 +15,7 @@ pub mod key_store;
 pub mod last_run;
 pub mod membership;
 pub(crate) mod memory;
+pub(crate) mod other_clusters;
 pub(crate) mod quorum_read;
 pub(crate) mod refused_connection;
 pub mod samples;

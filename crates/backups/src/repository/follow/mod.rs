@@ -244,7 +244,7 @@ impl Follower {
         }
     }
 
-    /// Fails without a quorum: a member may then have what the cluster will drop.
+    /// Fails without a quorum: a member may then have what the cluster will drop. Fails in a split brain too.
     async fn observe(&self) -> Result<Facts, String> {
         let options = ObserveOptions {
             timeout: self.target.extend_timeout(ASK_TIMEOUT),
@@ -256,6 +256,12 @@ impl Follower {
         };
         let mut facts =
             open_backend(&self.target).map_err(|error| error.to_string())?.observe(&options).await;
+        if facts.common.shows_several_clusters() {
+            let check = crate::suggest::suggest_command("check", &self.target, &[]);
+            return Err(format!(
+                "split brain: nothing is saved while several clusters answer; see `{check}`"
+            ));
+        }
         quorum::mark_vouched_members(&mut facts);
         let quorum = quorum::assess_quorum(&facts.common);
         if quorum.state.is_serving() { Ok(facts) } else { Err(format!("no quorum is seen: {}", quorum.why)) }

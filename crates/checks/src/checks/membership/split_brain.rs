@@ -1,9 +1,11 @@
 mod consul;
+mod foreign_servers;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Member, VaultFacts, VaultState};
+use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, VaultFacts, VaultState};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
+use foreign_servers::add_foreign_servers;
 use std::collections::BTreeMap;
 
 pub(super) const CHECK: Check = Check {
@@ -11,7 +13,8 @@ pub(super) const CHECK: Check = Check {
     family: Family::Membership,
     question: "Do all addresses belong to one cluster?",
     why: "If one list of addresses leads to two clusters, each client gets the data of one or the other by \
-          chance. The cause is a wrong address, or an old member that kept running after a recovery.",
+          chance. The cause is a wrong address, or an old member that kept running after a recovery. \
+          The members of the config file are asked too, also those that are retired.",
     runbook: Some("split-brain"),
     thresholds: &[],
     sources: &[
@@ -23,20 +26,25 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[
         Rule::Etcd {
-            judge: judge_etcd,
+            judge: |etcd, facts, policy| add_foreign_servers(judge_etcd(etcd, facts, policy), facts),
             remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which cluster has \
                      the data that you want to keep. Stop the members of the other cluster \
                      before clients write to it, keep their data directories, and correct the addresses.",
         },
         Rule::Zookeeper {
-            judge: zookeeper::judge,
+            judge: |native, facts, policy| {
+                add_foreign_servers(zookeeper::judge(native, facts, policy), facts)
+            },
             remedy: "If both ensembles are meant to exist, only correct the addresses. Otherwise \
                      decide which ensemble has the data that you want to keep. Stop the servers of the other \
                      ensemble before clients write to it, and keep their data directories.",
         },
-        Rule::Consul { judge: consul::judge, remedy: consul::REMEDY },
+        Rule::Consul {
+            judge: |native, facts, policy| add_foreign_servers(consul::judge(native, facts, policy), facts),
+            remedy: consul::REMEDY,
+        },
         Rule::Vault {
-            judge: judge_vault,
+            judge: |vault, facts, policy| add_foreign_servers(judge_vault(vault, facts, policy), facts),
             remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which has the data \
                     that you want to keep. Save a snapshot of the other, stop its servers before clients write to it, \
                     and keep their data directories.",
@@ -79,21 +87,9 @@ fn find_clusters_with_one_id(facts: &CommonFacts) -> Option<Problem> {
     (!apart.is_empty()).then(|| problem.with_value("apart", apart))
 }
 
-/// A member that was started with --force-new-cluster keeps the cluster id. A leader that is only cut off keeps the member list.
+/// A member that was started with --force-new-cluster or a peers.json keeps the cluster id.
 fn find_leader_apart(facts: &CommonFacts) -> Option<Problem> {
-    let leaders: Vec<&Member> = facts
-        .members
-        .iter()
-        .filter(|member| member.leader.known() == Some(&Some(member.id.clone())))
-        .collect();
-    let lists = |leader: &Member, other: &Member| {
-        let mut views =
-            facts.views.iter().filter(|view| view.interface == "client" && view.source == leader.id);
-        views.all(|view| view.members.contains_key(&other.id))
-    };
-    let (apart, other) = leaders
-        .iter()
-        .find_map(|leader| Some((leader, leaders.iter().find(|other| !lists(leader, other))?)))?;
+    let (apart, other) = facts.find_leader_apart()?;
     let message = "{apart} and {other} each lead a cluster with this id, and {apart} does not list {other}";
     let problem = Problem::new(Severity::Critical, message).with_prohibitions([Prohibition::MemberChange]);
     Some(problem.with_value("apart", vec![apart.label()]).with_value("other", other.label()))
@@ -182,7 +178,7 @@ fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 mod tests {
     use super::*;
     use crate::checks::testing::{assert_problems, assert_unknown, etcd_cluster};
-    use crate::facts::{Observed, Role};
+    use crate::facts::{Member, Observed, Role};
 
     #[test]
     fn servers_started_alone_have_one_id_but_are_no_cluster() {

@@ -218,7 +218,8 @@ fn describe(
     }
 }
 
-/// A run that was abandoned leaves its hold. So does one that cannot be seen from here.
+/// A run that was abandoned leaves its hold. So does one that cannot be seen from here. The data that a recovery leaves would start as
+/// a cluster of its own.
 fn advise_after_ended_run(
     name: &str,
     machine: &MemberMachine,
@@ -228,7 +229,9 @@ fn advise_after_ended_run(
     // A learner that has never started has no name.
     let find = |name: &str| facts.members.iter().find(|member| member.name == name);
     let member = find(name).or_else(|| find(""))?;
-    let needs_data = !member.voter || start.is_some_and(|problem| problem.fault.lacks_data());
+    let needs_data = !member.voter
+        || machine.is_left_by_recovery
+        || start.is_some_and(|problem| problem.fault.lacks_data());
     match quorum::assess_quorum(facts).state.is_serving() {
         true if needs_data => Some(describe_replacement(name, machine, facts)),
         _ if needs_data || member.name != name || start.is_some_and(|problem| problem.fault.is_harmful()) => {

@@ -69,6 +69,7 @@ pub fn zookeeper_ensemble(n: usize) -> TestFacts {
             votes: VoteRule::Majority,
             forming: None,
             relayed_leader: None,
+            foreign_servers: Vec::new(),
             activity: None,
             workload: None,
             runs: Vec::new(),

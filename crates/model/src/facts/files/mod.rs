@@ -170,6 +170,7 @@ impl Facts {
                 votes: super::VoteRule::Majority,
                 forming: None,
                 relayed_leader: None,
+                foreign_servers: Vec::new(),
                 activity: None,
                 workload: None,
                 runs: Vec::new(),

@@ -90,6 +90,7 @@ mod tests {
                 votes: Default::default(),
                 forming: None,
                 relayed_leader: None,
+                foreign_servers: Vec::new(),
                 activity: None,
                 workload: None,
                 runs: Vec::new(),

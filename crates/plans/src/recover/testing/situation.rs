@@ -74,6 +74,7 @@ pub(crate) fn sample_situation() -> Situation {
                 votes: VoteRule::Majority,
                 forming: None,
                 relayed_leader: None,
+                foreign_servers: Vec::new(),
                 activity: None,
                 workload: None,
                 runs: Vec::new(),

@@ -5,19 +5,29 @@ use crate::facts::{CommonFacts, OpenRun};
 use crate::host::{Host, Hosts};
 use crate::plan::Purpose;
 use crate::plan::run_files::BEGUN;
-use crate::plan::shared::{StoredRun, find_runs_at};
+use crate::plan::shared::{RunAtMember, StoredRun, find_runs_at};
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The newest one. A recovery by a script or an earlier release has no copy of its journal, and shows only by the data that it has moved.
-pub(super) async fn find_open_run(
-    member: &DeclaredMember,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<OpenRun> {
-    let runs = find_runs_at(host, member.data_dir.as_deref()?, deadline).await.ok()?;
+#[derive(Default)]
+pub(super) struct RunsAtData {
+    /// The newest unfinished one.
+    pub(super) open: Option<OpenRun>,
+    pub(super) is_last_a_recovery: bool,
+}
+
+pub(super) async fn read_runs(member: &DeclaredMember, host: &dyn Host, deadline: Deadline) -> RunsAtData {
+    let Some(dir) = member.data_dir.as_deref() else { return RunsAtData::default() };
+    let runs = find_runs_at(host, dir, deadline).await.unwrap_or_default();
+    let last = runs.values().rev().find_map(|at| at.last.as_ref());
+    let is_last_a_recovery = last.is_some_and(|(entry, _)| entry.purpose.is_recovery());
+    RunsAtData { open: find_open_run(runs, host), is_last_a_recovery }
+}
+
+/// A recovery by a script or an earlier release has no copy of its journal, and shows only by the data that it has moved.
+fn find_open_run(runs: BTreeMap<String, RunAtMember>, host: &dyn Host) -> Option<OpenRun> {
     runs.into_iter().rev().find_map(|(id, at)| match at.last {
         Some((entry, _)) => {
             let stored = StoredRun { entry, unread: Vec::new(), is_marked_over: at.files.is_over() };
@@ -55,7 +65,7 @@ pub async fn find_runs_of_new_members(
     let first_half = deadline.limited_to(deadline.remaining() / 2);
     let found = new.map(async |(_, member)| {
         let host = hosts.open(member.host.as_ref()?).ok()?;
-        first_half.run(find_open_run(member, host.as_ref(), first_half)).await?
+        first_half.run(read_runs(member, host.as_ref(), first_half)).await?.open
     });
     let mut runs: Vec<OpenRun> =
         join_all(found).await.into_iter().flatten().filter(|run| run.only_at.is_none()).collect();

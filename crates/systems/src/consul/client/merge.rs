@@ -65,7 +65,7 @@ pub(super) fn merge_facts(
         native.term_growth =
             last.as_ref().map(|last| list_term_growth(last, &beginnings, &run)).unwrap_or_default();
         native.departed.clone_from(&run.departed);
-        consul.connection.save_last_run(options, run, last);
+        consul.connection.stage_last_run(run, last);
     }
     consul.connection.assemble_facts(options, duration_ms, common, NativeFacts::Consul(native))
 }

@@ -22,6 +22,7 @@ mod native_facts;
 mod parse;
 mod query;
 mod recovery;
+mod reported_leader;
 mod response;
 mod responses;
 mod rpc_port;
@@ -44,6 +45,7 @@ use crate::backend::key_store::KeyStore;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::{ListedMembers, Membership};
 use crate::backend::memory::Kept;
+use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
@@ -101,7 +103,8 @@ impl Backend for Consul {
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        let facts = discover::observe_cluster(self, options).await;
+        let facts =
+            observe_with_other_clusters(self, options, discover::observe_cluster(self, options)).await;
         query::repeat_slow_reads(self, facts, options).await
     }
 

@@ -78,7 +78,7 @@ pub(super) fn merge_facts(
     let remembered = last.as_ref().and_then(|last| remembered_revision(last, main.as_deref()));
     if let Some(main) = main {
         let run = build_last_run(options, &list, &own, main, last.as_ref());
-        etcd.connection.save_last_run(options, run, last);
+        etcd.connection.stage_last_run(run, last);
     }
     listeners::add_listeners(responses.listeners, &mut common, &mut natives, options.now);
     common.members.iter_mut().for_each(|member| shared.drop_shared_listeners(member));

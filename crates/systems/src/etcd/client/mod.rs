@@ -27,6 +27,7 @@ mod parse;
 mod peer_port;
 mod query;
 pub mod recovery;
+mod reported_leader;
 mod response;
 mod shared_address;
 mod snapshots;
@@ -44,6 +45,7 @@ use crate::backend::commit_probe::CommitProbe;
 use crate::backend::connection::Connection;
 use crate::backend::key_store::KeyStore;
 use crate::backend::membership::Membership;
+use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::backend::snapshots::{Snapshots, StoreHashes};
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
@@ -117,7 +119,8 @@ impl Backend for Etcd {
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        let facts = discover::observe_cluster(self, options).await;
+        let facts =
+            observe_with_other_clusters(self, options, discover::observe_cluster(self, options)).await;
         query::repeat_slow_reads(self, facts, options).await
     }
 

@@ -47,7 +47,7 @@ pub(super) fn merge_facts(
         let beginnings = vault.connection.list_window_beginnings(options, last.as_ref());
         native.term_growth =
             last.as_ref().map(|last| list_term_growth(last, &beginnings, &run)).unwrap_or_default();
-        vault.connection.save_last_run(options, run, last);
+        vault.connection.stage_last_run(run, last);
     }
     vault.connection.assemble_facts(options, duration_ms, common, NativeFacts::Vault(native))
 }

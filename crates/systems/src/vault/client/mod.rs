@@ -8,6 +8,7 @@ mod membership;
 mod merge;
 mod query;
 mod recovery;
+mod reported_leader;
 mod snapshots;
 mod stalls;
 mod usage;
@@ -21,6 +22,7 @@ use crate::backend::connection::Connection;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::{ListedMembers, Membership};
 use crate::backend::memory::Kept;
+use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
@@ -81,7 +83,8 @@ impl Backend for Vault {
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        let facts = discover::observe_cluster(self, options).await;
+        let facts =
+            observe_with_other_clusters(self, options, discover::observe_cluster(self, options)).await;
         query::repeat_slow_reads(self, facts, options).await
     }
 

@@ -52,7 +52,7 @@ pub(super) struct Details {
     /// Its words, if it has turned a request down for another reason than the quorum.
     pub(super) refusal: Option<String>,
     /// Whether it is active, or reports that it hears from the active server.
-    is_connected: bool,
+    pub(super) is_connected: bool,
     /// Whether its log is behind that of the active server, and does not grow.
     pub(super) is_stalled: bool,
     /// Only one server is asked for it.

@@ -13,6 +13,7 @@ use super::wildcard_line::replace_wildcard_lines;
 use super::{Zookeeper, digest, listeners, members, query};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
+use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::diagnostic;
 use crate::dialer::Dialer;
 use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
@@ -33,7 +34,7 @@ pub(super) async fn observe_cluster(zookeeper: &Zookeeper, options: &ObserveOpti
 impl Zookeeper {
     /// Leaves out the AdminServer, whose first answer takes half as much CPU time as the start of the server.
     pub async fn observe_client_ports(&self, options: &ObserveOptions) -> Facts {
-        observe_through(self, None, options).await
+        observe_with_other_clusters(self, options, observe_through(self, None, options)).await
     }
 
     /// The last transaction that the server has applied, which is committed. Fails unless it is in a quorum.

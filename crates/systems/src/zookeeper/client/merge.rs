@@ -74,7 +74,7 @@ pub(super) fn merge_facts(
             raft_index: zxid.unwrap_or_default(),
             ..build_last_run(options, members, &native.members)
         };
-        zookeeper.connection.save_last_run(options, run, responses.last.clone());
+        zookeeper.connection.stage_last_run(run, responses.last.clone());
     }
     zookeeper.connection.assemble_facts(options, duration_ms, common, NativeFacts::Zookeeper(native))
 }

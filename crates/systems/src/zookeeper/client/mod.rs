@@ -24,6 +24,7 @@ mod outdated_list;
 pub mod parse;
 mod query;
 mod relay;
+mod reported_leader;
 mod response;
 mod running_config;
 mod login;
@@ -47,6 +48,7 @@ use crate::backend::connection::Connection;
 use crate::backend::key_store::KeyStore;
 use crate::backend::membership::Membership;
 use crate::backend::memory::Kept;
+use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
@@ -121,7 +123,8 @@ impl Backend for Zookeeper {
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
-        let facts = discover::observe_cluster(self, options).await;
+        let facts =
+            observe_with_other_clusters(self, options, discover::observe_cluster(self, options)).await;
         connect::repeat_slow_sessions(self, facts, options).await
     }
 

@@ -1,6 +1,6 @@
 //! split-brain for Consul. A cluster without a service mesh has no id: its servers are then known by their raft configuration.
 
-use super::{group_addresses, judge_clusters};
+use super::{find_leader_apart, group_addresses, judge_clusters};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer};
 use crate::finding::{Basis, Outcome, Problem, Prohibition, Severity};
 use crate::policy::Policy;
@@ -19,7 +19,7 @@ const LEAVE_BOTH: &str = "Stop this server: its log may have entries of both clu
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let outcome = judge_addresses(consul, facts);
-    match servers_in_two_clusters(consul) {
+    match servers_in_two_clusters(consul).or_else(|| find_leader_apart(facts)) {
         Some(problem) => outcome.with_problem(problem),
         None => outcome,
     }

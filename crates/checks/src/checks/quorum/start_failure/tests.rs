@@ -140,7 +140,9 @@ fn files_and_service_show_causes_without_a_log() {
     assert_says(&one(full), "start-failure", &["Make room"]);
     let with_service = |service| MemberMachine { service: Some(service), ..stopped_machine(PORT) };
     let held = with_service(ServiceRuns { obstacle: Some(StartObstacle::Held), ..ServiceRuns::default() });
-    assert_says(&one(held), "start-failure", &["Do not start it by hand"]);
+    assert_says(&one(held.clone()), "start-failure", &["Do not start it by hand", "quorate restart"]);
+    let abandoned = MemberMachine { is_left_by_recovery: true, ..held };
+    assert_says(&one(abandoned), "start-failure", &["If that run has ended: Give it new data"]);
     let killed = with_service(ServiceRuns { ending: Some(RunEnding::OutOfMemory), ..ServiceRuns::default() });
     assert_says(&one(killed), "start-failure", &["lack of memory"]);
 }

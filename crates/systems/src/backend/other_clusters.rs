@@ -1,0 +1,246 @@
+//! Asks the addresses of the config file that belong to no member of the observed cluster whether they serve another one.
+//!
+//! Their answers stay out of the observation. A host that is not added yet, or was removed, has no leader or has ours, and so changes
+//! nothing. Only a leader that the member list does not have is a second cluster.
+
+use super::ObserveOptions;
+use super::connection::Connection;
+use crate::facts::{CommonFacts, Facts, ForeignServer, Member};
+use crate::transport::Deadline;
+use crate::transport::address::Address;
+use crate::transport::exchange::connect_probe;
+use crate::transport::limits::MAX_ADDRESSES;
+use futures_util::future::join_all;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// A host that is switched off is normal here, so it gets only this part of the time limit to accept a connection: 100 ms of a
+/// check. A server that has accepted gets the whole limit.
+const CONNECTION_DIVISOR: u32 = 20;
+
+/// Most servers have answered by then, and get no second connection.
+const HEAD_START: Duration = Duration::from_millis(10);
+
+/// The leader that a server reports.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct ReportedLeader {
+    /// Its id or peer address; those of all servers that it may be. Empty if the server reports neither.
+    pub(crate) candidates: Vec<String>,
+    pub(crate) cluster_id: Option<String>,
+    /// Of ZooKeeper, where a server can have several names: the epoch.
+    pub(crate) epoch: Option<u64>,
+    /// Of ZooKeeper: the peer addresses in the list of the server.
+    pub(crate) peers: Vec<String>,
+    /// Of ZooKeeper: whether the server is that leader. It can then still have the list of the data that it was restored from.
+    pub(crate) is_reporter: bool,
+}
+
+/// What one system does for the search.
+pub(crate) trait LeaderSource {
+    fn connection(&self) -> &Connection;
+
+    fn parse_endpoint(&self, endpoint: &str) -> Option<Address>;
+
+    /// `None` without an answer or a leader, and for a server that its package has started and that no client has used.
+    async fn ask_for_leader(&self, address: &Address, deadline: Deadline) -> Option<ReportedLeader>;
+}
+
+type Sighting = (ForeignServer, ReportedLeader);
+
+/// Completes `observation`. Its run is remembered only if it shows one cluster.
+pub(crate) async fn observe_with_other_clusters(
+    source: &impl LeaderSource,
+    options: &ObserveOptions,
+    observation: impl Future<Output = Facts>,
+) -> Facts {
+    let connection = source.connection();
+    let target = &connection.target;
+    let deadline = Deadline::after(options.timeout);
+    let retired = target.retired_endpoints.iter().filter(|_| target.seeks_other_clusters);
+    let retired = retired.map(|url| ForeignServer { is_retired: true, ..to_server(url, None) });
+    let retired = ask_servers(source, retired.collect(), options, deadline);
+    let (mut facts, mut seen) = tokio::join!(Box::pin(observation), Box::pin(retired));
+    if target.seeks_other_clusters {
+        let common = &facts.common;
+        let is_open = |server: &ForeignServer| is_unexplained(source, server, common);
+        let declared = (target.members.iter())
+            .filter_map(|(name, member)| Some(to_server(member.endpoint.as_ref()?, Some(name))));
+        let given = target.endpoints.iter().map(|url| to_server(url, None));
+        let given = given.filter(|server| common.members.is_empty() || is_unlisted(source, server, common));
+        // A member that hangs may have taken all the time of the observation.
+        let deadline = Deadline::after(deadline.remaining().max(options.timeout / 4));
+        let is_new =
+            |server: &ForeignServer| !target.retired_endpoints.iter().any(|url| is_at(source, server, url));
+        let others = declared.chain(given).filter(is_new).filter(is_open).collect();
+        seen.retain(|(server, _)| is_open(server));
+        seen.extend(Box::pin(ask_servers(source, others, options, deadline)).await);
+        facts.common.foreign_servers = select_foreign(&seen, common);
+    }
+    connection.settle_last_run(options, &facts.common);
+    facts
+}
+
+fn to_server(endpoint: &str, name: Option<&String>) -> ForeignServer {
+    ForeignServer { endpoint: endpoint.to_owned(), name: name.cloned(), ..ForeignServer::default() }
+}
+
+fn is_at(source: &impl LeaderSource, server: &ForeignServer, url: &str) -> bool {
+    let parse = |url| source.parse_endpoint(url).map(|address| address.authority());
+    parse(url).is_some_and(|address| Some(address) == parse(&server.endpoint))
+}
+
+fn is_unlisted(source: &impl LeaderSource, server: &ForeignServer, common: &CommonFacts) -> bool {
+    common.unlisted.iter().flat_map(|other| &other.endpoint).any(|url| is_at(source, server, url))
+}
+
+/// Whether the observation leaves open to which cluster the server belongs.
+fn is_unexplained(source: &impl LeaderSource, server: &ForeignServer, common: &CommonFacts) -> bool {
+    let Some(asked) = common.endpoints.iter().find(|asked| is_at(source, server, &asked.url)) else {
+        return true;
+    };
+    let has_other_id = asked.cluster_id.is_some() && asked.cluster_id.as_ref() != common.cluster_ids.first();
+    let trouble = asked.reach.trouble().map(|trouble| trouble.kind);
+    let is_silent = trouble.is_some_and(|it| it.proves_down() || it.means_hung() || it.means_out_of_reach());
+    !has_other_id && (is_unlisted(source, server, common) || common.members.is_empty() && !is_silent)
+}
+
+/// Each address once.
+async fn ask_servers(
+    source: &impl LeaderSource,
+    servers: Vec<ForeignServer>,
+    options: &ObserveOptions,
+    deadline: Deadline,
+) -> Vec<Sighting> {
+    let mut asked = BTreeSet::new();
+    let servers =
+        servers.into_iter().filter_map(|server| Some((source.parse_endpoint(&server.endpoint)?, server)));
+    let servers = servers.filter(|(address, _)| asked.insert(address.authority())).take(MAX_ADDRESSES);
+    let answers = servers.map(async |(address, server)| {
+        let dialer = &source.connection().credentials.dialer;
+        let is_off = async {
+            let limit = dialer.limit_connection(deadline, options.timeout / CONNECTION_DIVISOR);
+            tokio::time::sleep(HEAD_START).await;
+            connect_probe(dialer, &address, limit).await.is_err()
+        };
+        let leader = tokio::select! {
+            leader = source.ask_for_leader(&address, deadline) => leader,
+            true = is_off => None,
+        };
+        leader.map(|leader| (server, leader))
+    });
+    join_all(answers).await.into_iter().flatten().collect()
+}
+
+fn select_foreign(seen: &[Sighting], common: &CommonFacts) -> Vec<ForeignServer> {
+    let foreign = seen.iter().filter(|sighting| is_foreign(sighting, seen, common));
+    foreign
+        .map(|(server, leader)| ForeignServer { cluster_id: leader.cluster_id.clone(), ..server.clone() })
+        .collect()
+}
+
+fn is_foreign((server, leader): &Sighting, seen: &[Sighting], common: &CommonFacts) -> bool {
+    if leader.cluster_id.as_ref().zip(common.cluster_ids.first()).is_some_and(|(its, own)| its != own) {
+        return true;
+    }
+    let is_listed = |key: &String| {
+        let has_key = |member: &Member| {
+            member.id == *key || member.peer_urls.iter().chain(&member.own_peer_url).any(|url| url == key)
+        };
+        common.members.iter().any(has_key)
+    };
+    let own_leader = common.members.iter().find(|member| member.names_itself_leader());
+    let own_epoch = own_leader.and_then(|member| member.term.known().copied());
+    let has_own_epoch = leader.epoch.is_some() && leader.epoch == own_epoch;
+    if leader.is_reporter && own_epoch.is_some() && !has_own_epoch {
+        return true;
+    }
+    if leader.candidates.iter().any(is_listed) || has_own_epoch && leader.peers.iter().any(is_listed) {
+        return false;
+    }
+    if leader.candidates.is_empty() {
+        // Every standalone server has epoch 0.
+        return match own_epoch.filter(|_| leader.epoch.is_some()) {
+            Some(epoch) => !has_own_epoch || epoch == 0 && server.is_retired,
+            None => server.is_retired,
+        };
+    }
+    let has_peer_urls = |member: &Member| !member.peer_urls.is_empty();
+    let knows_all = !common.members.is_empty() && common.members.iter().all(has_peer_urls);
+    let has_rival = |(_, other): &Sighting| {
+        !other.candidates.is_empty() && other.candidates.iter().all(|key| !leader.candidates.contains(key))
+    };
+    knows_all && (server.is_retired || common.unconfirmed_membership_reason().is_none())
+        || own_leader.is_some_and(has_peer_urls)
+        || server.is_retired && own_epoch.zip(leader.epoch).is_some_and(|(own, its)| own != its)
+        || common.members.is_empty() && seen.iter().any(has_rival)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::{BackendKind, Observed};
+    use crate::target::Target;
+
+    /// Members `1` to `3` at `a1:8300` to `a3:8300`. The first leads, in term 7.
+    fn build_cluster() -> CommonFacts {
+        let target = Target::new("c".into(), BackendKind::Consul, Vec::new());
+        let connection = Connection::open(target, |url| Address::parse(url, false, 1)).expect("opens");
+        let to_member = |id: u8| Member {
+            id: id.to_string(),
+            peer_urls: vec![format!("a{id}:8300")],
+            leader: Observed::Known(Some("1".into())),
+            term: Observed::Known(7),
+            ..Member::default()
+        };
+        CommonFacts {
+            members: (1..=3).map(to_member).collect(),
+            cluster_ids: vec!["ours".into()],
+            ..connection.common_facts(Observed::unknown("in a test"))
+        }
+    }
+
+    fn follow(candidates: &[&str]) -> ReportedLeader {
+        let candidates = candidates.iter().map(|key| (*key).to_owned()).collect();
+        ReportedLeader { candidates, ..ReportedLeader::default() }
+    }
+
+    fn count_foreign(leaders: &[ReportedLeader], common: &CommonFacts) -> usize {
+        let seen: Vec<Sighting> = leaders.iter().map(|one| (ForeignServer::default(), one.clone())).collect();
+        select_foreign(&seen, common).len()
+    }
+
+    #[test]
+    fn only_a_leader_outside_of_the_member_list_is_a_second_cluster() {
+        let with_id = |id: &str, leader| ReportedLeader { cluster_id: Some(id.into()), ..follow(&[leader]) };
+        let in_epoch = |epoch, leader: ReportedLeader| ReportedLeader { epoch: Some(epoch), ..leader };
+        let respelled = ReportedLeader { peers: vec!["a2:8300".into()], ..follow(&["10.0.0.1:8300"]) };
+        for (leader, expected) in [
+            (follow(&["a1:8300"]), 0),
+            // An election may lie between the two looks.
+            (follow(&["2"]), 0),
+            (follow(&["b1:8300"]), 1),
+            (follow(&["b1:8300", "a3:8300"]), 0),
+            (with_id("ours", "b1:8300"), 1),
+            (with_id("other", "1"), 1),
+            (in_epoch(7, follow(&[])), 0),
+            (in_epoch(2, follow(&[])), 1),
+            (in_epoch(7, follow(&["b1:8300"])), 1),
+            (in_epoch(7, respelled.clone()), 0),
+            (in_epoch(2, respelled), 1),
+            (in_epoch(9, ReportedLeader { is_reporter: true, ..follow(&["a1:8300"]) }), 1),
+        ] {
+            assert_eq!(
+                count_foreign(std::slice::from_ref(&leader), &build_cluster()),
+                expected,
+                "{leader:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn without_a_member_list_the_servers_are_compared_with_each_other() {
+        let unknown = CommonFacts { members: Vec::new(), ..build_cluster() };
+        assert_eq!(count_foreign(&[follow(&["a1:8300"]), follow(&["a1:8300"])], &unknown), 0);
+        assert_eq!(count_foreign(&[follow(&["a1:8300"]), follow(&["b1:8300"])], &unknown), 2);
+    }
+}
