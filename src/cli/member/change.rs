@@ -190,7 +190,7 @@ pub(in crate::cli) struct LeadArgs {
 
 pub(super) fn add_member(args: &AddArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_member(&args.target)?;
-    let mut subject = ObservedCluster::observe_for_change(&target, context)?;
+    let mut subject = ObservedCluster::observe_for_change(&target.reinstate(Some(&name)), context)?;
     let peer_urls = match args.peer_urls.is_empty() {
         true => block_on(find_peer_urls(&subject.target, &name, args.machine.limits.host_timeout))?,
         false => args.peer_urls.clone(),

@@ -25,6 +25,7 @@ mod kill_helpers;
 mod kinds;
 mod lagging_survivors;
 mod leaderless_consul;
+mod lasting_result;
 mod consul_wal;
 mod limits;
 mod lineage;
