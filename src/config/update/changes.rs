@@ -22,6 +22,8 @@ pub struct MemberChanges {
 pub(super) struct ChangedMember {
     pub(super) name: String,
     pub(super) fate: Fate,
+    /// Empty for a new member.
+    pub(super) id: String,
     /// Client and peer addresses.
     pub(super) urls: Vec<String>,
     /// What the plan knows of its entry.
@@ -35,7 +37,8 @@ pub(super) enum Fate {
     Joins,
     /// It joins by `--replace`, which has described its host.
     JoinsAsGiven,
-    /// A recovery has gone on without it, and tells the operator how to add it again.
+    /// A recovery has gone on without it, and tells the operator how to add it again. The file keeps it, so `check` reports its server
+    /// also while that has no leader.
     IsLeftOut,
     Retires,
 }
@@ -46,7 +49,7 @@ impl Fate {
     }
 
     pub(super) fn is_leaving(self) -> bool {
-        matches!(self, Fate::IsLeftOut | Fate::Retires)
+        self == Fate::Retires
     }
 }
 
@@ -96,10 +99,10 @@ fn list_recovered_members(plan: &Plan, lost: &[String], target: &Target) -> Vec<
     let describe = |member: &MemberPlan| {
         let replacement = given.iter().find(|one| one.name == member.name);
         let fate = match member.becomes {
+            MemberOutcome::LeftOut if lost.contains(&member.name) => Fate::IsLeftOut,
             MemberOutcome::LeftOut if given.iter().any(|one| one.old == member.name) => Fate::Retires,
             MemberOutcome::LeftOut if member.id.is_empty() && member.urls.is_empty() => return None,
-            MemberOutcome::LeftOut if !plan.leaves_old_cluster() => return Some(describe_member(member)),
-            MemberOutcome::LeftOut if is_reshaped => Fate::Retires,
+            MemberOutcome::LeftOut if is_reshaped && plan.leaves_old_cluster() => Fate::Retires,
             MemberOutcome::LeftOut => Fate::IsLeftOut,
             _ if replacement.is_some() => Fate::JoinsAsGiven,
             _ if is_new(member) => Fate::Joins,
@@ -110,11 +113,7 @@ fn list_recovered_members(plan: &Plan, lost: &[String], target: &Target) -> Vec<
         add_machine(&mut changed.entry, member, plan, target);
         Some(changed)
     };
-    let describe_present = |member: &MemberPlan| match lost.contains(&member.name) {
-        true => Some(ChangedMember { entry: DeclaredMember::default(), ..describe_member(member) }),
-        false => describe(member),
-    };
-    plan.members.iter().filter_map(describe_present).collect()
+    plan.members.iter().filter_map(describe).collect()
 }
 
 /// The first of its URLs is that for clients.
@@ -123,6 +122,7 @@ fn describe_member(member: &MemberPlan) -> ChangedMember {
     ChangedMember {
         name: member.name.clone(),
         fate: Fate::Stays,
+        id: member.id.clone(),
         urls: member.urls.clone(),
         entry: DeclaredMember { endpoint, ..DeclaredMember::default() },
     }
@@ -144,6 +144,8 @@ fn list_changed_members<'a>(
 ) -> Vec<ChangedMember> {
     let mut members: Vec<ChangedMember> = plan.members.iter().map(describe_member).collect();
     let position = |id: &String| plan.members.iter().position(|member| member.id == *id);
+    // That step has the name of the config file, and the addition that of the member list.
+    let starts_server = plan.steps.iter().any(|step| matches!(step.action, AnyOperation::PromoteJoiner(_)));
     for step in done {
         match &step.action {
             AnyOperation::ChangeMembers(step) => match &step.change {
@@ -157,10 +159,10 @@ fn list_changed_members<'a>(
                     let peer_url = format_peer_url(target.backend, peer_urls);
                     position(id).into_iter().for_each(|at| members[at].entry.peer_url.clone_from(&peer_url));
                 }
-                MembershipChange::Add { name: Some(name), peer_urls, .. } => {
+                MembershipChange::Add { name: Some(name), peer_urls, .. } if !starts_server => {
                     add_joiner(&mut members, name, peer_urls);
                 }
-                MembershipChange::Add { name: None, .. } | MembershipChange::MoveLeader { .. } => {}
+                MembershipChange::Add { .. } | MembershipChange::MoveLeader { .. } => {}
             },
             AnyOperation::PromoteJoiner(joiner) => add_joiner(&mut members, &joiner.name, &joiner.peer_urls),
             _ => {}
@@ -169,11 +171,18 @@ fn list_changed_members<'a>(
     members
 }
 
-/// A member that is listed already stays as it is.
+/// A member that is listed already stays as it is. A ZooKeeper server with the number of a removed one takes over its entry.
 fn add_joiner(members: &mut Vec<ChangedMember>, name: &str, peer_urls: &[String]) {
+    let number = name.strip_prefix("server.");
+    let namesake = members.iter().find(|old| old.fate.is_leaving() && Some(old.id.as_str()) == number);
+    let name = namesake.map_or(name, |old| &old.name).to_owned();
     if members.iter().all(|member| member.name != name || member.fate.is_leaving()) {
-        let (name, urls) = (name.to_owned(), peer_urls.to_vec());
-        members.push(ChangedMember { name, fate: Fate::Joins, urls, entry: DeclaredMember::default() });
+        members.push(ChangedMember {
+            name,
+            fate: Fate::Joins,
+            urls: peer_urls.to_vec(),
+            ..Default::default()
+        });
     }
 }
 

@@ -168,6 +168,11 @@ impl<'a> ClusterView<'a> {
         missing
     }
 
+    fn list_serving_endpoints(&self) -> impl Iterator<Item = String> {
+        let serving = self.list_remaining().filter(|member| member.fate != Fate::IsLeftOut);
+        serving.filter_map(|member| self.find_endpoint(member))
+    }
+
     fn list_new_endpoints(&self) -> impl Iterator<Item = String> {
         self.list_remaining()
             .filter(|member| member.fate.is_joining())
@@ -187,7 +192,7 @@ impl ClusterEditor<'_> {
         let view = self.view;
         let ClusterView { declared, changes } = view;
         // Alone, or beside all members, it is more likely a load balancer that is down. Certificates may have only its name.
-        let own = view.list_remaining().filter_map(|member| view.find_endpoint(member));
+        let own = view.list_serving_endpoints();
         let has_moved =
             declared.endpoints.len() > 1 && !view.select_missing(own, &declared.endpoints).is_empty();
         let is_gone = |url: &String| has_moved && changes.silent_endpoints.contains(url);
@@ -195,7 +200,7 @@ impl ClusterEditor<'_> {
             declared.endpoints.iter().cloned().partition(|url| view.is_vacated(url) || is_gone(url));
         let names_members = !dropped.is_empty() || kept.iter().any(|url| view.is_in_use(url));
         let needs_all = kept.is_empty() || !changes.silent_endpoints.is_empty();
-        let all = view.list_remaining().filter(|_| needs_all).filter_map(|member| view.find_endpoint(member));
+        let all = view.list_serving_endpoints().filter(|_| needs_all);
         let added =
             view.select_missing(view.list_new_endpoints().filter(|_| names_members).chain(all), &kept);
         if kept.is_empty() && added.is_empty() {

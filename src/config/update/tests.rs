@@ -38,7 +38,7 @@ fn on_host(name: &str, host: &str, fate: Fate) -> ChangedMember {
         entry.data_dir = Some("/var/lib/etcd".into());
         entry.service = Some(ServiceManager::systemd("etcd"));
     }
-    ChangedMember { name: name.into(), fate, urls, entry }
+    ChangedMember { name: name.into(), fate, urls, entry, id: String::new() }
 }
 
 fn in_run(members: impl IntoIterator<Item = ChangedMember>) -> MemberChanges {
@@ -118,8 +118,7 @@ fn a_removed_member_can_be_added_again() {
     assert_eq!(added.cluster.endpoints, ["http://h1:2379", "http://h2:2379"]);
     assert!(!added.text.contains("retired"), "{}", added.text);
     // It is to be added again, so a later recovery may still use its host.
-    let left_out = apply(FILE, &with_n2(on_host("n2", "h2", Fate::IsLeftOut))).cluster;
-    assert_eq!((left_out.members.len(), left_out.endpoints.len()), (2, 1));
+    assert!(edit(FILE, &with_n2(on_host("n2", "h2", Fate::IsLeftOut))).is_none());
 }
 
 #[test]
@@ -186,6 +185,7 @@ fn entries_are_edited_in_every_form_of_toml() {
 fn a_connect_string_keeps_its_chroot() {
     let server = |host: &str, fate| ChangedMember {
         name: host.into(),
+        id: String::new(),
         fate,
         urls: vec![format!("{host}:2181"), format!("{host}:2888")],
         entry: DeclaredMember { endpoint: Some(format!("{host}:2181")), ..DeclaredMember::default() },

@@ -4,6 +4,7 @@ use super::helpers::{config_with, lose_two, with};
 use super::oracle::{Ctl, take_disks};
 use crate::cluster::Cluster;
 use crate::common::report::{findings, found};
+use crate::common::wait;
 use crate::versions;
 use std::fs::{Permissions, read_to_string};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -64,7 +65,9 @@ fn old_hosts_that_return_are_a_split_brain(backend: &str, version: &str) {
     assert_eq!((judge_split_brain(&old, &config).len(), count_backups(&old, &dir)), (0, 2));
 
     old.lab("start", &ALL);
-    old.wait_until_warm();
+    wait("the old cluster serves", || {
+        old.home.run(&["check", &old.target(), "--only=quorum-lost"]).code == 0
+    });
     // With the file as quorate has left it, and with a copy that another machine still has.
     let forgotten = old.home.file("stale.toml", &stale).display().to_string();
     for config in [&config, &forgotten] {
