@@ -14,6 +14,10 @@ pub struct SampleSize {
 /// Large, because a deleted key leaves a gap that no earlier key can fill again.
 const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
 
+/// One request reads so many keys from any system.
+const NAMED_KEYS: usize = 32;
+const MAX_NAME_BYTES: usize = 512;
+
 /// The checksum of a value covers its length and so many bytes. A Kubernetes object has its uid in them.
 pub(super) const VALUE_HEAD_BYTES: usize = 1024;
 
@@ -72,12 +76,34 @@ pub(super) fn checksum_value(head: &[u8], length: u64) -> u32 {
     crc32c::crc32c_append(length as u32, &head[..head.len().min(VALUE_HEAD_BYTES)])
 }
 
+/// A key that a cluster or a backup has given by its name. `None` for a key of quorate.
+pub fn mark_key(name: &[u8], state: &super::keys::KeyState) -> Option<Landmark> {
+    let key = KeyHash::new(name)?;
+    let mark = key.to_landmark(state.created.cast_unsigned(), state.modified.cast_unsigned());
+    let value = &state.content.value;
+    Some(match state.created_ms {
+        Some(time) => Landmark { tag: key.to_unique_tag(time.cast_unsigned()), ..mark },
+        None if value.len() as u64 == state.size => {
+            Landmark { value: Some(checksum_value(value, state.size)), ..mark }
+        }
+        None => mark,
+    })
+}
+
+/// An id that a cluster has made at random when it began.
+pub fn mark_birth(id: &str) -> Option<Landmark> {
+    let key = KeyHash::new(id.as_bytes())?;
+    Some(Landmark { tag: key.to_unique_tag(0), ..key.to_landmark(0, 0) })
+}
+
 /// Has every live key that its limits cover. The limits only fall.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LandmarkSampler {
     limits: SampleLimits,
     /// Also by the position of creation: two namespaces of Consul can have one name.
     marks: BTreeMap<(KeyHash, u64), Landmark>,
+    /// Of the keys in `marks`.
+    names: BTreeMap<KeyHash, Vec<u8>>,
     last_write: u64,
     pub(super) applications: ApplicationKeys,
     pub(super) trail: LogTrail,
@@ -88,6 +114,7 @@ impl Default for LandmarkSampler {
         LandmarkSampler {
             limits: SampleLimits::ALL,
             marks: BTreeMap::new(),
+            names: BTreeMap::new(),
             last_write: 0,
             applications: ApplicationKeys::default(),
             trail: LogTrail::default(),
@@ -113,8 +140,32 @@ impl LandmarkSampler {
         if self.marks.len() > 2 * (IN_MEMORY.by_rank + IN_MEMORY.by_age) {
             let limits = lower_limits(self.limits, self.marks.values(), IN_MEMORY);
             self.marks.retain(|_, mark| limits.covers(mark));
+            self.names.retain(|key, _| self.marks.range((*key, 0)..=(*key, u64::MAX)).next().is_some());
             self.limits = limits;
         }
+    }
+
+    /// For a key that a client can read by this name.
+    pub(super) fn put_named(&mut self, key: KeyHash, name: &[u8], mark: Landmark) {
+        if self.covers(&mark) && !mark.is_leased && name.len() <= MAX_NAME_BYTES {
+            self.names.entry(key).or_insert_with(|| name.to_owned());
+        }
+        self.put(key, mark);
+    }
+
+    /// The oldest, which last longest, and those that were written last, which an older state lacks.
+    fn list_named(&self) -> Vec<(Vec<u8>, Landmark)> {
+        let mut named: Vec<(&Vec<u8>, &Landmark)> = (self.names.iter())
+            .filter_map(|(key, name)| {
+                let mut marks = self.marks.range((*key, 0)..=(*key, u64::MAX));
+                // A name that two namespaces have leads to only one of its keys.
+                marks.next().filter(|_| marks.next().is_none()).map(|(_, mark)| (name, mark))
+            })
+            .collect();
+        named.sort_by_key(|(_, mark)| mark.created);
+        let mut later = named.split_off(named.len().min(NAMED_KEYS / 2));
+        later.sort_by_key(|(_, mark)| std::cmp::Reverse(mark.modified));
+        named.into_iter().chain(later).take(NAMED_KEYS).map(|(name, mark)| (name.clone(), *mark)).collect()
     }
 
     pub(super) fn find_mut(&mut self, key: KeyHash) -> Option<&mut Landmark> {
@@ -124,16 +175,19 @@ impl LandmarkSampler {
     pub(super) fn delete(&mut self, key: KeyHash) {
         if let Some(created) = self.find_mut(key).map(|mark| mark.created) {
             self.marks.remove(&(key, created));
+            self.names.remove(&key);
         }
     }
 
     pub fn into_landmarks(self, position: u64) -> Landmarks {
+        let named = self.list_named();
         let mut marks: Vec<Landmark> = self.marks.into_values().collect();
         marks.sort_unstable();
         Landmarks {
             position,
             limits: self.limits,
             marks,
+            named,
             has_other_data: false,
             last_write: Some(self.last_write),
             applications: self.applications,

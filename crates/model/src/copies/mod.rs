@@ -7,13 +7,16 @@
 //! - `files.rs`: the files of each system as a copy
 //! - `logs.rs`: what the ends of two logs prove
 //! - `keys.rs`: what two samples of keys prove
+//! - `remembered.rs`: a position that an earlier check has seen
 //! - `verdict.rs`: the answer, and the system's own order where containment cannot be proven
 
 mod files;
 mod keys;
 mod logs;
+mod remembered;
 mod verdict;
 
+pub use remembered::lacks_remembered;
 pub use verdict::{Has, Kinship, Lack, Proof, Relation, Verdict};
 
 use crate::facts::{KeyWrites, Landmarks, LogPosition, LogTrail};

@@ -21,6 +21,7 @@ mod latency;
 mod machine;
 mod open_run;
 mod peer_files;
+mod position;
 mod reason;
 mod start;
 #[cfg(test)]

@@ -175,7 +175,7 @@ impl StateSummary {
             if times_locked.is_none_or(|times| times == 0) {
                 self.sampler.note_write(modified);
             }
-            self.sampler.put(hash, Landmark { value, ..hash.to_landmark(created, modified) });
+            self.sampler.put_named(hash, &key, Landmark { value, ..hash.to_landmark(created, modified) });
         }
         Ok(key)
     }

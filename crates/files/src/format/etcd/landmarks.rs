@@ -20,7 +20,7 @@ pub fn sample_row(sampler: &mut LandmarkSampler, row: &Row<'_>) {
             if sampler.covers(&mark) {
                 mark.value = checksum_row(&kv);
                 mark.is_leased = kv.lease != 0;
-                sampler.put(key, mark);
+                sampler.put_named(key, kv.key, mark);
             }
         }
         RowChange::Delete(key) => {

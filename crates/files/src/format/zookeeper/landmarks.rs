@@ -24,7 +24,7 @@ pub(super) fn sample_node(sampler: &mut LandmarkSampler, node: &SnapshotNode<'_>
         let mark = key.to_landmark(node.created.0, node.modified.0.cast_unsigned());
         sampler.note_write(mark.modified);
         let tag = key.to_unique_tag(node.created_ms.cast_unsigned());
-        sampler.put(key, Landmark { tag, value: hash_time(node.modified_ms), ..mark });
+        sampler.put_named(key, node.path, Landmark { tag, value: hash_time(node.modified_ms), ..mark });
     }
 }
 
@@ -84,8 +84,11 @@ fn sample_operation(sampler: &mut LandmarkSampler, operation: &TxnOperation, hea
             note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
             let tag = key.to_unique_tag(header.time_ms.cast_unsigned());
             sampler.delete(key);
-            sampler
-                .put(key, Landmark { tag, value: hash_time(header.time_ms), ..key.to_landmark(zxid, zxid) });
+            sampler.put_named(
+                key,
+                &operation.path,
+                Landmark { tag, value: hash_time(header.time_ms), ..key.to_landmark(zxid, zxid) },
+            );
         }
         TxnKind::SetData => {
             note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
