@@ -771,7 +771,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__backup)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --timeout --idle --output --all --rename-existing --to --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --accept-data-loss --timeout --idle --output --all --rename-existing --to --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1163,7 +1163,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__check)
-            opts="-o -v -h --all --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --output --report --fail-on --only --skip --timeout --window --deep --before-restart --shard --save-facts --snapshot --identity --wal-dir --facts --config --color --verbose --help"
+            opts="-o -v -h --all --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --output --report --fail-on --only --skip --timeout --window --deep --before-restart --shard --accept-data-loss --save-facts --snapshot --identity --wal-dir --facts --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8129,7 +8129,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__save)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --member --all-members --encrypt-to --accept --rename-existing --timeout --idle --output --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --member --all-members --encrypt-to --accept --rename-existing --accept-data-loss --timeout --idle --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

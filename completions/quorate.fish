@@ -107,6 +107,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l all -d 'All cl
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l deep -d 'Also run expensive checks'
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l accept-data-loss -d 'Forget the position that this machine remembers'
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand diagnose" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
@@ -1068,6 +1069,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-members -d 'Save one snapshot per member to DIR'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l rename-existing -d 'Rename an existing FILE, then save'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l accept-data-loss -d 'Accept that the cluster lacks data of its earlier backups'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1401,6 +1403,7 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all-members -d 'Save one snapshot per member to DIR'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l accept-data-loss -d 'Accept that the cluster lacks data of its earlier backups'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l rename-existing -d 'Rename an existing FILE, then save'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'

@@ -18,19 +18,19 @@ use crate::discovery::environment::LocalEnvironments;
 use crate::drill::evidence::{EvidenceStore, StoredDrills};
 use crate::drill::facts::describe_drills;
 use crate::facts::{BackendKind, Baseline, Facts, MemberMachine, Observed, OpenRun, ServerActivity};
-use crate::offline::{ClusterOrigin, is_recovery_jump};
+use crate::offline::ClusterOrigin;
 use crate::plan::journal;
 use crate::plan::list_held_members;
 use crate::plan::runs::RunDirs;
-use crate::quorum::{assess_quorum, mark_stopped_member, mark_vouched_members};
+use crate::quorum::{mark_stopped_member, mark_vouched_members};
 use crate::recover::readiness::find_enclosing_member;
-use crate::repository::{Access, Recipients, observe_backups};
+use crate::repository::{Access, BackupInventory, ReadEffort, Recipients, observe_backups};
 use crate::service::LogSource;
 use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, find_runs_of_new_members, list_silent_machines,
     look_at_machines, look_at_member,
 };
-use crate::snapshot::damage::find_backup_damage;
+use crate::snapshot::ServingCluster;
 use crate::snapshot::save::rank_candidates;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -49,17 +49,13 @@ const CALLER_WAIT: Duration = Duration::from_millis(500);
 /// For one request to a bucket.
 const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// About half a second of reading.
-const MOST_VERIFIED_BYTES: u64 = 256 << 20;
-
 /// Reads the files of one cluster: it can wait for a disk or a bucket.
 #[derive(Clone)]
 pub struct FileSurvey {
     /// `None` if backups do not matter.
     access: Option<Access>,
     machine: String,
-    /// The newest backup is read whole if it has at most so many bytes.
-    pub most_verified_bytes: u64,
+    pub effort: ReadEffort,
 }
 
 impl FileSurvey {
@@ -69,32 +65,17 @@ impl FileSurvey {
             let members = rank_candidates(facts).unwrap_or_default();
             let position =
                 members.iter().map(|member| member.revision.cast_signed()).filter(|at| *at > 0).max();
-            let cluster = ClusterOrigin::from_facts(facts, &self.machine);
-            facts.common.backups = observe_backups(target, &cluster, position, access, now);
+            let cluster = &ClusterOrigin::from_facts(facts, &self.machine);
+            let (serving, effort) = (ServingCluster::new(target, facts), self.effort);
+            facts.common.backups =
+                observe_backups(BackupInventory { target, cluster, position, serving, effort, access, now });
             if let (Some(Observed::Known(backups)), Some(dir)) =
                 (&mut facts.common.backups, &target.snapshots)
             {
                 backups.lost_with = find_enclosing_member(dir, target).map(|(name, _)| name.clone());
-                let newest =
-                    backups.newest.as_ref().filter(|newest| newest.bytes <= self.most_verified_bytes);
-                backups.damage = newest
-                    .and_then(|newest| find_backup_damage(dir, &newest.file, self.most_verified_bytes, now))
-                    .map(str::to_owned);
             }
-            mark_other_history(facts, position);
             backup_seal::compare_seal_settings(facts);
         }
-    }
-}
-
-/// A recovery raises the position by more than any member lags. Without a quorum, the members may be those that it has left behind.
-fn mark_other_history(facts: &mut Facts, position: Option<i64>) {
-    let is_serving = assess_quorum(&facts.common).state.is_serving();
-    if let Some(Observed::Known(backups)) = &mut facts.common.backups
-        && let Some((saved, now)) = backups.position.zip(position)
-        && let Ok(lead) = u64::try_from(saved.saturating_sub(now))
-    {
-        backups.is_of_other_history |= is_serving && is_recovery_jump(facts.common.backend, lead);
     }
 }
 
@@ -119,7 +100,7 @@ impl Survey {
     ) -> std::io::Result<Survey> {
         let access = access.map(|access| Access { time_limit: Some(BUCKET_TIMEOUT), ..access });
         Ok(Survey {
-            files: FileSurvey { access, machine, most_verified_bytes: MOST_VERIFIED_BYTES },
+            files: FileSurvey { access, machine, effort: ReadEffort::Quick },
             environments: LocalEnvironments::start_listing(backends)?,
             evidence_dir,
             evidence: None,
@@ -428,17 +409,5 @@ mod tests {
         let earlier = b"1 refused\n2 refused\n";
         assert_eq!(keep_new_lines(earlier, earlier), b"");
         assert_eq!(keep_new_lines(earlier, b"fused\n2 refused\n3 refused\n"), b"3 refused\n");
-    }
-
-    #[test]
-    fn a_backup_is_of_another_history_if_a_recovery_lies_between_it_and_the_cluster() {
-        let is_marked = |mut facts: Facts, saved| {
-            let backups = crate::facts::Backups { position: Some(saved), ..Default::default() };
-            facts.common.backups = Some(Observed::Known(backups));
-            mark_other_history(&mut facts, Some(500));
-            matches!(facts.common.backups, Some(Observed::Known(backups)) if backups.is_of_other_history)
-        };
-        assert_eq!([1, 600, 1 << 40].map(|saved| is_marked(etcd_cluster(3).0, saved)), [false, false, true]);
-        assert!(!is_marked(etcd_cluster(3).stop_member("n1").stop_member("n2").0, 1 << 40));
     }
 }

@@ -75,7 +75,7 @@ pub(super) struct CheckArgs {
     /// Also run expensive checks
     ///
     /// They compare data hashes, read all stored objects, try old TLS versions, read snapshots and logs of
-    /// ZooKeeper servers on this machine, verify a newest backup of more than 256 MiB, and compare the root key of Vault with that of
+    /// ZooKeeper servers on this machine, read the newest backup again whatever its size, and compare the root key of Vault with that of
     /// its newest backup.
     #[arg(long)]
     deep: bool,
@@ -91,6 +91,11 @@ pub(super) struct CheckArgs {
     #[arg(long, value_parser = Shard::parse, value_name = "I/N", requires = "all", hide_short_help = true)]
     #[arg(conflicts_with_all = ["targets", "endpoints", "snapshot", "facts", "before_restart"])]
     shard: Option<Shard>,
+    /// Forget the position that this machine remembers
+    ///
+    /// Use it if the cluster was meant to go back. A cluster that is behind its backup needs `quorate backup --accept-data-loss`.
+    #[arg(long, hide_short_help = true, conflicts_with_all = ["all", "snapshot", "facts"])]
+    accept_data_loss: bool,
     /// Save all data that was read, to check it again with --facts
     #[arg(long, value_name = "FILE", hide_short_help = true)]
     save_facts: Option<PathBuf>,
@@ -216,9 +221,12 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
             (Err(failure), None) => return Err(failure),
         }
     }
+    if let Some(dir) = context.state_dir().filter(|_| args.accept_data_loss) {
+        targets.iter().for_each(|target| crate::backend::last_run::forget_position(&dir, target));
+    }
     let mut survey = start_survey(targets.iter().map(|target| target.backend), context)?;
     if args.deep {
-        survey.files.most_verified_bytes = u64::MAX;
+        survey.files.effort = crate::repository::ReadEffort::Deep;
     }
     let options = ObserveOptions {
         timeout: DEFAULT_TIMEOUT,

@@ -164,7 +164,9 @@ impl Environment for Context {
     }
 
     fn start_survey(&self) -> std::io::Result<Survey> {
-        check::start_survey(BackendKind::ALL, self)
+        let mut survey = check::start_survey(BackendKind::ALL, self)?;
+        survey.files.effort = crate::repository::ReadEffort::Patient;
+        Ok(survey)
     }
 
     fn find_state_dir(&self) -> Option<std::path::PathBuf> {

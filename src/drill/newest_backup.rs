@@ -1,13 +1,13 @@
 //! Which of a cluster's backups a drill takes.
 
 use crate::config::Config;
-use crate::facts::{Observed, OtherBackup};
+use crate::facts::{Backups, Facts, Observed, OtherBackup};
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, read_manifest};
 use crate::quote;
 use crate::recover::readiness::Obstacle;
-use crate::repository::{Access, is_bucket, observe_backups};
-use crate::snapshot::CHANGES_DIR;
+use crate::repository::{Access, BackupInventory, ReadEffort, is_bucket, observe_backups};
+use crate::snapshot::{CHANGES_DIR, ServingCluster};
 use crate::target::Target;
 use jiff::Timestamp;
 use std::path::{Path, PathBuf};
@@ -47,9 +47,17 @@ pub fn check_backup_place(target: &Target) -> Result<(), Obstacle> {
 }
 
 impl BackupSearch<'_> {
+    /// With the facts of a cluster that serves, its data decides which backups are its own.
+    pub fn observe(&self, facts: Option<&Facts>, effort: ReadEffort) -> Option<Observed<Backups>> {
+        let BackupSearch { target, origin: cluster, access, now } = *self;
+        let serving = facts.and_then(|facts| ServingCluster::new(target, facts));
+        observe_backups(BackupInventory { target, cluster, position: None, serving, effort, access, now })
+    }
+
     /// `wants_moment`: the user has asked for a time or a revision.
     pub fn choose_newest(
         &self,
+        observed: Option<Observed<Backups>>,
         wants_moment: bool,
         config: &Config,
         cwd: &Path,
@@ -58,7 +66,7 @@ impl BackupSearch<'_> {
         if let Some(place) = target.snapshots.as_ref().filter(|place| wants_moment || is_repository(place)) {
             return Ok(NewestBackup::Repository(place.clone()));
         }
-        let backups = match observe_backups(target, self.origin, None, self.access, self.now) {
+        let backups = match observed {
             Some(Observed::Known(backups)) => backups,
             Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
             None => {
@@ -100,7 +108,7 @@ impl BackupSearch<'_> {
     /// The newest backup in the directory of the config file, if it has no manifest: a repository does not contain it.
     pub fn find_unlisted(&self) -> Option<PathBuf> {
         self.target.snapshots.as_ref().filter(|place| !is_repository(place))?;
-        let backups = observe_backups(self.target, self.origin, None, self.access, self.now)?;
+        let backups = self.observe(None, ReadEffort::Quick)?;
         let backups = backups.known()?;
         let path = Path::new(&backups.dir).join(&backups.newest.as_ref()?.file);
         matches!(read_manifest(&path), Ok(None)).then_some(path)

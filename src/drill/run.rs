@@ -45,6 +45,8 @@ pub struct DrillRequest {
     pub snapshot_name: Option<String>,
     /// Which moment it is, if it is from a repository.
     pub rebuilt: Option<crate::repository::RebuiltMoment>,
+    /// Why `quorate recover` would not take the snapshot.
+    pub objection: Option<crate::recover::readiness::Obstacle>,
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
     pub cluster: Option<DrilledCluster>,

@@ -60,7 +60,12 @@ pub(super) fn describe_position(content: &SnapshotContent) -> String {
 }
 
 /// Lists the snapshots in a directory.
-pub fn write_stored_snapshots(kept: &[StoredSnapshot], page: &mut Page) {
+/// `find_number` gives the number by which the lines after the table name the cluster of a file.
+pub fn write_stored_snapshots(
+    kept: &[StoredSnapshot],
+    find_number: &dyn Fn(&String) -> Option<usize>,
+    page: &mut Page,
+) {
     let row = |kept: &StoredSnapshot| {
         let of = |get: fn(&SnapshotManifest) -> String| {
             kept.manifest.as_ref().map_or_else(|| "-".into(), |m| escape(&get(m)))
@@ -75,7 +80,11 @@ pub fn write_stored_snapshots(kept: &[StoredSnapshot], page: &mut Page) {
         vec![
             escape(&kept.file),
             kept.age_seconds.map_or_else(|| "-".into(), format_age),
-            of(|manifest| manifest.cluster.clone()),
+            match (find_number(&kept.file), &kept.manifest) {
+                (Some(number), Some(manifest)) => format!("#{number} {}", escape(&manifest.cluster)),
+                (Some(number), None) => format!("#{number}"),
+                (None, _) => of(|manifest| manifest.cluster.clone()),
+            },
             of(|manifest| manifest.member.clone()),
             of(|manifest| manifest.content.position()),
             format_bytes(kept.size_bytes),

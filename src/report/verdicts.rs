@@ -152,10 +152,17 @@ impl ClusterReport {
     fn find_missing_evidence(&self) -> Option<&'static str> {
         let is_judged =
             |finding: &FindingReport| finding.check == "snapshot-age" && finding.status != Status::Unknown;
+        // Also what is out of sight of this machine, and so fails no gate.
+        let is_unproven = |finding: &FindingReport| {
+            ["snapshot-age", "snapshot-restorable"].contains(&finding.check)
+                && finding.status == Status::Unknown
+                && self.last_backup_at.is_some()
+        };
         match () {
             () if self.is_of_file() => None,
             // Nobody knows which writes the missing members alone have.
             () if !self.quorum.state.is_serving() => Some(""),
+            () if self.findings.iter().any(is_unproven) => Some(" (the backup is not proven to restore)"),
             () if self.findings.iter().any(is_judged) => None,
             () if self.last_backup_at.is_some() => Some(" (backups not checked)"),
             () => Some(" (no backup is known)"),

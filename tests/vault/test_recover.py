@@ -189,6 +189,24 @@ class Recover(VaultTest):
             self.rekey(4)
             self.quorate(*check, *options, codes=[2], says=["before a rekey", "quorate backup"])
 
+    def test_a_new_vault_is_behind_the_backup_until_that_is_accepted(self):
+        self.start_cluster(1)
+        check = ("check", "prod", "--only", "snapshot-age")
+        self.quorate("backup")
+        self.quorate(*check, says=["data safety ok"])
+        server = self.servers[0]
+        server.lose_disk()
+        server.start()
+        made = until("a new Vault", lambda: server.ask("sys/init", {"secret_shares": 3, "secret_threshold": 2}))
+        self.keys, self.root = made["keys"][:2], made["root_token"]
+        self.write_secret_file("token", self.root)
+        self.administer("sys/mounts/secret", {"type": "kv"})
+        self.quorate(*check, codes=[2], says=["behind its own backup"])
+        self.quorate("backup", says=["lacks data of its backup"])
+        self.quorate(*check, codes=[2], says=["behind its own backup"])
+        self.quorate("backup", "--accept-data-loss")
+        self.quorate(*check, says=["data safety ok"])
+
     def test_restores_a_backup(self):
         self.start_cluster()
         self.restore_twice()

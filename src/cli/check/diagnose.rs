@@ -107,6 +107,7 @@ pub(in crate::cli) fn run(args: &DiagnoseArgs, context: &Context) -> Result<u8, 
 
 fn diagnose(args: &DiagnoseArgs, context: &Context) -> Result<u8, Failure> {
     let check = CheckArgs {
+        accept_data_loss: false,
         target: args.target.clone(),
         outputs: args.outputs.clone(),
         gate: args.gate.clone(),

@@ -1,6 +1,7 @@
 //! `quorate drill`: recovery drills.
 
 mod image_programs;
+mod objection;
 mod progress;
 mod run;
 mod history;

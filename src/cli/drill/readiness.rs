@@ -2,7 +2,7 @@
 
 use super::request::{GivenSnapshot, find_newest_backup, name_drill, open_given_snapshot};
 use super::run::RunArgs;
-use super::target::{describe_cluster, load_target};
+use super::target::{describe_cluster, load_target, observe_cluster};
 use crate::cli::runs::HelperGuard;
 use crate::cli::settings::load_config;
 use crate::cli::{Context, block_on, recover};
@@ -95,7 +95,8 @@ fn refuse_lab_options(args: &RunArgs) -> Result<(), Failure> {
 
 fn find_backup(target: &Target, args: &RunArgs, context: &Context) -> Result<GivenSnapshot, Obstacle> {
     check_backup_place(target)?;
-    Ok(find_newest_backup(target, args, context)?)
+    let newest = find_newest_backup(target, observe_cluster(target, context).ok().as_ref(), args, context)?;
+    newest.objection.clone().map_or(Ok(newest), Err)
 }
 
 fn list_backup_notes(target: &Target, args: &RunArgs, context: &Context) -> Option<String> {

@@ -1,5 +1,6 @@
 //! What `quorate drill run` is to drill: from its options, the user's cluster and its backups.
 
+use super::objection::{ask_cluster, object_to_fall, object_to_given, object_to_newest};
 use super::run::RunArgs;
 use super::target::{DrillTarget, list_other_systems};
 use crate::cli::Context;
@@ -11,12 +12,13 @@ use crate::drill::newest_backup::{BackupSearch, NewestBackup};
 use crate::drill::report::DrilledCluster;
 use crate::drill::scenarios::{Requirement, Scenario};
 use crate::drill::seal_service::SealService;
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, Facts, Observed};
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
+use crate::recover::readiness::Obstacle;
 use crate::render;
-use crate::repository::{ClusterFilter, FetchedBackup, Tolerance, is_bucket, needs_fetching};
-use crate::snapshot::identify_backend;
+use crate::repository::{ClusterFilter, FetchedBackup, ReadEffort, Tolerance, is_bucket, needs_fetching};
+use crate::snapshot::{ServingCluster, identify_backend};
 use crate::target::Target;
 use crate::trust::random_hex;
 use std::path::{Path, PathBuf};
@@ -29,6 +31,8 @@ pub(super) struct GivenSnapshot {
     pub(super) path: PathBuf,
     /// Set if `path` is a temporary copy.
     pub(super) fetched: Option<FetchedBackup>,
+    /// Why a recovery would not take it.
+    pub(super) objection: Option<Obstacle>,
 }
 
 /// A file that needs no key is left to the drill: damage is its result.
@@ -39,13 +43,14 @@ fn fetch_snapshot(
     context: &Context,
 ) -> Result<GivenSnapshot, Failure> {
     if !args.moment.is_given() && !needs_fetching(&path, context.now()) {
-        return Ok(GivenSnapshot { path, fetched: None });
+        return Ok(GivenSnapshot { path, fetched: None, objection: None });
     }
     let mut reader = BackupReader::new(&args.keys, context)?;
     // A hole is a result of the drill.
     (reader.cluster, reader.tolerance) = (cluster, Tolerance::Any);
     let fetched = reader.fetch(&path, args.moment.to_moment(context)?)?;
-    Ok(GivenSnapshot { path: fetched.backup.path().to_owned(), fetched: Some(fetched) })
+    let objection = fetched.rebuilt.as_ref().and_then(|rebuilt| rebuilt.fall.as_deref()).map(object_to_fall);
+    Ok(GivenSnapshot { path: fetched.backup.path().to_owned(), fetched: Some(fetched), objection })
 }
 
 /// The snapshot to restore; `None` for a scenario that needs none.
@@ -66,7 +71,10 @@ pub(super) fn find_snapshot(
         return Err(Failure::usage(format!("{slug} uses one member: leave out --nodes")));
     }
     if let Some(path) = &args.snapshot {
-        return open_given_snapshot(path, args, context).map(Some);
+        let mut given = open_given_snapshot(path, args, context)?;
+        let is_foreign = || object_to_given(&given.path, &ask_cluster(args, context)?, context);
+        given.objection = given.objection.clone().or_else(is_foreign);
+        return Ok(Some(given));
     }
     let Some(name) = args.target.as_ref().or(args.cluster.as_ref()) else {
         return Err(Failure::usage(format!("{slug} needs a snapshot"))
@@ -76,7 +84,11 @@ pub(super) fn find_snapshot(
         Failure::usage("there is no config file that names the place of the backups")
             .hint("give --config FILE, or --snapshot FILE")
     })?;
-    find_newest_backup(&read_target(&config, name, context)?, args, context).map(Some)
+    let declared = read_target(&config, name, context)?;
+    match ask_cluster(args, context) {
+        Some((target, facts)) => find_newest_backup(&target, Some(&facts), args, context).map(Some),
+        None => find_newest_backup(&declared, None, args, context).map(Some),
+    }
 }
 
 pub(super) fn open_given_snapshot(
@@ -96,23 +108,38 @@ pub(super) fn open_given_snapshot(
 
 pub(super) fn find_newest_backup(
     target: &Target,
+    facts: Option<&Facts>,
     args: &RunArgs,
     context: &Context,
 ) -> Result<GivenSnapshot, Failure> {
-    let origin = ClusterOrigin::from_target(target, &context.host_name());
+    let declared = ClusterOrigin::from_target(target, &context.host_name());
+    let facts = facts.filter(|facts| ServingCluster::new(target, facts).is_some());
+    let origin = facts
+        .map_or_else(|| declared.clone(), |facts| ClusterOrigin::from_facts(facts, &context.host_name()));
     let search =
         BackupSearch { target, origin: &origin, access: &context.repository_access(), now: context.now() };
-    match search.choose_newest(args.moment.is_given(), &load_config(context)?, &context.cwd)? {
+    let wants_moment = args.moment.is_given();
+    // What is fetched from a bucket is remembered then.
+    let effort = if target.snapshots.as_deref().is_some_and(is_bucket) {
+        ReadEffort::Quick
+    } else {
+        ReadEffort::Patient
+    };
+    let observed = search.observe(facts, effort);
+    let backups = observed.as_ref().and_then(Observed::known).filter(|_| !wants_moment);
+    let objection = backups.and_then(|backups| object_to_newest(backups, facts.is_some()));
+    let given = match search.choose_newest(observed, wants_moment, &load_config(context)?, &context.cwd)? {
         NewestBackup::Repository(place) => {
-            fetch_snapshot(place, DeclaredCluster::new(origin, context)?.to_filter(), args, context)
+            fetch_snapshot(place, DeclaredCluster::new(declared, context)?.to_filter(), args, context)?
         }
         NewestBackup::File { path, warning } => {
             warning
                 .iter()
                 .for_each(|warning| context.notify(&render::escape(&format!("warning: {warning}"))));
-            fetch_snapshot(path, ClusterFilter::Any, args, context)
+            fetch_snapshot(path, ClusterFilter::Any, args, context)?
         }
-    }
+    };
+    Ok(GivenSnapshot { objection: given.objection.or(objection), ..given })
 }
 
 /// A machine for restores need not have the cluster's credentials.
@@ -140,6 +167,7 @@ pub(super) fn prepare_drill(
     let fetched = snapshot.and_then(|given| given.fetched.as_ref());
     let snapshot_name = fetched.map(|fetched| fetched.backup.name());
     let rebuilt = fetched.and_then(|fetched| fetched.rebuilt.clone());
+    let objection = snapshot.and_then(|given| given.objection.clone());
     let snapshot = snapshot.map(|given| given.path.clone());
     let target = args
         .target
@@ -225,6 +253,7 @@ pub(super) fn prepare_drill(
         snapshot,
         snapshot_name,
         rebuilt,
+        objection,
         allow_network: args.allow_network,
         keep: args.keep,
         verify_with: args.verify_with.clone(),

@@ -6,7 +6,7 @@ use crate::cli::settings::{Settings, load_config, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::drill::due::is_same_line;
 use crate::drill::report::DrilledCluster;
-use crate::facts::{BackendKind, CommonFacts};
+use crate::facts::{BackendKind, CommonFacts, Facts};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::find_server;
 use crate::lab::servers::ServerSearch;
@@ -32,9 +32,7 @@ impl DrillTarget {
         context: &Context,
     ) -> Result<DrillTarget, Failure> {
         let target = load_target(Some(name), token_file, context)?;
-        let options =
-            ObserveOptions { timeout: target.extend_timeout(TIMEOUT), ..observe_options(&target, context) };
-        let facts = block_on(open_backend(&target)?.observe(&options))?.common;
+        let facts = observe_cluster(&target, context)?.common;
         let quorum = assess_quorum(&facts);
         Ok(DrillTarget {
             backend: target.backend,
@@ -68,6 +66,12 @@ impl DrillTarget {
         }
         best.or_else(|| Some(own.clone()))
     }
+}
+
+pub(super) fn observe_cluster(target: &Target, context: &Context) -> Result<Facts, Failure> {
+    let options =
+        ObserveOptions { timeout: target.extend_timeout(TIMEOUT), ..observe_options(target, context) };
+    block_on(open_backend(target)?.observe(&options))
 }
 
 pub(super) fn load_target(

@@ -1,5 +1,6 @@
 //! `quorate snapshot list`: the snapshots in a directory or a bucket, and the moments that can be rebuilt.
 
+use super::owners::{SnapshotOwner, list_owners};
 use crate::cli::backup_source::NamedPlace;
 use crate::cli::{Context, OutputFormat};
 use crate::failure::Failure;
@@ -15,7 +16,7 @@ use std::path::PathBuf;
 /// List the snapshots in a directory or a bucket
 ///
 /// Recognises snapshots by their first bytes, also in subdirectories and inside gzip, zstd, zip and tar. VERIFIED means that the snapshot was verified when it was saved and
-/// still has the same length. `quorate snapshot verify` reads it again.
+/// still has the same length. `quorate snapshot verify` reads it again. The lines below the table describe the cluster of each snapshot.
 ///
 /// Where `quorate snapshot follow` writes, it also shows what can be rebuilt: any moment; only a revision, because the changes were
 /// shipped late; or nothing but the full snapshots, because of a gap or of an object that is missing or unreadable. With the name of a
@@ -45,6 +46,8 @@ pub(crate) struct ListReport {
     pub(crate) dir: String,
     /// The newest first; those without manifest last.
     pub(crate) snapshots: Vec<StoredSnapshot>,
+    /// Whose the snapshots are.
+    pub(crate) owners: Vec<SnapshotOwner>,
     /// Manifests without a snapshot.
     pub(crate) orphans: Vec<String>,
     /// Other entries of the directory, each as `NAME (what it is)`.
@@ -75,6 +78,7 @@ pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure
     let report = ListReport {
         schema: "quorate.snapshot-list/v1",
         dir: store.dir.display().to_string(),
+        owners: list_owners(&repository, &snapshots, context.now()),
         snapshots,
         passed_over: others.passed_over.into_iter().chain(foreign).collect(),
         orphans: store.orphans,
@@ -87,9 +91,18 @@ pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure
 
 fn write_list_report(report: &ListReport, page: &mut Page) {
     const MAX_PASSED_OVER: usize = 5;
+    let find_number = |file: &String| {
+        let at = report.owners.iter().position(|owner| owner.files.contains(file))?;
+        (report.owners.len() > 1).then_some(at + 1)
+    };
     match report.snapshots.is_empty() {
         true => writeln!(page, "There is no snapshot in {}", escape(&report.dir)),
-        false => render::write_stored_snapshots(&report.snapshots, page),
+        false => render::write_stored_snapshots(&report.snapshots, &find_number, page),
+    }
+    for (at, owner) in report.owners.iter().enumerate() {
+        let label =
+            if report.owners.len() > 1 { format!("cluster #{}", at + 1) } else { "cluster".to_owned() };
+        page.field(&label, &owner.cluster);
     }
     write_coverage(report, page);
     for name in &report.orphans {

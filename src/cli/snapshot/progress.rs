@@ -61,6 +61,10 @@ impl SaveWatcher for SaveDisplay<'_> {
                     ));
                 }
             }
+            SaveEvent::Behind(file) => {
+                context.notify(&escape(&format!("warning: the cluster lacks data of its backup {file}")));
+                context.notify("hint: restore that backup; if the loss was intended, add --accept-data-loss");
+            }
             SaveEvent::Fell(fall) => {
                 context.notify(&escape(&format!("warning: the cluster may have lost data: {fall}")));
                 context.notify(

@@ -81,6 +81,11 @@ pub(in crate::cli) struct SaveArgs {
     /// Its manifest is renamed too. Nothing is deleted.
     #[arg(long = "rename-existing", alias = "force")]
     force: bool,
+    /// Accept that the cluster lacks data of its earlier backups
+    ///
+    /// Until then, `quorate check` reports a cluster that has fallen behind a backup as critical. The manifest records it for all machines.
+    #[arg(long, hide_short_help = true)]
+    accept_data_loss: bool,
     /// Time limit to start the stream
     #[arg(long, default_value = "5s", value_parser = duration, value_name = "DURATION")]
     timeout: Duration,
@@ -213,6 +218,7 @@ fn save_cluster(
             from: args.from.as_deref(),
             all_members: args.all_members,
             force: args.force,
+            accepts_loss: args.accept_data_loss,
             timeout: args.timeout,
             idle: args.idle,
         };
@@ -239,6 +245,7 @@ fn save_cluster(
         Output::Plain(_) => saved,
         Output::Sealed(sealed) => saved.and(sealed.deliver(&mut report.snapshots, target, context)),
     };
+    super::remember::remember_saved(&report.snapshots, target, context);
     if matches!(&output, Output::Sealed(sealed) if sealed.is_stdout()) {
         return saved.map(|()| 0);
     }

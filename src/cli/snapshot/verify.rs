@@ -7,13 +7,14 @@ use crate::facts::FileFacts;
 use crate::failure::Failure;
 use crate::offline::{FilesReport, SnapshotReport};
 use crate::render::FilesDetail;
-use crate::repository::{Repository, Tolerance};
+use crate::repository::{BackupInUse, Repository, Tolerance};
 use clap::Args;
 use std::path::PathBuf;
 
 /// Verify a snapshot: digest, all pages, all records
 ///
-/// Reads a snapshot or data directory of etcd, ZooKeeper, Consul or Vault completely and changes nothing. For etcd, also
+/// Reads a snapshot or data directory of etcd, ZooKeeper, Consul or Vault completely and changes nothing. The checks on this
+/// machine remember the result. For etcd, also
 /// shows what else a restore brings back: alarms, users, leases, and the encryption keys that Kubernetes needs.
 ///
 /// A snapshot inside gzip, zstd, zip or tar is unpacked in $TMPDIR, and removed again. So is one that is encrypted
@@ -87,8 +88,13 @@ fn verify_files(
     if verifies {
         reader.tolerance = Tolerance::Undamaged;
     }
+    // What is read of a repository is remembered where it is fetched.
+    let in_use = BackupInUse::find(&place.path, &context.repository_access());
     let fetched = reader.fetch(&place.path, args.moment.to_moment(context)?)?;
     let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
+    if let Some(in_use) = in_use.filter(|_| fetched.rebuilt.is_none() && files.contents().is_backup) {
+        in_use.remember_files(&files);
+    }
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),
         _ => FilesReport::new(&files, now),

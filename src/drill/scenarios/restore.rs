@@ -66,6 +66,13 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
         let found = if warnings.is_empty() { rebuilt.distance.clone() } else { warnings.join("; ") };
         drill.expect("the repository has every object that this moment needs", !rebuilt.is_damaged(), found);
     }
+    if let Some(objection) = &drill.request.objection {
+        drill.expect(
+            "a recovery would take this backup",
+            false,
+            format!("{}. {}", objection.why, objection.fix),
+        );
+    }
     let now = (drill.environment.now)();
     let read = tokio::task::spawn_blocking(move || read_saved_data(&path, now));
     let saved = match drill.timeline.time_phase("read", read).await?? {

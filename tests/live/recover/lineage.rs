@@ -12,7 +12,7 @@ fn is_etcd(cluster: &Cluster) -> bool {
     cluster.lab["backend"] == "etcd"
 }
 
-fn put_keys(cluster: &Cluster, prefix: &str, count: usize) {
+pub(super) fn put_keys(cluster: &Cluster, prefix: &str, count: usize) {
     if is_etcd(cluster) {
         return super::oracle::runtime().block_on(async {
             let mut client = cluster.client().await;
@@ -35,7 +35,7 @@ fn count_keys(cluster: &Cluster, prefix: &str) -> usize {
 }
 
 /// The servers keep their ids.
-fn wipe(cluster: &Cluster) {
+pub(super) fn wipe(cluster: &Cluster) {
     let names: Vec<String> = (1..=cluster.endpoints().len()).map(|number| format!("n{number}")).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     cluster.lab("kill", &names);
@@ -46,17 +46,17 @@ fn wipe(cluster: &Cluster) {
     cluster.lab("start", &[&names[..], &["--wait"]].concat());
 }
 
-fn create_place(cluster: &Cluster, name: &str) -> String {
+pub(super) fn create_place(cluster: &Cluster, name: &str) -> String {
     std::fs::create_dir(cluster.home.path(name)).expect("a directory");
     cluster.home.path(name).display().to_string()
 }
 
-fn name_place(cluster: &Cluster, place: &str) -> String {
+pub(super) fn name_place(cluster: &Cluster, place: &str) -> String {
     config_with(cluster, "with.toml", &[("backend = ", &format!("snapshots = {place:?}\nbackend = "))])
 }
 
 /// From a machine that has never seen the cluster.
-fn run_elsewhere(cluster: &Cluster, args: &[&str]) -> CommandResult {
+pub(super) fn run_elsewhere(cluster: &Cluster, args: &[&str]) -> CommandResult {
     let machine = Home::new();
     machine.run(&[args, &["--config", cluster.config()]].concat())
 }

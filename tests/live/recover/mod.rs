@@ -11,6 +11,7 @@ mod backup;
 mod copied_database;
 mod ctrl_c;
 mod damaged;
+mod data_safety;
 mod directories;
 mod endings;
 mod remote_survivors;

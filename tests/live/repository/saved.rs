@@ -160,6 +160,24 @@ fn a_killed_upload_leaves_nothing_and_a_large_one_has_parts() {
 }
 
 #[test]
+fn a_backup_in_a_bucket_counts_once_it_was_read_and_its_key_was_used() {
+    let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
+    let declared = format!("snapshots = {REPOSITORY:?}\nencrypt_to = [{:?}]\nbackend = ", vault.recipient);
+    let config = crate::recover::helpers::config_with(&cluster, "bucket.toml", &[("backend = ", &declared)]);
+    let run = |args: &[&str]| finish(vault.on(&cluster, args).env("QUORATE_CONFIG", &config));
+    let check = || run(&["check", "--timeout=20s", "--only=backup", "--skip=drill-overdue"]);
+    let saved = run(&["backup", "-o", "json"]).exits(0).json();
+    let path = saved["snapshots"][0]["path"].as_str().expect("a URL");
+    check().exits(0).prints(&["data safety unknown", "--identity"]);
+    run(&["snapshot", "verify", path, "--identity", &vault.identity]).exits(0);
+    check().exits(0).prints(&["data safety ok"]);
+    let bytes = &saved["snapshots"][0]["manifest"]["stored"]["size_bytes"];
+    vault.shell(&format!("head -c {bytes} /dev/zero > zeros"));
+    vault.request("-T zeros", path.strip_prefix("s3://backups").expect("the bucket"));
+    check().exits(2).prints(&["is damaged"]);
+}
+
+#[test]
 fn the_config_file_names_bucket_and_recipient_and_checks_read_them() {
     let (vault, cluster) = (Vault::start(), start_filled("etcd", versions::etcd()));
     let name = cluster.lab["name"].as_str().expect("a name");

@@ -1,10 +1,11 @@
 //! Which snapshots of a repository are of one cluster, and which cluster a command means.
 
 use super::coverage::{Base, ClusterBackups, LostSnapshot, SpanKind};
+use crate::copies::Kinship;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch};
 use crate::quote::command_line;
-use crate::snapshot::{SnapshotStore, sanitise_name};
+use crate::snapshot::{SavedCopy, SnapshotStore, sanitise_name};
 use jiff::Timestamp;
 
 /// Whose snapshots count, where several clusters share a repository.
@@ -27,6 +28,14 @@ pub(super) fn parse_time_in_name(name: &str, cluster: &str) -> Option<Timestamp>
     jiff::tz::Offset::UTC.to_timestamp(time).ok()
 }
 
+/// Whether the snapshots from before a move count. A copy under the same name looks like a move until its original saves again, so
+/// nothing is deleted for its sake.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Moves {
+    Followed,
+    Ignored,
+}
+
 #[derive(Default)]
 struct Group<'s> {
     /// Each once: they differ where members changed.
@@ -38,6 +47,19 @@ impl<'s> Group<'s> {
     /// A recovery gives etcd another id, and a wipe may give any system one.
     fn accepts(&self, origin: &ClusterOrigin) -> bool {
         self.origins.iter().any(|own| own.is_same_or_successor(origin))
+    }
+
+    /// Whether this cluster has taken over the data of one with other addresses, which has saved nothing since.
+    fn has_moved_from(&self, earlier: &Group<'_>) -> bool {
+        let Some((first, last)) = self.newest_first.last().zip(earlier.newest_first.first()) else {
+            return false;
+        };
+        if first.manifest.cluster != last.manifest.cluster || first.taken_at < last.taken_at {
+            return false;
+        }
+        let verdict =
+            SavedCopy::from_manifest(first.manifest).relate_to(&SavedCopy::from_manifest(last.manifest));
+        verdict.kin == Kinship::Proven || verdict.kin == Kinship::Likely && !verdict.forward.is_no()
     }
 
     fn into_backups(mut self, store: &SnapshotStore) -> Option<ClusterBackups<'s>> {
@@ -81,7 +103,12 @@ fn group_bases<'s>(bases: impl Iterator<Item = Base<'s>>) -> Vec<Group<'s>> {
 
 /// By its addresses; else by its name, because the cluster may have moved, or be reached in another way from here. Two clusters
 /// behind one forwarded port differ only by their names.
-fn select_declared<'s>(all: &[Base<'s>], cluster: &ClusterOrigin, others: &[String]) -> Vec<Group<'s>> {
+fn select_declared<'s>(
+    all: &[Base<'s>],
+    cluster: &ClusterOrigin,
+    others: &[String],
+    moves: Moves,
+) -> Vec<Group<'s>> {
     let possible = all.iter().filter(|base| base.manifest.content.backend == cluster.backend);
     let is_named = |base: &Base<'_>| base.manifest.cluster == cluster.name;
     let is_here = |group: &Group<'_>| group.accepts(cluster);
@@ -90,7 +117,13 @@ fn select_declared<'s>(all: &[Base<'s>], cluster: &ClusterOrigin, others: &[Stri
     if here.is_empty() {
         return elsewhere.into_iter().filter(|group| group.newest_first.iter().any(is_named)).collect();
     }
-    vec![join_groups(here)]
+    let mut own = join_groups(here);
+    for earlier in elsewhere {
+        if moves == Moves::Followed && own.has_moved_from(&earlier) {
+            own = join_groups(vec![own, earlier]);
+        }
+    }
+    vec![own]
 }
 
 fn join_groups(groups: Vec<Group<'_>>) -> Group<'_> {
@@ -108,6 +141,14 @@ pub(super) fn select_clusters<'s>(
     store: &'s SnapshotStore,
     filter: ClusterFilter<'_>,
 ) -> Vec<ClusterBackups<'s>> {
+    select_groups(store, filter, Moves::Followed)
+}
+
+fn select_groups<'s>(
+    store: &'s SnapshotStore,
+    filter: ClusterFilter<'_>,
+    moves: Moves,
+) -> Vec<ClusterBackups<'s>> {
     let all: Vec<Base<'s>> = store.kept.iter().filter_map(Base::new).collect();
     let groups = match filter {
         ClusterFilter::Any => group_bases(all.into_iter()),
@@ -116,8 +157,8 @@ pub(super) fn select_clusters<'s>(
                 |base: &Base<'_>| base.manifest.cluster == name || base.manifest.cluster_id == name;
             vec![join_groups(group_bases(all.into_iter().filter(is_named)))]
         }
-        ClusterFilter::Declared(cluster, others) => select_declared(&all, cluster, others),
-        ClusterFilter::Preferred(cluster, others) => match select_declared(&all, cluster, others) {
+        ClusterFilter::Declared(cluster, others) => select_declared(&all, cluster, others, moves),
+        ClusterFilter::Preferred(cluster, others) => match select_declared(&all, cluster, others, moves) {
             own if !own.is_empty() => own,
             _ => group_bases(all.into_iter().filter(|base| base.manifest.content.backend == cluster.backend)),
         },
@@ -139,7 +180,7 @@ pub(super) fn select_own_clusters<'s>(
     store: &'s SnapshotStore,
     filter: ClusterFilter<'_>,
 ) -> Vec<ClusterBackups<'s>> {
-    let mut clusters = select_clusters(store, filter);
+    let mut clusters = select_groups(store, filter, Moves::Ignored);
     if let ClusterFilter::Declared(cluster, _) = filter {
         let may_be_own = |base: &Base<'_>| {
             let origin = ClusterOrigin::from_manifest(base.manifest);

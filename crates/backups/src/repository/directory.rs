@@ -42,7 +42,7 @@ impl Objects for Directory {
                 list.dirs.push(name);
             } else if about.is_file() {
                 let written_at = about.modified().ok().and_then(|time| time.try_into().ok());
-                list.files.push(ObjectEntry { name, bytes: about.len(), written_at });
+                list.files.push(ObjectEntry { name, bytes: about.len(), written_at, etag: None });
             }
         }
         Ok(list)
@@ -71,7 +71,7 @@ impl Objects for Directory {
                 about => about.map_err(unreadable)?,
             };
             let written_at = about.modified().ok().and_then(|time| time.try_into().ok());
-            let entry = ObjectEntry { name: name.to_owned(), bytes: about.len(), written_at };
+            let entry = ObjectEntry { name: name.to_owned(), bytes: about.len(), written_at, etag: None };
             if about.is_file() && visit(entry).is_break() {
                 break;
             }

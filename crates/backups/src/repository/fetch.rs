@@ -15,8 +15,8 @@ use crate::format::signature::Signature;
 use crate::offline::{SnapshotManifest, detect_backend, manifest_path, read_manifest, read_signature};
 use crate::profile::ChangeFeed;
 use crate::snapshot::{
-    CHANGES_DIR, ClearTextDir, OpenedBackup, SnapshotStore, check_free_space, is_snapshot_directory,
-    read_store, strip_packing_suffixes,
+    BackupDamage, CHANGES_DIR, ClearTextDir, OpenedBackup, Reading, SnapshotStore, check_free_space,
+    is_snapshot_directory, read_store, strip_packing_suffixes,
 };
 use crate::value::{format_count, format_rfc3339};
 use crate::{input, private, trust};
@@ -213,12 +213,40 @@ impl BackupRequest<'_> {
 }
 
 impl Repository {
+    /// Remembers for the checks whether it is as it was saved, and which key has opened it.
     pub(super) fn fetch_snapshot(
         &self,
         name: &str,
         manifest: Option<&SnapshotManifest>,
         request: &BackupRequest<'_>,
     ) -> Result<OpenedBackup, RebuildError> {
+        let stamp = manifest.and_then(|_| self.find_lasting_stamp(name));
+        let opened = self.fetch_unchanged(name, manifest, request)?;
+        if let Some(stamp) = stamp {
+            let reading =
+                if opened.is_some() { Reading::Sound(None) } else { Reading::Damaged(BackupDamage::Changed) };
+            self.remember_reading(name, stamp, reading);
+        }
+        let opened = opened.ok_or_else(|| {
+            let label = self.name_file(name);
+            let label = label.strip_prefix("./").unwrap_or(&label);
+            RebuildError::Snapshot(format!(
+                "{label} has changed since it was saved: its SHA-256 differs from its manifest"
+            ))
+        })?;
+        if let Some(stored) = manifest.and_then(|manifest| manifest.stored.as_ref()) {
+            self.remember_used_keys(&stored.recipients, request.identities, request.now);
+        }
+        Ok(opened)
+    }
+
+    /// `None` if it differs from its manifest.
+    pub(super) fn fetch_unchanged(
+        &self,
+        name: &str,
+        manifest: Option<&SnapshotManifest>,
+        request: &BackupRequest<'_>,
+    ) -> Result<Option<OpenedBackup>, RebuildError> {
         let label = self.name_file(name);
         let label = label.strip_prefix("./").unwrap_or(&label);
         let scratch = request.create_scratch_dir()?;
@@ -231,23 +259,19 @@ impl Repository {
             check_free_space(scratch.path(), needed)
                 .map_err(|error| Failure::failed(error.to_string()).hint(SCRATCH_HINT))?;
         }
-        let changed = || {
-            RebuildError::Snapshot(format!(
-                "{label} has changed since it was saved: its SHA-256 differs from its manifest"
-            ))
-        };
-        match manifest.filter(|manifest| manifest.stored.is_none() && !manifest.content.files.is_empty()) {
-            Some(manifest) => {
-                self.fetch_directory(name, manifest, &path)?.then_some(()).ok_or_else(changed)?
-            }
+        let is_unchanged = match manifest
+            .filter(|manifest| manifest.stored.is_none() && !manifest.content.files.is_empty())
+        {
+            Some(manifest) => self.fetch_directory(name, manifest, &path)?,
             None => {
                 let (bytes, sha256) = self.fetch_file(name, &path)?;
-                if manifest.is_some_and(|manifest| manifest.describe_file() != (bytes, &sha256)) {
-                    return Err(changed());
-                }
+                manifest.is_none_or(|manifest| manifest.describe_file() == (bytes, &sha256))
             }
+        };
+        if !is_unchanged {
+            return Ok(None);
         }
-        Ok(request.unpack(scratch, &path, label, manifest)?.with_note(format!("Read from {label}.")))
+        Ok(Some(request.unpack(scratch, &path, label, manifest)?.with_note(format!("Read from {label}."))))
     }
 
     /// Returns its length and its SHA-256.

@@ -134,6 +134,10 @@ impl Identities {
         if strong.is_empty() { others } else { strong }
     }
 
+    pub(super) fn has_key_of(&self, recipient: &str) -> bool {
+        self.public_keys.iter().any(|key| key == recipient)
+    }
+
     /// Before anything large is fetched. `recipients` are those of its manifest.
     pub(super) fn require_any(&self, name: &str, recipients: &[String]) -> Result<(), Failure> {
         match self.keys.is_empty() {

@@ -1,17 +1,16 @@
 //! The snapshots of a repository, by their manifests: no private key is needed.
 
 use super::clusters::find_own_backups;
-use super::{
-    Access, HashingWriter, ObjectEntry, Repository, StoreError, StoreErrorKind, is_bucket, map_in_parallel,
-};
+use super::{HashingWriter, ObjectEntry, Repository, StoreError, StoreErrorKind, map_in_parallel};
 use crate::consent::Consent;
-use crate::facts::{Backup, Backups, Observed};
+use crate::facts::Backups;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, MAX_MANIFEST_BYTES, SnapshotManifest};
-use crate::snapshot::backups::{scan_backups, sort_into};
+use crate::snapshot::backups::FoundBackup;
 use crate::snapshot::store::taken_at;
-use crate::snapshot::{CHANGES_DIR, OrphanFate, OtherFiles, SnapshotStore, StoredSnapshot, read_store};
-use crate::target::Target;
+use crate::snapshot::{
+    BackupPlace, CHANGES_DIR, OrphanFate, OtherFiles, SnapshotStore, StoredSnapshot, read_store,
+};
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -20,32 +19,8 @@ use std::io;
 /// Of a bucket, where only the newest snapshots matter. Each is a request.
 const RECENT_MANIFESTS: usize = 48;
 
-/// Looks through the place that the config file names; `None` where it names none. `position` is that of the cluster.
-pub fn observe_backups(
-    target: &Target,
-    cluster: &ClusterOrigin,
-    position: Option<i64>,
-    access: &Access,
-    now: Timestamp,
-) -> Option<Observed<Backups>> {
-    let place = target.snapshots.as_deref()?;
-    let observe = || {
-        let repository = Repository::open(place, access)?;
-        let (mut backups, store) = match is_bucket(place) {
-            true => repository.find_backups(cluster, now)?,
-            false => {
-                let backups = scan_backups(place, cluster, now)
-                    .map_err(|error| Failure::failed(format!("{}: {error}", place.display())))?;
-                (backups, repository.read_snapshots(now)?)
-            }
-        };
-        let point = repository.read_recovery_point(&store, cluster, position, now);
-        backups.recovery_point =
-            point.map_err(|failure| failure.message).transpose().map(Observed::from_result);
-        Ok::<_, Failure>(backups)
-    };
-    Some(Observed::from_result(observe().map_err(|failure| failure.message)))
-}
+/// The facts of the files that are no backups, the backups, and the manifests that were read.
+type Listing = (Backups, Vec<FoundBackup>, SnapshotStore);
 
 impl Repository {
     pub fn read_snapshots(&self, now: Timestamp) -> Result<SnapshotStore, Failure> {
@@ -100,22 +75,36 @@ impl Repository {
         }
     }
 
-    /// Reads only the `most` manifests that were written last.
+    fn read_described(
+        &self,
+        files: &[&ObjectEntry],
+        now: Timestamp,
+    ) -> Result<Vec<StoredSnapshot>, StoreError> {
+        let mut kept = Vec::new();
+        for (file, manifest) in
+            files.iter().zip(map_in_parallel(files, |file| self.read_manifest(&file.name)))
+        {
+            let gone = || io::Error::other("it was listed, and cannot be found");
+            let manifest = manifest?.and_then(|manifest| manifest.ok_or_else(gone)).map(Some);
+            kept.extend(StoredSnapshot::new(&file.name, file.bytes, manifest, now));
+        }
+        Ok(kept)
+    }
+
+    /// Reads only the `most` manifests that were written last, and those of the backups that these have fallen behind.
     fn read_bucket(&self, most: usize, now: Timestamp) -> Result<(SnapshotStore, OtherFiles), StoreError> {
         let mut list = self.objects.list("")?;
         list.files.sort_by_key(|file| Reverse(file.written_at));
         let names: BTreeSet<&str> = list.files.iter().map(|file| file.name.as_str()).collect();
         let has_manifest = |file: &&ObjectEntry| names.contains(format!("{}.json", file.name).as_str());
         let (mut described, rest): (Vec<_>, Vec<_>) = list.files.iter().partition(has_manifest);
-        described.truncate(most);
+        let mut older = described.split_off(most.min(described.len()));
         let mut store = SnapshotStore { dir: self.place.clone().into(), ..SnapshotStore::default() };
-        for (file, manifest) in
-            described.iter().zip(map_in_parallel(&described, |file| self.read_manifest(&file.name)))
-        {
-            let gone = || io::Error::other("it was listed, and cannot be found");
-            let manifest = manifest?.and_then(|manifest| manifest.ok_or_else(gone)).map(Some);
-            store.kept.extend(StoredSnapshot::new(&file.name, file.bytes, manifest, now));
-        }
+        store.kept = self.read_described(&described, now)?;
+        let standings = store.kept.iter().filter_map(|kept| kept.manifest.as_ref()?.standing.as_ref());
+        let lost: BTreeSet<&String> = standings.filter_map(|standing| standing.behind.as_ref()).collect();
+        older.retain(|file| lost.contains(&file.name));
+        store.kept.extend(self.read_described(&older, now)?);
         store.sort_newest_first();
         let mut others = OtherFiles::default();
         for file in rest {
@@ -135,17 +124,14 @@ impl Repository {
         Ok((store, others))
     }
 
-    /// In a bucket; with the manifests that were read.
-    fn find_backups(
-        &self,
-        cluster: &ClusterOrigin,
-        now: Timestamp,
-    ) -> Result<(Backups, SnapshotStore), Failure> {
-        let (backups, store) = self.summarise_backups(RECENT_MANIFESTS, cluster, now)?;
+    /// In a bucket.
+    pub(super) fn find_backups(&self, cluster: &ClusterOrigin, now: Timestamp) -> Result<Listing, Failure> {
+        let (backups, found, store) = self.summarise_backups(RECENT_MANIFESTS, cluster, now)?;
+        let has_own = found.iter().any(|one| one.locate(cluster, None) == BackupPlace::Same);
         // Other clusters may share the prefix, and `snapshot save` may run far more often than a shipper saves.
-        let is_enough = store.kept.len() < RECENT_MANIFESTS
-            || backups.newest.is_some() && !self.may_have_older_base(&store, cluster)?;
-        if is_enough { Ok((backups, store)) } else { self.summarise_backups(usize::MAX, cluster, now) }
+        let is_enough =
+            store.kept.len() < RECENT_MANIFESTS || has_own && !self.may_have_older_base(&store, cluster)?;
+        if is_enough { Ok((backups, found, store)) } else { self.summarise_backups(usize::MAX, cluster, now) }
     }
 
     fn may_have_older_base(&self, store: &SnapshotStore, cluster: &ClusterOrigin) -> Result<bool, Failure> {
@@ -160,7 +146,7 @@ impl Repository {
         most: usize,
         cluster: &ClusterOrigin,
         now: Timestamp,
-    ) -> Result<(Backups, SnapshotStore), Failure> {
+    ) -> Result<Listing, Failure> {
         let (store, others) = self.read_bucket(most, now)?;
         let mut backups =
             Backups { dir: self.place.clone(), passed_over: others.passed_over, ..Backups::default() };
@@ -170,10 +156,7 @@ impl Repository {
                 (Some(manifest), _) if manifest.content.backend != cluster.backend => {}
                 (Some(manifest), None) => {
                     let taken_at = taken_at(&manifest).unwrap_or(Timestamp::UNIX_EPOCH);
-                    found.push((
-                        Backup { file, taken_at, bytes: size_bytes, bytes_before: None, fall: None },
-                        Some(manifest),
-                    ));
+                    found.push(FoundBackup::new(file, taken_at, size_bytes, Some(manifest)));
                 }
                 (Some(_), Some(_)) => backups.broken.push(file),
                 (None, trouble) => {
@@ -181,8 +164,7 @@ impl Repository {
                 }
             }
         }
-        sort_into(&mut backups, found, cluster);
-        Ok((backups, store))
+        Ok((backups, found, store))
     }
 
     /// Whether a snapshot is still byte for byte what was saved. It is read whole.

@@ -4,6 +4,7 @@
 //! - `seal.rs` stores a backup, and `fetch.rs` brings back any that a user names. `follow/` ships changes as segments.
 //! - `coverage/` is pure, and says which moments can be rebuilt. `moment.rs`, `prune.rs` and `recovery_point.rs` ask it, and
 //!   `history.rs` reads what it needs.
+//! - `inventory.rs` makes the facts of the checks. `verification.rs` reads a backup for them, and keeps the result in `records.rs`.
 //! - `replay.rs` and `rebuild.rs` append the changes to a snapshot. `key_backup.rs`, `key_history.rs` and `key_moments.rs` read
 //!   chosen keys.
 //! - `bucket/`: S3, Google and Azure. `fault.rs` classifies an error, `retry.rs` decides, `client.rs` repeats, and `settings.rs` finds
@@ -16,6 +17,7 @@ mod directory;
 mod fetch;
 pub mod follow;
 mod history;
+mod inventory;
 mod key_backup;
 mod key_count;
 mod key_history;
@@ -25,6 +27,7 @@ mod listing;
 mod moment;
 mod prune;
 mod rebuild;
+mod records;
 mod recovery_point;
 mod replay;
 mod seal;
@@ -33,20 +36,22 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod uploads;
+mod verification;
 
 pub use clusters::ClusterFilter;
 pub use coverage::{CoveredSpan, Fall, Moment, ShortfallKind, Span, SpanEnd, SpanKind};
 pub use fetch::{BackupRequest, FetchedBackup, needs_fetching, open_backup};
+pub use inventory::{BackupInventory, ReadEffort, observe_backups};
 pub use key_backup::{BackupKeys, ClusterKeys, DeletionSearch, FoundMoment, KeyBackup};
 pub use key_history::{HistoryStart, KeyHistory};
 pub use key_moments::SelectedMoment;
 pub use keys::{Identities, Recipients};
-pub use listing::observe_backups;
 pub use moment::{NewestMoment, RebuiltMoment, Tolerance};
 pub use prune::{ChangesFate, PrunePlan};
 pub use seal::{StoreOptions, decrypt_copy, encrypt_copy, write_sealed};
 pub use segment::parse_segment;
 pub use survey::CoverageReport;
+pub use verification::BackupInUse;
 
 use crate::consent::Consent;
 use crate::failure::Failure;
@@ -69,7 +74,7 @@ const READS_AT_A_TIME: usize = 8;
 pub struct Access {
     /// The variables of the process: the stores take their keys and endpoints from them.
     pub env: BTreeMap<String, String>,
-    /// For the record of uploads that have begun.
+    /// For the records of uploads that have begun, and of backups that were read.
     pub state_dir: Option<PathBuf>,
     /// For one request with its few retries. Without it, a request is repeated for minutes.
     pub time_limit: Option<Duration>,
@@ -140,6 +145,8 @@ struct ObjectEntry {
     name: String,
     bytes: u64,
     written_at: Option<Timestamp>,
+    /// A store gives an object another one whenever its bytes change.
+    etag: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -202,6 +209,7 @@ pub struct Repository {
     dir: Option<PathBuf>,
     objects: Box<dyn Objects>,
     uploads_dir: Option<PathBuf>,
+    records: records::Records,
 }
 
 /// Whether a place that a user gave is in a bucket.
@@ -238,7 +246,8 @@ impl Repository {
             }
         };
         let uploads_dir = access.state_dir.as_ref().map(|state| state.join("uploads"));
-        Ok(Repository { place: name, dir, objects, uploads_dir })
+        let records = records::Records::new(access.state_dir.as_deref());
+        Ok(Repository { place: name, dir, objects, uploads_dir, records })
     }
 
     pub fn place(&self) -> &str {

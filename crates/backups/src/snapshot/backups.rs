@@ -1,31 +1,164 @@
-//! Age of the newest snapshot in a directory, whatever program wrote it. Reads only enough of each file to recognise it: that a file
-//! can be restored is what `snapshot verify` and a drill tell.
+//! The backups in a directory, whatever program wrote them, and which of them are of one cluster.
 
+use super::copy::SavedCopy;
 use super::descent::has_other_lineage;
 use super::fall::describe_fall;
 use super::identify::Content;
-use super::packed::{find_saved_name, strip_packing_suffixes};
+use super::live::{BackupPlace, ServingCluster};
+use super::loss::{BackupSeries, DatedCopy};
+use super::packed::{OpenedBackup, find_saved_name, strip_packing_suffixes};
+use super::reading::{BackupSummary, NotRead, Reading};
 use super::scan::{FoundEntry, scan_directory};
 use super::store::count_bytes;
+use crate::copies::{Verdict, is_recovery_jump};
 use crate::facts::{BackendKind, Backup, Backups, OtherBackup};
-use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest, read_manifest, read_taken_at};
+use crate::offline::{
+    ClusterOrigin, OriginMatch, ReadOptions, SnapshotManifest, read_manifest, read_taken_at,
+};
 use crate::profile::SnapshotFormat;
 use jiff::Timestamp;
+use std::cell::OnceCell;
 use std::io;
 use std::path::Path;
 
 /// So many files that are no snapshots are named.
 const MAX_NAMES: usize = 3;
 
+/// A backup of the system of a cluster, which may be of any cluster.
+#[derive(Debug, Clone)]
+pub(crate) struct FoundBackup {
+    pub(crate) backup: Backup,
+    pub(crate) manifest: Option<SnapshotManifest>,
+    pub(crate) reading: Result<Reading, NotRead>,
+    /// Of the cluster to it, once the cluster has been asked.
+    verdict: OnceCell<Verdict>,
+}
+
+impl FoundBackup {
+    pub(crate) fn new(
+        file: String,
+        taken_at: Timestamp,
+        bytes: u64,
+        manifest: Option<SnapshotManifest>,
+    ) -> Self {
+        let backup = Backup { file, taken_at, bytes, bytes_before: None, fall: None };
+        FoundBackup { backup, manifest, reading: Err(NotRead::NotYet), verdict: OnceCell::new() }
+    }
+
+    pub(crate) fn find_summary(&self) -> Option<&BackupSummary> {
+        self.reading.as_ref().ok()?.summary()
+    }
+
+    pub(crate) fn find_position(&self) -> Option<u64> {
+        let saved = self.manifest.as_ref().map(|manifest| manifest.content.revision.cast_unsigned());
+        saved.or_else(|| Some(self.find_summary()?.landmarks.position))
+    }
+
+    /// Within one second, the position decides.
+    pub(crate) fn to_sort_key(&self) -> (Timestamp, Option<u64>) {
+        (self.backup.taken_at, self.find_position())
+    }
+
+    pub(crate) fn locate(
+        &self,
+        cluster: &ClusterOrigin,
+        serving: Option<&ServingCluster<'_>>,
+    ) -> BackupPlace {
+        match (&self.manifest, serving.zip(self.find_summary())) {
+            (Some(manifest), _) => BackupPlace::from_manifest(manifest, cluster),
+            (None, Some((serving, summary))) => serving.locate_members(summary),
+            (None, None) => BackupPlace::Unknown,
+        }
+    }
+
+    fn to_copy(&self, backend: BackendKind) -> Option<SavedCopy<'_>> {
+        let saved = self.manifest.as_ref().map(SavedCopy::from_manifest);
+        saved.or_else(|| Some(SavedCopy::from_summary(backend, self.find_summary()?)))
+    }
+
+    fn to_dated_copy(&self, backend: BackendKind) -> Option<DatedCopy<'_>> {
+        let Backup { file, taken_at, .. } = &self.backup;
+        match &self.manifest {
+            Some(manifest) => DatedCopy::from_manifest(file, manifest),
+            None => {
+                Some(DatedCopy { file, taken_at: *taken_at, saved: self.to_copy(backend)?, manifest: None })
+            }
+        }
+    }
+
+    fn ask_cluster(&self, serving: &ServingCluster<'_>, saved: &SavedCopy<'_>) -> Verdict {
+        *self.verdict.get_or_init(|| serving.relate_to(saved, self.manifest.as_ref(), self.find_summary()))
+    }
+
+    /// `newest_own` is newer than this one. The cluster is asked only until there is one.
+    fn judge_owner(
+        &self,
+        cluster: &ClusterOrigin,
+        serving: Option<&ServingCluster<'_>>,
+        newest_own: Option<&FoundBackup>,
+    ) -> OriginMatch {
+        let place = self.locate(cluster, serving);
+        if let Some((serving, saved)) = serving.zip(self.to_copy(cluster.backend))
+            && newest_own.is_none()
+            && !matches!(place, BackupPlace::OtherCluster(_))
+        {
+            return serving.judge_owner(place, &self.ask_cluster(serving, &saved));
+        }
+        let manifests = self.manifest.as_ref().zip(newest_own.and_then(|own| own.manifest.as_ref()));
+        let lineages = manifests.filter(|(old, own)| old.lineage.is_some() && own.lineage.is_some());
+        match (place, lineages.map(|(old, own)| has_other_lineage(old, own))) {
+            (BackupPlace::Same | BackupPlace::Unknown, _) | (BackupPlace::AtAddress(_), Some(false)) => {
+                OriginMatch::Same
+            }
+            (BackupPlace::AtAddress(why), Some(true)) => OriginMatch::Different(why),
+            (BackupPlace::AtAddress(why), None) => OriginMatch::Unknown(why),
+            (BackupPlace::Elsewhere(verdict) | BackupPlace::OtherCluster(verdict), _) => verdict,
+        }
+    }
+
+    fn describe_other(&self, why: String) -> OtherBackup {
+        let named = self.manifest.as_ref().map(|manifest| ClusterOrigin::from_manifest(manifest).describe());
+        let cluster = named.or_else(|| self.find_summary().map(BackupSummary::describe_cluster));
+        let Backup { file, taken_at, .. } = self.backup.clone();
+        OtherBackup { file, taken_at, cluster: cluster.unwrap_or_default(), why }
+    }
+}
+
+impl ServingCluster<'_> {
+    /// Whether a backup that the user names is of this cluster. It is read whole.
+    pub fn judge_backup(
+        &self,
+        backup: &OpenedBackup,
+        cluster: &ClusterOrigin,
+        now: Timestamp,
+    ) -> OriginMatch {
+        let mut found = FoundBackup::new(backup.name(), now, 0, read_manifest(backup.path()).ok().flatten());
+        if let Ok(files) = backup.read_files(ReadOptions { log_dir: None, now }) {
+            found.reading = Ok(Reading::Sound(BackupSummary::from_files(&files).map(Box::new)));
+        }
+        found.judge_owner(cluster, Some(self), None)
+    }
+}
+
+/// By their manifests alone.
 pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Result<Backups> {
-    let backend = cluster.backend;
+    let (mut backups, found) = list_backups(dir, cluster.backend, now)?;
+    sort_into(&mut backups, found, cluster, None);
+    Ok(backups)
+}
+
+/// Reads only enough of each file to recognise it. The facts have the files that are no backups.
+pub(crate) fn list_backups(
+    dir: &Path,
+    backend: BackendKind,
+    now: Timestamp,
+) -> io::Result<(Backups, Vec<FoundBackup>)> {
     let mut backups = Backups { dir: dir.display().to_string(), ..Backups::default() };
     let mut found = Vec::new();
-    let mut unknown = None;
     for entry in scan_directory(dir)? {
         match &entry.content {
             Content::Backup(system) if *system == backend => match read_backup(&entry, now) {
-                Ok((_, Some(SnapshotManifest { salvaged: Some(_), .. }))) => {
+                Ok(FoundBackup { manifest: Some(SnapshotManifest { salvaged: Some(_), .. }), .. }) => {
                     backups.passed_over.push(format!("{} (salvaged from damaged files)", entry.name))
                 }
                 Ok(backup) => found.push(backup),
@@ -40,7 +173,7 @@ pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::
                     cluster: "an unknown cluster".to_owned(),
                     why: why.clone(),
                 };
-                unknown.get_or_insert(other);
+                backups.doubtful.get_or_insert(other);
                 backups.passed_over.push(entry.describe());
             }
             Content::Backup(other) if shares_directories(*other) || shares_directories(backend) => {
@@ -54,100 +187,107 @@ pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::
             }
         }
     }
-    sort_into(&mut backups, found, cluster);
-    backups.doubtful = backups.doubtful.into_iter().chain(unknown).max_by_key(|other| other.taken_at);
-    Ok(backups)
+    Ok((backups, found))
 }
 
-/// Also shortens the lists of other files.
+/// Returns the newest backup of the cluster. Also shortens the lists of other files.
 pub(crate) fn sort_into(
     backups: &mut Backups,
-    mut found: Vec<(Backup, Option<SnapshotManifest>)>,
+    mut found: Vec<FoundBackup>,
     cluster: &ClusterOrigin,
-) {
+    serving: Option<&ServingCluster<'_>>,
+) -> Option<FoundBackup> {
     backups.broken.sort();
     backups.broken.truncate(MAX_NAMES);
     if let Some(more) = backups.passed_over.len().checked_sub(MAX_NAMES).filter(|more| *more > 0) {
         backups.passed_over.truncate(MAX_NAMES);
         backups.passed_over.push(format!("{more} more"));
     }
-    found.sort_by_key(|(backup, manifest)| (backup.taken_at, manifest.as_ref().map(|m| m.content.revision)));
-    let at_its_address: Vec<&SnapshotManifest> = (found.iter())
-        .filter_map(|(_, manifest)| manifest.as_ref())
-        .filter(|manifest| ClusterOrigin::from_manifest(manifest).is_same_or_successor(cluster))
-        .collect();
-    let is_own = |manifest: &&&SnapshotManifest| {
-        ClusterOrigin::from_manifest(manifest).compare(cluster) == OriginMatch::Same
-    };
-    let newest_own = at_its_address.iter().rfind(is_own).copied();
-    let mut own = Vec::new();
-    for (backup, manifest) in &found {
-        let origin = manifest.as_ref().map(ClusterOrigin::from_manifest);
-        let (slot, why) = match manifest.as_ref().map(|manifest| judge_owner(manifest, cluster, newest_own)) {
-            Some(OriginMatch::Different(why)) => (&mut backups.foreign, why),
-            Some(OriginMatch::Unknown(why)) => (&mut backups.doubtful, why),
-            Some(OriginMatch::Same) | None => {
-                own.push((backup, manifest));
+    found.sort_by_key(FoundBackup::to_sort_key);
+    // The newest first. `here` also has those of a cluster that was at this address before a wipe.
+    let (mut own, mut here) = (Vec::<&FoundBackup>::new(), Vec::new());
+    for one in found.iter().rev() {
+        let owner = one.judge_owner(cluster, serving, own.first().copied());
+        let is_newest = owner == OriginMatch::Same && own.is_empty();
+        here.extend((is_newest || one.locate(cluster, serving).is_here()).then_some(one));
+        let (slot, why) = match owner {
+            OriginMatch::Different(why) => (&mut backups.foreign, why),
+            OriginMatch::Unknown(why) => (&mut backups.doubtful, why),
+            OriginMatch::Same => {
+                own.push(one);
                 continue;
             }
         };
-        let Backup { file, taken_at, .. } = backup.clone();
-        *slot = origin.map(|origin| OtherBackup { file, taken_at, cluster: origin.describe(), why });
+        if slot.as_ref().is_none_or(|other| other.taken_at < one.backup.taken_at) {
+            *slot = Some(one.describe_other(why));
+        }
     }
     backups.snapshots = own.len() as u64;
-    let clear = own
-        .iter()
-        .rev()
-        .filter(|(_, manifest)| !manifest.as_ref().is_some_and(SnapshotManifest::is_encrypted));
-    backups.in_clear_text = Some(clear.take(MAX_NAMES).map(|(backup, _)| backup.file.clone()).collect());
-    let Some((newest, manifest)) = own.pop() else { return };
-    let mut newest = newest.clone();
-    let mut older = None;
-    if let Some((before, manifest_before)) = own.pop() {
-        // A compressed file is smaller without having less.
-        let suffixes = |file: &str| file[strip_packing_suffixes(file).len()..].to_owned();
-        newest.bytes_before = (suffixes(&before.file) == suffixes(&newest.file)).then_some(before.bytes);
-        older = manifest_before.as_ref();
-    }
-    if let Some(newer) = manifest {
+    let clear = own.iter().filter(|one| !one.manifest.as_ref().is_some_and(SnapshotManifest::is_encrypted));
+    backups.in_clear_text = Some(clear.take(MAX_NAMES).map(|one| one.backup.file.clone()).collect());
+    let is_read = |one: &&&FoundBackup| {
+        matches!(one.reading, Ok(Reading::Sound(_)))
+            && (one.manifest.is_some() || one.locate(cluster, serving).is_here())
+    };
+    backups.last_sound_at = own.iter().find(is_read).map(|one| one.backup.taken_at);
+    compare_with_cluster(backups, &here, cluster.backend, serving);
+    let newest = *own.first()?;
+    describe_newest(backups, newest, own.get(1).copied(), &here);
+    Some(newest.clone())
+}
+
+/// `here` has the newest first.
+fn compare_with_cluster(
+    backups: &mut Backups,
+    here: &[&FoundBackup],
+    backend: BackendKind,
+    serving: Option<&ServingCluster<'_>>,
+) {
+    let series = BackupSeries::new(here.iter().rev().filter_map(|one| one.to_dated_copy(backend)).collect());
+    backups.loss_accepted_at = series.accepted_at;
+    let Some(serving) = serving else {
+        backups.loss = series.find_lost().map(|lost| lost.describe_loss());
+        return;
+    };
+    let relate_to = |copy: &DatedCopy<'_>| match here.iter().find(|one| one.backup.file == copy.file) {
+        Some(one) => one.ask_cluster(serving, &copy.saved),
+        None => serving.relate_to(&copy.saved, copy.manifest, None),
+    };
+    backups.loss = series.find_lost_in_cluster(serving.position, &relate_to).map(|lost| lost.describe_loss());
+    // The cluster has all its writes then, but a restore takes the newest backup for that of a cluster which was given up.
+    let ahead = here.first().and_then(|newest| newest.find_position()).zip(serving.position);
+    backups.is_of_other_history = backups.loss.is_none()
+        && ahead.is_some_and(|(saved, now)| saved > now && is_recovery_jump(backend, saved));
+}
+
+/// `before` is the backup of the cluster before it, and `here` has the newest first.
+fn describe_newest(
+    backups: &mut Backups,
+    newest: &FoundBackup,
+    before: Option<&FoundBackup>,
+    here: &[&FoundBackup],
+) {
+    let mut backup = newest.backup.clone();
+    // A compressed file is smaller without having less.
+    let suffixes = |file: &str| file[strip_packing_suffixes(file).len()..].to_owned();
+    let comparable = before.filter(|before| suffixes(&before.backup.file) == suffixes(&backup.file));
+    backup.bytes_before = comparable.map(|before| before.backup.bytes);
+    if let Some(newer) = &newest.manifest {
         backups.kubernetes_keys = Some(newer.content.encryption_keys.clone());
         (backups.seal, backups.position) = (newer.content.seal.clone(), Some(newer.content.revision));
         backups.is_diverged = newer.diverged;
-        // Its id is not the present one, which an earlier snapshot has: a rollback has brought that id back.
-        backups.is_of_other_history = newest_own.is_some_and(|own| !std::ptr::eq(own, newer))
-            && matches!(ClusterOrigin::from_manifest(newer).compare(cluster), OriginMatch::Different(_));
         // A wipe can also change the cluster id.
-        let previous =
-            at_its_address.windows(2).find(|pair| std::ptr::eq(pair[1], newer)).map(|pair| pair[0]);
-        let older = previous.filter(|previous| has_other_lineage(previous, newer)).or(older);
-        newest.fall = older.and_then(|older| describe_fall(older, newer));
-    }
-    backups.newest = Some(newest);
-}
-
-/// A recovery gives etcd another id. So can a wipe, and only a snapshot with the present id shows which it was.
-fn judge_owner(
-    manifest: &SnapshotManifest,
-    cluster: &ClusterOrigin,
-    newest_own: Option<&SnapshotManifest>,
-) -> OriginMatch {
-    let origin = ClusterOrigin::from_manifest(manifest);
-    let verdict = origin.compare(cluster);
-    let OriginMatch::Different(why) = &verdict else { return verdict };
-    if !cluster.backend.profile().members.has_cluster_id
-        || origin.compare_without_id(cluster) != OriginMatch::Same
-    {
-        return verdict;
-    }
-    match newest_own {
-        None => OriginMatch::Unknown(format!("{why}, as after a recovery")),
-        Some(own)
-            if own.lineage.is_some() && manifest.lineage.is_some() && !has_other_lineage(manifest, own) =>
-        {
-            OriginMatch::Same
+        let mut earlier = here.iter().skip_while(|one| !std::ptr::eq(**one, newest)).skip(1);
+        let previous = earlier.find_map(|one| one.manifest.as_ref());
+        let older = previous.filter(|previous| has_other_lineage(previous, newer));
+        let older = older.or_else(|| before?.manifest.as_ref());
+        backup.fall = older.and_then(|older| describe_fall(older, newer));
+        // The operator has stated that with this backup.
+        if backups.loss_accepted_at == Some(backup.taken_at) {
+            (backup.bytes_before, backup.fall) = (None, None);
         }
-        Some(_) => verdict,
     }
+    backups.newest = Some(backup);
 }
 
 /// By what people and tools call the files: `quorate snapshot save` and etcdctl write `.db`, `consul snapshot save` and its
@@ -167,13 +307,12 @@ fn is_meant_as_snapshot(entry: &FoundEntry, backend: BackendKind) -> bool {
         || read_manifest(&entry.path).ok().flatten().is_some_and(|saved| saved.content.backend == backend)
 }
 
-fn read_backup(entry: &FoundEntry, now: Timestamp) -> io::Result<(Backup, Option<SnapshotManifest>)> {
+fn read_backup(entry: &FoundEntry, now: Timestamp) -> io::Result<FoundBackup> {
     let about = std::fs::metadata(&entry.path)?;
     let bytes = if about.is_dir() { count_bytes(&entry.path)? } else { about.len() };
     let saved = find_saved_name(&entry.path);
     let taken_at = read_taken_at(&saved).or(entry.written_at).unwrap_or(now);
-    let backup = Backup { file: entry.name.clone(), taken_at, bytes, bytes_before: None, fall: None };
-    Ok((backup, read_manifest(&saved).ok().flatten()))
+    Ok(FoundBackup::new(entry.name.clone(), taken_at, bytes, read_manifest(&saved).ok().flatten()))
 }
 
 /// Vault names its snapshots as Consul does, and they often share a directory.
@@ -201,26 +340,18 @@ mod tests {
             manifest.cluster_id = cluster_id.into();
             manifest.lineage = Some(crate::offline::Lineage { id: lineage.into(), ..Default::default() });
             let taken_at = Timestamp::from_second(second).expect("a time");
-            (
-                Backup { file: cluster_id.into(), taken_at, bytes: 10, bytes_before: None, fall: None },
-                Some(manifest),
-            )
+            FoundBackup::new(cluster_id.into(), taken_at, 10, Some(manifest))
         };
-        let cluster = ClusterOrigin::from_manifest(&saved("new", "", 0).1.expect("a manifest"));
+        let cluster = ClusterOrigin::from_manifest(&saved("new", "", 0).manifest.expect("a manifest"));
         let sort = |found| {
             let mut backups = Backups::default();
-            sort_into(&mut backups, found, &cluster);
+            sort_into(&mut backups, found, &cluster, None);
             let fall = backups.newest.and_then(|newest| newest.fall);
             (backups.snapshots, backups.doubtful.is_some(), backups.foreign.is_some(), fall.is_some())
         };
         assert_eq!(sort(vec![saved("old", "x", 1)]), (0, true, false, false));
         assert_eq!(sort(vec![saved("old", "x", 1), saved("new", "x", 2)]), (2, false, false, false));
         assert_eq!(sort(vec![saved("old", "x", 1), saved("new", "y", 2)]), (1, false, true, true));
-        for (ids, is_rolled_back) in [(["old", "new"], false), (["new", "given-up"], true)] {
-            let mut backups = Backups::default();
-            sort_into(&mut backups, vec![saved(ids[0], "x", 1), saved(ids[1], "x", 2)], &cluster);
-            assert_eq!(backups.is_of_other_history, is_rolled_back);
-        }
     }
 
     #[test]

@@ -1,11 +1,13 @@
 //! The lineage of a new snapshot, from its landmarks and the manifests of earlier ones. Ids are derived, so that two machines
 //! that save at once give the same one.
 
-use super::fall::{find_last_write, has_lower_position, is_rollback, list_earlier};
+use super::copy::{SavedCopy, Step, lacked_quorum};
+use super::fall::list_earlier;
 use super::store::StoredSnapshot;
+use crate::copies::{Kinship, RECOVERY_JUMP, is_recovery_jump, relate};
 use crate::facts::{BackendKind, Landmarks};
 use crate::format::sha256::Sha256;
-use crate::offline::{ClusterOrigin, Lineage, RECOVERY_JUMP, SharedPast, SnapshotManifest, StoredLandmarks};
+use crate::offline::{ClusterOrigin, Lineage, SnapshotManifest, StoredLandmarks};
 use crate::profile::SnapshotFormat;
 use crate::value::format_hex;
 
@@ -59,49 +61,45 @@ pub(super) fn choose_lineage(
 }
 
 /// Whether two snapshots of one cluster are of different lineages; false if one has none. A writer that may not read its
-/// repository sees no earlier snapshot, so its ids say nothing, and the landmarks decide.
+/// repository sees no earlier snapshot, so its ids say nothing, and the landmarks decide. The same holds after a move.
 pub fn has_other_lineage(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
     let Some((before, now)) = older.lineage.as_ref().zip(newer.lineage.as_ref()) else { return false };
-    match read_landmarks(newer).filter(|_| now.first) {
+    match SavedCopy::from_manifest(newer).parse_keys().filter(|_| now.first || has_moved(older, newer)) {
         Some(landmarks) => judge_descent(older, newer, &landmarks) == Descent::Unrelated,
         None => before.id != now.id,
     }
 }
 
-fn read_landmarks(manifest: &SnapshotManifest) -> Option<Landmarks> {
-    manifest.lineage.as_ref()?.landmarks.as_ref()?.parse()
+fn has_moved(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+    !ClusterOrigin::from_manifest(older).is_same_or_successor(&ClusterOrigin::from_manifest(newer))
 }
 
 fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Landmarks) -> Descent {
-    let rolled_back_to = find_last_write(old).filter(|last_write| {
-        has_lower_position(old, new) && is_rollback(Some(*last_write), landmarks.last_write)
-    });
-    let past = match (read_landmarks(old), rolled_back_to) {
-        (Some(before), Some(last_write)) => {
-            let created = before.marks.iter().map(|mark| mark.created).filter(|at| *at <= landmarks.position);
-            SharedPast::compare(
-                &Landmarks { position: created.fold(last_write, u64::max), ..before },
-                landmarks,
-            )
+    let before = SavedCopy::from_manifest(old);
+    let now = SavedCopy { last_write: landmarks.last_write, ..SavedCopy::from_manifest(new) };
+    let verdict = relate(&now.to_later(Some(landmarks)), &before.to_earlier(before.parse_keys().as_ref()));
+    let step = now.judge_step_from(&before);
+    let was_raised = is_recovery_jump(before.backend, before.least_end.saturating_sub(now.cluster_end));
+    let is_restored = was_restored(old, new)
+        || step == Step::RolledBack && (was_raised || old.cluster_id != new.cluster_id);
+    let has_begun_again = step != Step::Onward || has_other_log(old, new);
+    let is_contradicted = verdict.contradicted_keys > 0;
+    match verdict.kin {
+        Kinship::Foreign => Descent::Unrelated,
+        Kinship::Proven if is_contradicted => Descent::Forked,
+        Kinship::Proven => Descent::Continued,
+        // One script gives two clusters the same names at the same positions.
+        Kinship::Likely
+            if is_contradicted && is_restored && verdict.agreed_keys >= verdict.contradicted_keys =>
+        {
+            Descent::Forked
         }
-        (Some(before), None) if before.position <= landmarks.position => {
-            SharedPast::compare(&before, landmarks)
+        Kinship::Likely if is_contradicted || has_begun_again && !is_restored && !lacked_quorum(new) => {
+            Descent::Unrelated
         }
-        (Some(before), None) => SharedPast::compare(landmarks, &before),
-        (None, _) => SharedPast::default(),
-    };
-    let is_restored = was_restored(old, new) || rolled_back_to.is_some() && old.cluster_id != new.cluster_id;
-    if past.contradicted > 0 {
-        let is_fork = past.is_certain || is_restored && past.agreed >= past.contradicted;
-        return if is_fork { Descent::Forked } else { Descent::Unrelated };
-    }
-    let has_begun_again = has_lower_position(old, new) || has_other_log(old, new);
-    match past.agreed {
-        _ if past.is_certain => Descent::Continued,
-        0 if has_begun_again || has_other_servers(old, new) => Descent::Unrelated,
-        0 => Descent::Undecided,
-        _ if has_begun_again && !is_restored => Descent::Unrelated,
-        _ => Descent::Continued,
+        Kinship::Likely => Descent::Continued,
+        Kinship::Unknown if has_begun_again || has_other_servers(old, new) => Descent::Unrelated,
+        Kinship::Unknown => Descent::Undecided,
     }
 }
 

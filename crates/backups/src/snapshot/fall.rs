@@ -1,12 +1,11 @@
 //! Whether a snapshot has much less than an earlier one: the cluster came back empty, was restored, or lost many keys.
 
+use super::copy::{Step, judge_step};
 use super::descent::has_other_lineage;
+use super::live::BUILT_IN_ZNODES;
 use super::store::StoredSnapshot;
 use crate::offline::{ClusterOrigin, SnapshotContent, SnapshotManifest};
 use crate::value::format_bytes;
-
-/// The root, which `srvr` counts twice, and `/zookeeper` with its two children.
-const BUILT_IN_ZNODES: u64 = 5;
 
 /// What fell, as a phrase; `None` if nothing did. A size falls if less than half is left.
 pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Option<String> {
@@ -47,32 +46,11 @@ pub(crate) fn has_gone_back(older: &SnapshotManifest, newer: &SnapshotManifest) 
 }
 
 fn has_lost_positions(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
-    has_lower_position(older, newer)
-        && (!is_rollback(find_last_write(older), find_last_write(newer)) || has_other_lineage(older, newer))
-}
-
-/// Whether a cluster whose position has fallen has given up no write of a client. A rollback is such a fall: the recovery has raised
-/// the position, and could be rolled back only because no client has written since.
-pub(crate) fn is_rollback(last_write_before: Option<u64>, last_write_now: Option<u64>) -> bool {
-    last_write_before.zip(last_write_now).is_some_and(|(before, now)| before <= now)
-}
-
-/// `None` if unknown, as for a rebuilt snapshot: its landmarks are those of its full snapshot.
-pub(crate) fn find_last_write(manifest: &SnapshotManifest) -> Option<u64> {
-    let landmarks = manifest.lineage.as_ref()?.landmarks.as_ref()?;
-    landmarks.last_write.filter(|_| landmarks.position >= manifest.content.revision.cast_unsigned())
-}
-
-/// Whether the whole cluster is behind the older snapshot. A snapshot of a member that lags does not show that.
-pub(crate) fn has_lower_position(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
-    let own = |manifest: &SnapshotManifest| manifest.content.revision.cast_unsigned();
-    // A ZooKeeper server that does not serve reports no zxid.
-    let others = |manifest: &SnapshotManifest| {
-        manifest.others.iter().map(|other| other.revision).filter(|revision| *revision > 0).max()
-    };
-    // The others were asked before the transfer; with --all-members, before the first of several transfers.
-    let before = others(older).map_or(own(older), |others| others.min(own(older)));
-    own(newer).max(others(newer).unwrap_or(0)) < before
+    match judge_step(older, newer) {
+        Step::Onward => false,
+        Step::RolledBack => has_other_lineage(older, newer),
+        Step::WentBack => true,
+    }
 }
 
 /// The newest snapshot from this cluster, or from one that was at its address before.

@@ -2,6 +2,8 @@
 //!
 //! - `descent.rs`: the lineage of a snapshot, which is the data that its cluster has had since it was last set up empty. `fall.rs`:
 //!   signs that data was lost since the previous snapshot.
+//! - `copy.rs` and `live.rs`: a backup and a cluster that serves, as copies for `copies::relate`. `loss.rs`: whether the cluster is
+//!   behind a backup. `backups.rs`: which backups are its own. `reading.rs`: what is remembered of one that was read.
 //! - `identify.rs`: whether a file is a backup. `packed/`: `OpenedBackup`, through which commands read one.
 //! - `salvage/`: a snapshot from damaged files, with one file for each system, and `report.rs` for the statement of loss.
 
@@ -9,16 +11,21 @@ pub mod backups;
 mod clear_text;
 mod compact;
 mod compare;
-pub mod damage;
+mod copy;
 mod descent;
 mod error;
 mod fall;
 mod growing_file;
 mod identify;
+mod live;
+mod loss;
+#[cfg(test)]
+mod loss_tests;
 mod owner;
 mod packed;
 mod placement;
 mod plain_secrets;
+mod reading;
 mod receive;
 mod repair_fuzzy;
 mod retention;
@@ -38,17 +45,21 @@ pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
     compare_keys, count_keys,
 };
+pub(crate) use copy::{SavedCopy, Step, judge_step, lacked_quorum};
 pub use descent::has_other_lineage;
 pub use error::SaveError;
+pub(crate) use fall::has_gone_back;
 pub use fall::{describe_fall, find_previous};
-pub(crate) use fall::{find_last_write, has_gone_back, has_lower_position, is_rollback};
 pub use identify::identify_backend;
+pub(crate) use live::{BUILT_IN_ZNODES, BackupPlace};
+pub use live::{ServingCluster, relate_keys};
 pub(crate) use owner::Owner;
 pub(crate) use packed::strip_packing_suffixes;
 pub use packed::{OpenError, OpenedBackup, find_saved_name};
 pub use placement::sanitise_name;
 pub use placement::{SavedFile, SnapshotDestination, UnnamedSnapshot, is_snapshot_directory, place_fetched};
 pub use plain_secrets::PlainSecrets;
+pub use reading::{BackupDamage, BackupSummary, NamedKey, NotRead, Reading};
 pub use receive::{ReceivedSnapshot, receive_archive, receive_snapshot};
 pub use retention::{Retention, RetentionRule, plan_prune};
 pub use scan::CHANGES_DIR;

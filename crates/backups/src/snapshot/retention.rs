@@ -1,7 +1,8 @@
 //! Which snapshots of a directory may be deleted. One goes only if a newer one stays that is of the same cluster, is intact,
 //! does not have much less, and was not saved while the members had different data. A snapshot that is found damaged takes no place in any rule.
 
-use super::fall::{describe_fall, has_gone_back, has_lower_position};
+use super::copy::{Step, judge_step};
+use super::fall::{describe_fall, has_gone_back};
 use super::store::{SnapshotStore, StoredSnapshot, taken_at};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
 use crate::value::format_count;
@@ -110,7 +111,8 @@ fn apply_rule(
             ));
             continue;
         }
-        let of_periods = reason_by_periods(rule, candidate.manifest, &mut periods);
+        let of_periods = reason_by_periods(rule, candidate.manifest, &mut periods)
+            .or_else(|| reason_by_loss(&cluster.newest_first, candidate));
         let why = reason_by_rule(rule, newer, candidate.manifest, now)
             .or_else(|| reason_by_changes(rule, &cluster.newest_first, place, damaged, now))
             .or_else(|| reason_by_history(&cluster.newest_first, place))
@@ -261,6 +263,12 @@ fn reason_by_history(newest_first: &[Candidate<'_>], place: usize) -> Option<Str
     Some(format!("the first after the cluster went back: it stays as long as {}", older.file))
 }
 
+fn reason_by_loss(newest_first: &[Candidate<'_>], candidate: &Candidate<'_>) -> Option<String> {
+    let standing = newest_first.iter().find_map(|newer| newer.manifest.standing.as_ref())?;
+    (standing.behind.as_deref() == Some(candidate.file))
+        .then(|| "the cluster has fallen behind it, and that is neither repaired nor accepted".to_owned())
+}
+
 /// `staying` are the newer snapshots that are kept, the newest first.
 fn reason_not_replaced(
     candidate: &Candidate<'_>,
@@ -269,8 +277,7 @@ fn reason_not_replaced(
 ) -> Option<String> {
     let own = candidate.manifest;
     let replaces = |newer: &&Candidate<'_>| {
-        // A lower position of the whole cluster without a fall is a rollback.
-        (newer.manifest.content.revision >= own.content.revision || has_lower_position(own, newer.manifest))
+        (newer.manifest.content.revision >= own.content.revision || judge_step(own, newer.manifest) == Step::RolledBack)
             && describe_fall(own, newer.manifest).is_none()
             // Any member may have had the only right data, and so may the last snapshot from before.
             && (!newer.manifest.diverged || own.diverged && own.member_id == newer.manifest.member_id)

@@ -7,10 +7,11 @@ pub(crate) mod own_files;
 pub use choose::{ChooseError, MemberChoice, SnapshotCandidate, choose_member, rank_candidates};
 
 use super::descent::choose_lineage;
+use super::loss::choose_standing;
 use super::{
-    ContainerDisk, HostDisk, SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot,
-    copy_server_files, describe_fall, find_previous, receive_archive, receive_server_snapshot,
-    receive_snapshot,
+    BackupSummary, ContainerDisk, HostDisk, SaveError, ServerFiles, SnapshotDestination, StoredSnapshot,
+    UnnamedSnapshot, copy_server_files, describe_fall, find_previous, receive_archive,
+    receive_server_snapshot, receive_snapshot,
 };
 use crate::backend::Backend;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
@@ -57,6 +58,8 @@ pub struct SaveOptions<'a> {
     pub all_members: bool,
     /// Whether a file that has the name is renamed.
     pub force: bool,
+    /// Whether the operator states that the cluster is meant to lack data of its earlier backups.
+    pub accepts_loss: bool,
     /// Until the stream begins.
     pub timeout: Duration,
     /// Longest pause of the stream.
@@ -85,6 +88,8 @@ pub enum SaveEvent<'a> {
     },
     /// What fell sharply since the previous snapshot.
     Fell(&'a str),
+    /// The cluster lacks data of this earlier snapshot.
+    Behind(&'a str),
 }
 
 pub trait SaveWatcher {
@@ -105,6 +110,9 @@ pub struct SavedSnapshot {
     pub fall: Option<String>,
     /// The manifest.
     pub manifest: SnapshotManifest,
+    /// To remember that it was verified.
+    #[serde(skip)]
+    pub summary: BackupSummary,
 }
 
 pub struct SaveRun<'r> {
@@ -273,11 +281,15 @@ impl SaveRun<'_> {
         let stored = received.save_with_manifest(place, taken_at, self.options.force, |content, name| {
             let mut made = self.build_manifest(choice, content, name, taken_at, began.elapsed_ms() as u64);
             made.lineage = Some(choose_lineage(&made, &landmarks, self.earlier));
+            made.standing = choose_standing(&made, self.earlier, self.options.accepts_loss);
             manifest = Some(made.clone());
             made
         })?;
         self.watcher.show(SaveEvent::Verified { bytes });
         let manifest = manifest.ok_or_else(|| Failure::failed("no manifest was made"))?;
+        if let Some(lost) = manifest.standing.as_ref().and_then(|standing| standing.behind.as_ref()) {
+            self.watcher.show(SaveEvent::Behind(lost));
+        }
         let shown = |path: &Path| path.display().to_string();
         Ok(SavedSnapshot {
             manifest_path: shown(&manifest_path(&stored.path)),
@@ -285,13 +297,16 @@ impl SaveRun<'_> {
             set_aside: stored.set_aside.as_deref().map(shown),
             fall: self.report_fall(&manifest),
             manifest,
+            summary: BackupSummary::from_landmarks(&landmarks),
         })
     }
 
     fn report_fall(&self, manifest: &SnapshotManifest) -> Option<String> {
         let (file, previous) = find_previous(self.earlier, &self.origin)?;
         let fall = format!("{} since {file}", describe_fall(previous, manifest)?);
-        self.watcher.show(SaveEvent::Fell(&fall));
+        if !self.options.accepts_loss {
+            self.watcher.show(SaveEvent::Fell(&fall));
+        }
         Some(fall)
     }
 
@@ -347,6 +362,7 @@ impl SaveRun<'_> {
             history: None,
             fingerprint: None,
             lineage: None,
+            standing: None,
             salvaged: None,
         }
     }

@@ -36,6 +36,9 @@ pub struct SnapshotManifest {
     /// The life of the cluster that it is from; absent in older manifests.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lineage: Option<Lineage>,
+    /// Whether the cluster had the data of its earlier backups; absent if none of them could be seen, and in older manifests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standing: Option<Standing>,
     /// Name of the member that sent it.
     pub member: String,
     /// Id of the member.
@@ -83,6 +86,18 @@ pub struct SnapshotManifest {
     /// Absent unless `snapshot salvage` has made it from damaged files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub salvaged: Option<SalvageMark>,
+}
+
+/// What a snapshot carries on from the earlier ones of its cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Standing {
+    /// The file of a backup whose data the cluster has lost; absent if there is none, or the loss is repaired or accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub behind: Option<String>,
+    /// When an operator last accepted the data of the cluster, whatever the backups before had.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
+    pub accepted_at: Option<Timestamp>,
 }
 
 /// A snapshot after zstd and age.

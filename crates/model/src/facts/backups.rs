@@ -11,7 +11,7 @@ pub struct Backups {
     pub dir: String,
     /// How many files in it are snapshots of this system by their content, without those of other clusters.
     pub snapshots: u64,
-    /// The newest of this cluster. A file without a manifest counts as that.
+    /// The newest of this cluster. A file without a manifest counts as that until its content shows otherwise.
     pub newest: Option<Backup>,
     /// The newest whose manifest does not show whether it is of this cluster, or whose content could not be recognised.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -33,6 +33,21 @@ pub struct Backups {
     /// What is wrong with the newest one, as a phrase. `None` also if it was not read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub damage: Option<String>,
+    /// Set if the newest one was not read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unread: Option<UnreadBackup>,
+    /// When the newest one was taken that is known to be sound and of this cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_sound_at: Option<Timestamp>,
+    /// The path of the newest one, if it is encrypted, and no private key for it was ever used on this machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub never_decrypted: Option<String>,
+    /// Set if the cluster lacks data of one of its backups, and that is neither repaired nor accepted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loss: Option<LostBackup>,
+    /// When an operator last accepted the data of the cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loss_accepted_at: Option<Timestamp>,
     /// The member in whose data directory they are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_with: Option<String>,
@@ -103,7 +118,7 @@ impl RecoveryPoint {
 pub struct Backup {
     /// Its path below the directory.
     pub file: String,
-    /// When it was taken: by its manifest, else when the file was last written.
+    /// When it was taken: by its manifest; else when the file was last written, unless its content is known to be older.
     pub taken_at: Timestamp,
     /// Length in bytes.
     pub bytes: u64,
@@ -112,6 +127,24 @@ pub struct Backup {
     /// What fell sharply since the one before it, by their manifests, as a phrase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fall: Option<String>,
+}
+
+/// A backup that may be damaged.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct UnreadBackup {
+    /// With its directory or bucket.
+    pub path: String,
+    /// A phrase.
+    pub why: String,
+    pub is_encrypted: bool,
+}
+
+/// The last backup from before a cluster lost data.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LostBackup {
+    /// Its path below the directory.
+    pub file: String,
+    pub taken_at: Timestamp,
 }
 
 /// A key that is not in the EncryptionConfiguration of an API server.

@@ -124,6 +124,8 @@ impl RunSession<'_> {
             }
             if let Some((dir, run_dir)) = memory.as_ref().filter(|_| self.way.undoes_cluster(self.plan)) {
                 restore_last_run(dir, self.target, run_dir);
+            } else if let Some((dir, _)) = memory.as_ref().filter(|_| !is_upkeep) {
+                crate::backend::last_run::forget_position(dir, self.target);
             }
             let is_undone = is_upkeep && self.way == RunMode::Rollback;
             let lost = if is_undone { self.driver.find_lost_quorum().await } else { None };

@@ -2,9 +2,10 @@
 //! rates and remembered members.
 
 use super::samples::Sample;
+use crate::copies::{is_recovery_jump, lacks_remembered};
 use crate::facts::{
-    DepartedServer, EtcdMetrics, ListedMember, Member, MembershipSource, RememberedPosition, VoteRule,
-    ZookeeperMetrics,
+    BackendKind, DepartedServer, EtcdMetrics, ListedMember, Member, MembershipSource, RememberedPosition,
+    VoteRule, ZookeeperMetrics,
 };
 use crate::private;
 use crate::stored::{NewerFormat, ParseError, StoredFormat};
@@ -36,6 +37,12 @@ pub struct LastRun {
     /// The committed index, or ZooKeeper's zxid. A lower one later means that a new log was started.
     #[serde(default)]
     pub raft_index: u64,
+    /// Set if the positions are from before `taken_at`, as after a fall.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position_seen_at: Option<Timestamp>,
+    /// The last position before a recovery raised it. A rollback returns there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before_recovery: Option<u64>,
     #[serde(default)]
     pub cluster_id: String,
     /// Of a system that counts no elections.
@@ -63,12 +70,58 @@ impl LastRun {
                 false => old.peer_urls == member.peer_urls,
             })
         };
-        let remembered = RememberedPosition { position: self.raft_index, seen_at: self.taken_at? };
+        let remembered =
+            RememberedPosition { position: self.raft_index, seen_at: self.find_position_time()? };
         (self.raft_index > 0 && members.iter().any(is_in_place)).then_some(remembered)
+    }
+
+    pub(crate) fn find_position_time(&self) -> Option<Timestamp> {
+        self.position_seen_at.or(self.taken_at)
     }
 
     pub fn client_urls(&self) -> impl Iterator<Item = &String> {
         self.members.values().flat_map(|member| &member.client_urls)
+    }
+}
+
+/// The part of a run that has the position of ZooKeeper or Consul. A position that has fallen does not replace the remembered one, so
+/// that every check reports the fall. `now` is that of the leader.
+pub(crate) fn carry_position(
+    backend: BackendKind,
+    last: Option<&LastRun>,
+    members: &[Member],
+    now: Option<u64>,
+) -> impl FnOnce(LastRun) -> LastRun + use<> {
+    let remembered = last.and_then(|last| last.remember_position(members));
+    let before = last.and_then(|last| last.before_recovery).filter(|_| remembered.is_some());
+    let (raft_index, position_seen_at, before_recovery) = match (remembered, now) {
+        (None, now) => (now.unwrap_or_default(), None, None),
+        (Some(old), Some(now)) if !lacks_remembered(backend, old.position, now) => {
+            (now, None, Some(old.position).filter(|old| is_recovery_jump(backend, now - old)).or(before))
+        }
+        (Some(old), Some(now))
+            if is_recovery_jump(backend, old.position - now)
+                && before.is_some_and(|before| !lacks_remembered(backend, before, now)) =>
+        {
+            (now, None, None)
+        }
+        (Some(old), _) => (old.position, Some(old.seen_at), before),
+    };
+    move |run| LastRun { raft_index, position_seen_at, before_recovery, ..run }
+}
+
+/// After a recovery, or when the operator accepts a loss: the next check remembers the position that it finds. Best effort.
+pub fn forget_position(dir: &Path, target: &Target) {
+    let key = state_key(target);
+    if let Some(run) = load_last_run(dir, &key) {
+        let run = LastRun {
+            highest_revision: 0,
+            raft_index: 0,
+            position_seen_at: None,
+            before_recovery: None,
+            ..run
+        };
+        let _ = save_last_run(dir, &key, &run);
     }
 }
 
@@ -174,6 +227,24 @@ mod tests {
             last.remember_position(&[Member { peer_urls: vec![url.into()], ..Member::default() }])
         };
         assert_eq!((remember("a:8300").map(|earlier| earlier.position), remember("b:8300")), (Some(9), None));
+    }
+
+    #[test]
+    fn a_fall_is_remembered_unless_it_is_the_rollback_of_a_recovery() {
+        let members = [Member { peer_urls: vec!["a:8300".into()], ..Member::default() }];
+        let follow = |positions: &[u64]| {
+            let listed = ListedMember { peer_urls: vec!["a:8300".into()], ..ListedMember::default() };
+            let runs = (0..).zip(positions).fold(None, |last: Option<LastRun>, (second, now)| {
+                let taken_at = Timestamp::from_second(second).ok();
+                let run = LastRun { taken_at, members: [("1".into(), listed.clone())].into(), ..run("") };
+                Some(carry_position(BackendKind::Consul, last.as_ref(), &members, Some(*now))(run))
+            });
+            runs?.remember_position(&members).map(|kept| (kept.position, kept.seen_at.as_second()))
+        };
+        assert_eq!(follow(&[100, 200]), Some((200, 1)));
+        assert_eq!(follow(&[100, 200, 5, 9]), Some((200, 1)));
+        assert_eq!(follow(&[200, 1 << 40, 1 << 40, 201]), Some((201, 3)));
+        assert_eq!(follow(&[200, 1 << 40, 5]), Some((1 << 40, 1)));
     }
 
     #[test]

@@ -135,6 +135,7 @@ impl Bucket {
                     name: object.location.filename()?.to_owned(),
                     bytes: object.size,
                     written_at,
+                    etag: object.e_tag,
                 })
             });
             let dirs = page.result.common_prefixes.iter().filter_map(|dir| Some(dir.filename()?.to_owned()));

@@ -3,7 +3,7 @@
 use super::{Base, Coverage, Point, SpanEnd};
 use crate::offline::SnapshotManifest;
 use crate::profile::SnapshotFormat;
-use crate::snapshot::{find_last_write, has_other_lineage, is_rollback};
+use crate::snapshot::{BUILT_IN_ZNODES, SavedCopy, Step, has_other_lineage};
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,9 +13,6 @@ pub(in crate::repository) const FALL_LASTS: SignedDuration = SignedDuration::fro
 
 /// Fewer keys than this come and go with locks and elections.
 const FEWEST_LOST_KEYS: u64 = 10;
-
-/// The root, which `srvr` counts twice, and `/zookeeper` with its two children.
-const BUILT_IN_ZNODES: u64 = 5;
 
 /// The cluster has lost its data between two moments.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
@@ -72,7 +69,7 @@ impl<'s> Coverage<'s> {
     /// In a snapshot and its changes; `None` if unknown.
     pub(in crate::repository) fn find_last_write(&self, at: usize) -> Option<u64> {
         let base = &self.bases()[at];
-        let own = find_last_write(base.manifest)?;
+        let own = SavedCopy::from_manifest(base.manifest).last_write?;
         match self.find_chain(base) {
             Some((_, chain)) => Some(own.max(chain.last_write?.cast_unsigned())),
             None => Some(own),
@@ -89,13 +86,22 @@ impl<'s> Coverage<'s> {
         earlier.any(|base| !has_other_lineage(base.manifest, newer))
     }
 
+    /// From where a snapshot and its changes have got.
+    fn judge_step(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Step {
+        let before = SavedCopy::from_manifest(self.bases()[older].manifest)
+            .extend_to(reached.position.cast_unsigned(), self.find_last_write(older));
+        let now = SavedCopy::from_manifest(newer.manifest);
+        now.extend_to(newer.point.position.cast_unsigned(), now.last_write).judge_step_from(&before)
+    }
+
     fn compare_data(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Option<String> {
         let own = self.describe_base(older);
         let keys = own.keys.zip(newer.keys);
         let lost_keys = keys.filter(|(before, now)| is_emptied(*before, *now));
         let lost_keys =
             lost_keys.map(|(before, now)| format!("the number of keys fell from {before} to {now}"));
-        let has_gone_back = newer.point.position < reached.position;
+        let step = self.judge_step(older, reached, newer);
+        let has_gone_back = step != Step::Onward;
         let is_other_lineage = (own.manifest.lineage.is_some() && newer.manifest.lineage.is_some())
             .then(|| has_other_lineage(own.manifest, newer.manifest));
         let how = match is_other_lineage {
@@ -103,9 +109,7 @@ impl<'s> Coverage<'s> {
             Some(true) if self.has_data(older) && !self.is_earlier_lineage(older, newer.manifest) => {
                 "was wiped"
             }
-            Some(false) if is_rollback(self.find_last_write(older), find_last_write(newer.manifest)) => {
-                return lost_keys;
-            }
+            Some(false) if step == Step::RolledBack => return lost_keys,
             _ if has_gone_back => "went back",
             _ => return lost_keys,
         };
@@ -191,18 +195,21 @@ impl<'s> Coverage<'s> {
         let is_wipe = |(older, newer): &(usize, usize)| {
             let after = &self.bases()[*newer];
             let reached = self.find_reached(*older, after.taken_at);
-            self.describe_base(*newer).point.position < reached.position
+            self.judge_step(*older, reached, &self.describe_base(*newer)) != Step::Onward
                 && self.find_step_down(*older, *newer).is_some()
         };
         let wipes = self.list_all_steps().filter(is_wipe).flat_map(|(older, newer)| [older, newer]);
         wipes.chain(self.list_counted_falls().map(|(base, _)| base)).collect()
     }
 
-    /// The fall from which the data of a moment has not come back. `base` is the snapshot from which the moment is rebuilt.
+    /// The fall from which the data of a moment has not come back, unless the operator has accepted it. `base` is the snapshot from which the moment is rebuilt.
     pub(in crate::repository) fn find_fall(&self, base: usize, moment: &DataState<'_>) -> Option<Fall> {
         let is_recent =
             |at: usize| moment.point.time.duration_since(self.bases()[at].complete_at) <= FALL_LASTS;
-        self.list_steps(base).take_while(|(_, newer)| is_recent(*newer)).find_map(|(older, newer)| {
+        let accepted_at =
+            self.bases()[base].manifest.standing.as_ref().and_then(|standing| standing.accepted_at);
+        let is_open = |at: usize| is_recent(at) && Some(self.bases()[at].taken_at) > accepted_at;
+        self.list_steps(base).take_while(|(_, newer)| is_open(*newer)).find_map(|(older, newer)| {
             let fall = self.find_step_down(older, newer)?;
             self.compare_data(older, self.find_reached(older, self.bases()[newer].taken_at), moment)?;
             Some(fall)
@@ -216,7 +223,8 @@ impl<'s> Coverage<'s> {
         for (older, newer) in self.list_steps(self.bases().len().saturating_sub(1)) {
             let (own, theirs) = (self.describe_base(older), self.describe_base(newer));
             begins_again[newer] = has_other_lineage(own.manifest, theirs.manifest)
-                || theirs.point.position < self.find_reached(older, self.bases()[newer].taken_at).position;
+                || self.judge_step(older, self.find_reached(older, self.bases()[newer].taken_at), &theirs)
+                    != Step::Onward;
         }
         let count = |count: &mut usize, is_new: bool| {
             *count += usize::from(is_new);

@@ -17,7 +17,7 @@ use crate::offline::SnapshotManifest;
 pub(super) use crate::offline::format_position;
 use crate::profile::{Consensus, SnapshotFormat};
 use crate::snapshot::store::taken_at;
-use crate::snapshot::{StoredSnapshot, has_lower_position};
+use crate::snapshot::{Step, StoredSnapshot, judge_step, lacked_quorum};
 use jiff::{SignedDuration, Timestamp};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -87,7 +87,7 @@ impl<'s> Base<'s> {
     }
 
     fn lacked_quorum(&self) -> bool {
-        matches!(self.manifest.quorum.as_str(), "lost" | "unknown")
+        lacked_quorum(self.manifest)
     }
 }
 
@@ -152,7 +152,7 @@ impl<'s> Coverage<'s> {
         let knows_leader = !own.lacked_quorum() && !own.is_in_future && !own.manifest.others.is_empty();
         let has_more = |earlier: &Base<'_>| {
             earlier.manifest.cluster_id == own.manifest.cluster_id
-                && !(knows_leader && has_lower_position(earlier.manifest, own.manifest))
+                && !(knows_leader && judge_step(earlier.manifest, own.manifest) != Step::Onward)
                 && self.find_end(earlier).position > self.find_end(own).position
         };
         let is_trusted = |base: &&Base<'_>| !base.may_be_stale() && !base.is_in_future;

@@ -226,19 +226,17 @@ impl Follower {
         {
             return Ok(None);
         }
-        let (own, manifest) = (
+        let (own, summary, manifest) = (
             self.clone(),
+            saved.summary,
             SnapshotManifest { history: connection.history.clone(), fingerprint, ..saved.manifest },
         );
         run_blocking(move || {
             let _scratch = scratch;
-            own.repository
-                .store_snapshot(
-                    saved.path.as_ref(),
-                    &manifest,
-                    &StoreOptions { recipients: &own.recipients, name: None },
-                )
-                .map(Some)
+            let options = StoreOptions { recipients: &own.recipients, name: None };
+            let stored = own.repository.store_snapshot(saved.path.as_ref(), &manifest, &options)?;
+            own.repository.remember_saved(&stored.file, &summary);
+            Ok(Some(stored))
         })
         .await?
     }
@@ -255,6 +253,7 @@ impl Follower {
                 from,
                 all_members: false,
                 force: false,
+                accepts_loss: false,
                 timeout: ASK_TIMEOUT,
                 idle: IDLE_TIMEOUT,
             },

@@ -32,7 +32,13 @@ impl MemoryStore {
     }
 
     pub(super) fn open(&self) -> Repository {
-        Repository { place: "memory".into(), dir: None, objects: Box::new(self.clone()), uploads_dir: None }
+        Repository {
+            place: "memory".into(),
+            dir: None,
+            objects: Box::new(self.clone()),
+            uploads_dir: None,
+            records: Default::default(),
+        }
     }
 
     fn list_below(&self, dir: &str, after: &str, most: usize) -> Vec<ObjectEntry> {
@@ -42,7 +48,12 @@ impl MemoryStore {
         let later = content.objects.range(format!("{prefix}{after}\0")..).take(most);
         let entries = later.map_while(|(name, (bytes, at))| {
             let name = name.strip_prefix(&prefix)?.to_owned();
-            Some(ObjectEntry { name, bytes: bytes.len() as u64, written_at: Some(*at) })
+            Some(ObjectEntry {
+                name,
+                bytes: bytes.len() as u64,
+                written_at: Some(*at),
+                etag: Some(super::world::mix(0, bytes).to_string()),
+            })
         });
         entries.collect()
     }

@@ -152,6 +152,7 @@ impl SalvageRequest<'_> {
             cluster_id,
             origin: Some(origin),
             lineage: None,
+            standing: None,
             member: String::new(),
             member_id: String::new(),
             endpoint: String::new(),

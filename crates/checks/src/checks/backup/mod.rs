@@ -1,5 +1,6 @@
 //! Backups, and whether a restore was tested.
 
+mod cluster_backup;
 mod drill_overdue;
 mod recovery_point;
 pub(super) mod snapshot_age;

@@ -1,7 +1,8 @@
 use crate::checks::finding_without_judgement;
-use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed};
+use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed, UnreadBackup};
 use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
+use crate::quote::command_line;
 use jiff::Timestamp;
 
 const WARN: Threshold = Threshold {
@@ -34,8 +35,11 @@ const KEEP_KEY: &str = "Save a new one now: `quorate backup`. Keep a copy of the
 const KEEP_UNSEAL_KEYS: &str = "Save a new one now: `quorate backup`. Keep the earlier unseal keys for as long as you keep \
                                 the backups that need them.";
 
-const AFTER_ROLLBACK: &str = "After a rollback, save a new one now: `quorate backup`. If there was no rollback, the cluster \
-                              has lost data: keep this snapshot, and see the runbook.";
+const AFTER_ROLLBACK: &str = "After a rollback, save a new one now: `quorate backup`. If there was no rollback, keep \
+                              this snapshot, and see the runbook.";
+
+const REPAIR_OR_ACCEPT: &str = "If this was not intended, stop the clients, and restore that snapshot: `quorate recover run \
+                                --snapshot FILE --replace-data`. If it was intended, accept it: `quorate backup --accept-data-loss`.";
 
 const AFTER_REPAIR: &str =
     "When all members have the same data again (`quorate check --deep`), save a new one: `quorate backup`.";
@@ -46,14 +50,15 @@ const COMPARE: &str =
 pub(in crate::checks) const CHECK: Check = Check {
     slug: "snapshot-age",
     family: Family::Backup,
-    question: "Is there a recent snapshot?",
+    question: "Is there a recent, sound snapshot, and does the cluster still have its data?",
     why: "If every disk is lost, or someone deletes the wrong keys, you can only go back to the newest \
           snapshot. If the backup job has stopped, this check reports it before you need the snapshot.",
     runbook: None,
     thresholds: &[WARN, CRITICAL],
     sources: &[
         "the files in clusters.NAME.snapshots of the config file, and in its subdirectories: manifest or \
-         modification time, and their first bytes, also inside gzip, zstd, zip and tar",
+         modification time, and the whole content of the newest, also inside gzip, zstd, zip and tar",
+        "the position of the leader, and up to 32 keys of the newest snapshot as the cluster has them",
         "etcd.io/docs/v3.6/op-guide/maintenance/#snapshot-backup",
         "https://developer.hashicorp.com/consul/docs/manage/disaster-recovery/backup-restore",
         "zookeeperAdmin.md, \"Ongoing data directory cleanup\"",
@@ -135,16 +140,18 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         (Some(problem), _) => tally.add_problem(problem),
         (None, _) => {}
     }
+    tally.add_problems(find_loss_problem(backups));
     if let Some(newest) = &backups.newest {
         check_newest_snapshot(newest, now, &mut tally);
     }
     if let Some((newest, damage)) = backups.newest.as_ref().zip(backups.damage.as_deref()) {
-        let severity = if backups.snapshots > 1 { Severity::Warning } else { Severity::Critical };
+        let severity = rate_damage(backups);
         let problem = Problem::new(severity, "the newest snapshot ({file} in {dir}) is damaged: {damage}");
         let problem =
             problem.with_value("file", newest.file.as_str()).with_value("dir", backups.dir.as_str());
         tally.add_problem(problem.with_value("damage", damage).with_remedy(SAVE_ANOTHER));
     }
+    check_was_read(backups, policy, now, &mut tally);
     check_missing_key(backups, &mut tally);
     check_newest_is_current(backups, &mut tally);
     if let Some(member) = &backups.lost_with {
@@ -165,6 +172,32 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         tally.add_evidence("passed_over", backups.passed_over.clone());
     }
     tally.into_outcome()
+}
+
+fn rate_damage(backups: &Backups) -> Severity {
+    if backups.snapshots > 1 { Severity::Warning } else { Severity::Critical }
+}
+
+fn find_loss_problem(backups: &Backups) -> Option<Problem> {
+    let lost = backups.loss.as_ref()?;
+    let message = "the cluster has fallen behind its own backup: it lacks data that {file} in {dir} has (saved {saved_at})";
+    let problem = Problem::new(Severity::Critical, message).with_value("file", lost.file.as_str());
+    let problem =
+        problem.with_value("dir", backups.dir.as_str()).with_value("saved_at", Value::Time(lost.taken_at));
+    Some(problem.with_remedy(REPAIR_OR_ACCEPT))
+}
+
+/// An earlier snapshot that was read stands in for the newest one while it is recent itself.
+fn check_was_read(backups: &Backups, policy: &Policy, now: Timestamp, tally: &mut Tally) {
+    let has_recent = backups.last_sound_at.is_some_and(|taken_at| judge_age(taken_at, policy, now).is_none());
+    let Some(UnreadBackup { path, why, is_encrypted }) = backups.unread.as_ref().filter(|_| !has_recent)
+    else {
+        return;
+    };
+    let arguments = if *is_encrypted { &[path, "--identity", "FILE"][..] } else { &[path.as_str()] };
+    let verify = command_line("quorate snapshot verify", arguments);
+    let missing = format!("whether the newest snapshot is sound: {why}; add --deep, or run `{verify}`");
+    tally.add_gap(missing, rate_damage(backups));
 }
 
 fn age_in_days(taken_at: Timestamp, now: Timestamp) -> f64 {
@@ -297,120 +330,4 @@ fn check_newest_snapshot(newest: &Backup, now: Timestamp, tally: &mut Tally) {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
-    use crate::facts::{ConsulSnapshot, FileFacts, OtherBackup, RemoteBackup};
-
-    #[test]
-    fn consul_files_are_dated_by_their_id() {
-        let problems = |hours: f64, data_dir: bool| {
-            let age_seconds = Some(hours * 3600.0);
-            let snapshot = Some(ConsulSnapshot { age_seconds, ..ConsulSnapshot::default() });
-            let data_dir = data_dir.then(Default::default);
-            let files = Box::new(ConsulFiles { snapshot, data_dir, ..ConsulFiles::default() });
-            match CHECK.run_on_file(&FileFacts::Consul(files), &Policy::default()) {
-                Outcome::Judged { problems, .. } => problems.iter().map(|problem| problem.severity).collect(),
-                _ => Vec::new(),
-            }
-        };
-        assert!(problems(23.0, false).is_empty() && problems(-0.1, false).is_empty());
-        assert_eq!(problems(25.0, false), [Severity::Warning]);
-        assert_eq!(problems(24.0 * 365.0, false), [Severity::Warning], "there may be newer ones");
-        assert_eq!(problems(-3.0, false), [Severity::Warning]);
-        assert!(problems(24.0 * 365.0, true).is_empty(), "raft's own");
-    }
-
-    fn with_newest_snapshot(hours: i64, bytes_before: Option<u64>) -> TestFacts {
-        let mut sample = etcd_cluster(3);
-        let taken_at = sample.0.taken_at - jiff::SignedDuration::from_hours(hours);
-        let newest = Backup { file: "a.db".into(), taken_at, bytes: 100, bytes_before, fall: None };
-        let backups = Backups { snapshots: 2, newest: Some(newest), ..Backups::default() };
-        sample.0.common.backups = Some(Observed::Known(backups));
-        sample
-    }
-
-    #[test]
-    fn only_snapshots_of_this_cluster_count() {
-        let changed = |hours, change: fn(&mut Backups, OtherBackup)| {
-            let mut sample = with_newest_snapshot(hours, None);
-            let taken_at = sample.0.taken_at;
-            let other =
-                OtherBackup { file: "b.db".into(), taken_at, cluster: "b".into(), why: "a test".into() };
-            if let Some(Observed::Known(backups)) = &mut sample.0.common.backups {
-                change(backups, other);
-            }
-            sample
-        };
-        let foreign = changed(24 * 8, |backups, other| backups.foreign = Some(other));
-        assert_problems(&CHECK, &foreign, &[Severity::Critical]);
-        let doubtful = changed(24 * 8, |backups, other| backups.doubtful = Some(other));
-        assert_unknown(&CHECK, &doubtful, Severity::Critical);
-        assert_problems(&CHECK, &changed(1, |backups, other| backups.doubtful = Some(other)), &[]);
-        let fallen =
-            changed(1, |backups, other| backups.newest.as_mut().expect("one").fall = Some(other.why));
-        assert_problems(&CHECK, &fallen, &[Severity::Warning]);
-    }
-
-    #[test]
-    fn a_snapshot_on_the_host_of_another_member_counts() {
-        let with_remote = |hours| {
-            let mut sample = etcd_cluster(3);
-            let taken_at = sample.0.taken_at - jiff::SignedDuration::from_hours(hours);
-            let remote = Some(RemoteBackup { member: "n2".into(), file: "a.db".into(), taken_at });
-            sample.0.common.backups = Some(Observed::Known(Backups { remote, ..Backups::default() }));
-            sample
-        };
-        assert_problems(&CHECK, &with_remote(1), &[Severity::Info]);
-        assert_problems(&CHECK, &with_remote(25), &[Severity::Warning]);
-        assert_problems(&CHECK, &with_remote(24 * 8), &[Severity::Critical]);
-    }
-
-    #[test]
-    fn a_snapshot_whose_key_is_gone_is_critical() {
-        let with_key = |missing| {
-            let mut sample = with_newest_snapshot(1, None);
-            if let Some(Observed::Known(backups)) = &mut sample.0.common.backups {
-                backups.missing_key = Some(missing);
-            }
-            sample
-        };
-        let key = MissingKey { key: "aescbc:v1:key1".into(), member: "n1".into() };
-        assert_problems(&CHECK, &with_key(Observed::Known(key)), &[Severity::Critical]);
-        assert_unknown(&CHECK, &with_key(Observed::unknown("no login")), Severity::Critical);
-    }
-
-    #[test]
-    fn old_small_missing_and_broken() {
-        assert!(matches!(etcd_cluster(3).run_check(&CHECK), Outcome::NotApplicable(_)));
-        assert_problems(&CHECK, &with_newest_snapshot(23, Some(110)), &[]);
-        assert_problems(&CHECK, &with_newest_snapshot(25, None), &[Severity::Warning]);
-        assert_problems(&CHECK, &with_newest_snapshot(24 * 8, None), &[Severity::Critical]);
-        assert_problems(&CHECK, &with_newest_snapshot(1, Some(202)), &[Severity::Warning]);
-        let mut none = etcd_cluster(3);
-        none.0.common.backups = Some(Observed::Known(Backups::default()));
-        assert_problems(&CHECK, &none, &[Severity::Critical]);
-        let broken = Backups { broken: vec!["x.db".into()], ..Backups::default() };
-        none.0.common.backups = Some(Observed::Known(broken));
-        assert_problems(&CHECK, &none, &[Severity::Critical, Severity::Warning]);
-        none.0.common.backups = Some(Observed::unknown("no such directory"));
-        assert_unknown(&CHECK, &none, Severity::Critical);
-    }
-
-    #[test]
-    fn a_recent_snapshot_may_not_bring_back_the_cluster() {
-        let change = |change: fn(&mut Backups)| {
-            let mut sample = with_newest_snapshot(1, None);
-            if let Some(Observed::Known(backups)) = &mut sample.0.common.backups {
-                change(backups);
-            }
-            sample
-        };
-        assert_problems(&CHECK, &change(|all| all.is_of_other_history = true), &[Severity::Critical]);
-        assert_problems(&CHECK, &change(|all| all.is_diverged = true), &[Severity::Warning]);
-        let rekeyed = change(|all| all.is_rekeyed = Some(Observed::Known(true)));
-        assert_problems(&CHECK, &rekeyed, &[Severity::Critical]);
-        let unread = change(|all| all.is_rekeyed = Some(Observed::unknown("no right")));
-        assert_unknown(&CHECK, &unread, Severity::Critical);
-    }
-}
+mod tests;

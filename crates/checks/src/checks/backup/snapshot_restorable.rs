@@ -1,13 +1,13 @@
 use crate::checks::consul_snapshot::require_snapshot;
 use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot, VaultFiles};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
     slug: "snapshot-restorable",
     family: Family::Backup,
-    question: "Can any server restore the snapshot, and is the snapshot complete?",
-    why: "If a leader restores a record of a type that it does not know, it panics, and the cluster has no \
+    question: "Can the snapshot be opened and restored, and is it complete?",
+    why: "An encrypted backup is worthless without its private key. If a leader of Consul restores a record of a type that it does not know, it panics, and the cluster has no \
           leader. What is missing in the snapshot, such as the CA's private key, must be created again.",
     runbook: None,
     thresholds: &[],
@@ -18,6 +18,10 @@ pub(super) const CHECK: Check = Check {
         "https://developer.hashicorp.com/consul/docs/manage/disaster-recovery/backup-restore",
     ],
     rules: &[
+        Rule::Common {
+            judge: super::cluster_backup::judge_newest_backup,
+            remedy: Remedy::same("Test the newest backup with its keys: `quorate drill run restore`."),
+        },
         Rule::ConsulFile {
             judge,
             remedy: "Restore it only to servers of the version and edition that wrote it, and test the restore in a \

@@ -1,9 +1,11 @@
 use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
+use crate::copies::lacks_remembered;
 use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RememberedPosition, ZookeeperFacts,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
+use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 const REVISION_SLACK: Threshold = Threshold {
@@ -34,10 +36,11 @@ pub(super) const CHECK: Check = Check {
 
 const RESTORE_LOST_DATA: &str = "If this was not intended, stop the clients, and do not start a server that still has the old data. \
     If there is one, recover from it: `quorate recover run --assume-dead=NAMES`, with the names of the empty servers. Otherwise \
-    restore a backup: `quorate recover run --snapshot FILE --replace-data`.";
+    restore a backup: `quorate recover run --snapshot FILE --replace-data`. If it was intended, accept it: \
+    `quorate check --accept-data-loss`.";
 
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    compare_positions("zxid", zookeeper.remembered, zookeeper.find_leader_position(facts), |zxid| {
+    compare_positions(facts, "zxid", zookeeper.remembered, zookeeper.find_leader_position(facts), |zxid| {
         format!("{zxid:#x}")
     })
 }
@@ -46,10 +49,19 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let raft = consul.leader(facts).and_then(|(_, leader)| leader.raft.known());
     let now = raft.map(|raft| raft.last_log_index.max(raft.applied_index));
-    compare_positions("raft index", consul.remembered, now, |index| index.to_string())
+    compare_positions(facts, "raft index", consul.remembered, now, |index| index.to_string())
+}
+
+/// A loss that an operator has accepted with a backup is accepted on every machine.
+fn has_lost_position(facts: &CommonFacts, (remembered, seen_at): (u64, Timestamp), now: u64) -> bool {
+    let accepted_at = facts.backups.as_ref().and_then(|backups| backups.known()?.loss_accepted_at);
+    // A manifest has whole seconds.
+    lacks_remembered(facts.backend, remembered, now)
+        && accepted_at.is_none_or(|at| at.as_second() < seen_at.as_second())
 }
 
 fn compare_positions(
+    facts: &CommonFacts,
     what: &str,
     before: Option<RememberedPosition>,
     now: Option<u64>,
@@ -60,7 +72,7 @@ fn compare_positions(
             "it needs a leader, and an earlier check from this machine to compare with".into(),
         );
     };
-    if now >= before.position {
+    if !has_lost_position(facts, (before.position, before.seen_at), now) {
         return Outcome::clear();
     }
     let message = "the servers have started empty or with older data: the {what} was {before} (seen {seen_at}) and is now {now}";
@@ -233,7 +245,9 @@ fn lost_revision_problem(etcd: &EtcdFacts, facts: &CommonFacts) -> Option<Proble
     let remembered = etcd.remembered?;
     let (_, native, status) = etcd.leader(facts)?;
     let latest = native.status_again.known().unwrap_or(status);
-    if latest.raft_applied < latest.raft_index || latest.revision >= remembered.revision {
+    if latest.raft_applied < latest.raft_index
+        || !has_lost_position(facts, (remembered.revision, remembered.seen_at), latest.revision)
+    {
         return None;
     }
     let (severity, message) = if latest.raft_index >= remembered.raft_index {
@@ -262,7 +276,8 @@ fn lost_revision_problem(etcd: &EtcdFacts, facts: &CommonFacts) -> Option<Proble
         .with_value("now", latest.revision);
     Some(problem.with_remedy(
         "If this was not intended, stop writing and keep every member's data directory. A backup brings the data \
-         back: `quorate recover run --snapshot FILE --replace-data`. If it was intended, restart every client that watches: it holds a revision that no longer exists. Give each new cluster its own \
+         back: `quorate recover run --snapshot FILE --replace-data`. If it was intended, restart every client that watches, because it \
+         holds a revision that no longer exists, and accept the loss: `quorate check --accept-data-loss`. Give each new cluster its own \
          --initial-cluster-token.",
     ))
 }
@@ -325,6 +340,13 @@ mod tests {
         assert_problems(&CHECK, &facts, &[Severity::Critical]);
         remember(&mut facts, 5000, 9000);
         assert_problems(&CHECK, &facts, &[Severity::Warning]);
+        let mut accepted = facts.clone();
+        let backups = crate::facts::Backups {
+            loss_accepted_at: Some(facts.0.taken_at.max(seen_at)),
+            ..Default::default()
+        };
+        accepted.0.common.backups = Some(Observed::Known(backups));
+        assert_problems(&CHECK, &accepted, &[]);
         let mut restored = facts.clone();
         for name in ["n1", "n2", "n3"] {
             restored.status_mut(name).raft_index = 10;

@@ -2,15 +2,16 @@
 
 use super::{KeyOptions, LiveCluster, is_internal};
 use crate::backend::key_store::LiveKey;
+use crate::copies::Kinship;
 use crate::facts::{Facts, FileFacts};
 use crate::failure::Failure;
-use crate::format::keys::{KeyTable, name_key};
+use crate::format::keys::KeyTable;
 use crate::hazard::Hazard;
 use crate::offline::{ClusterOrigin, OriginMatch, ReadOptions, read_manifest};
 use crate::recover::backup_origin::describe_foreign;
 use crate::recover::compare_origins;
 use crate::repository::BackupKeys;
-use crate::snapshot::OpenedBackup;
+use crate::snapshot::{OpenedBackup, relate_keys};
 
 pub(super) enum OriginDoubt {
     None,
@@ -28,7 +29,10 @@ pub(super) fn check_origin(
     let facts = cluster.facts;
     let verdict = compare_backup(&saved.backup, facts, machine)?;
     let verdict = match verdict {
-        OriginMatch::Unknown(_) => compare_creations(&saved.table, live).unwrap_or(verdict),
+        OriginMatch::Unknown(_) => judge_by_keys(&saved.table, live).unwrap_or(verdict),
+        OriginMatch::Different(_) if is_from_here(&saved.backup, facts, machine) => {
+            judge_by_keys(&saved.table, live).unwrap_or(verdict)
+        }
         certain => certain,
     };
     let name = &facts.cluster;
@@ -55,6 +59,7 @@ pub(super) fn check_origin(
     }
 }
 
+/// By names, ids and addresses, which only find candidates.
 pub fn compare_backup(backup: &OpenedBackup, facts: &Facts, machine: &str) -> Result<OriginMatch, Failure> {
     let own = ClusterOrigin::from_facts(facts, machine);
     let verdict = match read_manifest(backup.path()) {
@@ -81,23 +86,26 @@ fn compare_member_ids(files: &FileFacts, facts: &Facts) -> Option<OriginMatch> {
     }
 }
 
-/// In one history, a key that the cluster has had since before the backup is in the backup with the same creation.
-fn compare_creations(table: &KeyTable, live: &[LiveKey]) -> Option<OriginMatch> {
-    let mut verdict = None;
-    for ((key, saved), live) in table.keys.iter().zip(live) {
-        let is_comparable = !is_internal(table.backend, key) && !saved.content.lifetime.has_owner();
-        let Some(live) = live.state().filter(|live| is_comparable && live.created <= table.last.position)
-        else {
-            continue;
-        };
-        if (live.created, live.created_ms) != (saved.created, saved.created_ms) {
-            return Some(OriginMatch::Different(format!(
-                "{} was created at another moment in it",
-                name_key(key)
-            )));
+/// `None` if the keys prove nothing.
+fn judge_by_keys(table: &KeyTable, live: &[LiveKey]) -> Option<OriginMatch> {
+    let keys = table.keys.iter().zip(live).map(|((key, saved), live)| (key.as_slice(), saved, live));
+    let lasting = keys
+        .filter(|(key, saved, _)| !is_internal(table.backend, key) && !saved.content.lifetime.has_owner());
+    let verdict = relate_keys(table.backend, table.last.position.cast_unsigned(), lasting);
+    match verdict.kin {
+        Kinship::Proven => Some(OriginMatch::Same),
+        Kinship::Likely | Kinship::Unknown if verdict.contradicted_keys == 0 => None,
+        Kinship::Likely | Kinship::Unknown | Kinship::Foreign => {
+            Some(OriginMatch::Different("its keys were written at other moments".to_owned()))
         }
-        // Equal positions without a time can come from one script.
-        verdict = live.created_ms.map(|_| OriginMatch::Same);
     }
-    verdict
+}
+
+/// Whether only the cluster id speaks against the backup. A recovery gives etcd another one.
+fn is_from_here(backup: &OpenedBackup, facts: &Facts, machine: &str) -> bool {
+    let own = ClusterOrigin::from_facts(facts, machine);
+    let manifest = read_manifest(backup.path()).ok().flatten();
+    manifest.is_some_and(|saved| {
+        ClusterOrigin::from_manifest(&saved).compare_without_id(&own) == OriginMatch::Same
+    })
 }

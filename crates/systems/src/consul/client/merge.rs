@@ -11,7 +11,7 @@ use super::rpc_port::{self, RpcPort};
 use super::{Consul, forming, leader, metrics, parse_address, shared_address};
 use crate::backend::ObserveOptions;
 use crate::backend::connection::{published_id, rank_cluster_ids};
-use crate::backend::last_run::LastRun;
+use crate::backend::last_run::{LastRun, carry_position};
 use crate::backend::membership::ListedMembers;
 use crate::facts::*;
 use crate::transport::address::Address;
@@ -58,9 +58,9 @@ pub(super) fn merge_facts(
         native.remembered = last.as_ref().and_then(|last| last.remember_position(&common.members));
         let committed =
             native.leader(&common).and_then(|(_, leader)| Some(leader.raft.known()?.commit_index));
-        let raft_index = committed.or(native.remembered.map(|earlier| earlier.position)).unwrap_or_default();
+        let add_position = carry_position(common.backend, last.as_ref(), &common.members, committed);
         let last = last.filter(|last| common.cluster_ids.first() == Some(&last.cluster_id));
-        let run = LastRun { raft_index, ..build_last_run(&common, last.as_ref(), options.now) };
+        let run = add_position(build_last_run(&common, last.as_ref(), options.now));
         let beginnings = consul.connection.list_window_beginnings(options, last.as_ref());
         native.term_growth =
             last.as_ref().map(|last| list_term_growth(last, &beginnings, &run)).unwrap_or_default();

@@ -3,11 +3,12 @@
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
-use crate::facts::{EtcdMember, RememberedRevision};
+use crate::copies::lacks_remembered;
+use crate::facts::{BackendKind, EtcdMember, RememberedRevision};
 
 /// The revision that an earlier run saved of the same cluster.
 pub(super) fn remembered_revision(last: &LastRun, cluster_id: Option<&str>) -> Option<RememberedRevision> {
-    let seen_at = last.taken_at.filter(|_| Some(last.cluster_id.as_str()) == cluster_id)?;
+    let seen_at = last.find_position_time().filter(|_| Some(last.cluster_id.as_str()) == cluster_id)?;
     (last.highest_revision > 0).then_some(RememberedRevision {
         revision: last.highest_revision,
         raft_index: last.raft_index,
@@ -30,18 +31,19 @@ pub(super) fn build_last_run(
     let ours = natives.iter().filter_map(|n| n.status.known()).filter(|s| s.cluster_id == cluster_id);
     // Only a leader has all that is committed and nothing else; another member may be late, or differ.
     let leader = ours.filter(|s| s.leader.as_ref() == Some(&s.member_id)).max_by_key(|s| s.raft_term);
-    let (highest_revision, raft_index) = match leader {
-        // A restore starts a new log: the revision may be lower than before.
-        Some(s) if s.raft_index < same.raft_index => (s.revision, s.raft_index),
-        Some(s) => (s.revision.max(same.highest_revision), s.raft_index),
-        None => (same.highest_revision, same.raft_index),
-    };
+    // A revision that has fallen does not replace the remembered one, so that every check reports the fall.
+    let (highest_revision, raft_index, position_seen_at) =
+        match leader.filter(|s| !lacks_remembered(BackendKind::Etcd, same.highest_revision, s.revision)) {
+            Some(s) => (s.revision, s.raft_index, None),
+            None => (same.highest_revision, same.raft_index, same.find_position_time()),
+        };
     LastRun {
         taken_at: Some(options.now),
         members: list.clone(),
         etcd_metrics,
         highest_revision,
         raft_index,
+        position_seen_at,
         cluster_id,
         ..LastRun::default()
     }

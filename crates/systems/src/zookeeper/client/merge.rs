@@ -6,7 +6,7 @@ use super::member_list::{Members, find_declared_member, to_listed_member};
 use super::response::{ServerResponse, ServingState, own_member_list};
 use super::{Zookeeper, window};
 use crate::backend::ObserveOptions;
-use crate::backend::last_run::LastRun;
+use crate::backend::last_run::{LastRun, carry_position};
 use crate::facts::*;
 use std::collections::BTreeMap;
 
@@ -69,11 +69,9 @@ pub(super) fn merge_facts(
         remembered: responses.last.as_ref().and_then(|last| last.remember_position(&common.members)),
     };
     if common.unconfirmed_membership_reason().is_none() {
-        let zxid = native.find_leader_position(&common).or(native.remembered.map(|earlier| earlier.position));
-        let run = LastRun {
-            raft_index: zxid.unwrap_or_default(),
-            ..build_last_run(options, members, &native.members)
-        };
+        let zxid = native.find_leader_position(&common);
+        let add_position = carry_position(common.backend, responses.last.as_ref(), &common.members, zxid);
+        let run = add_position(build_last_run(options, members, &native.members));
         zookeeper.connection.save_last_run(options, run, responses.last.clone());
     }
     zookeeper.connection.assemble_facts(options, duration_ms, common, NativeFacts::Zookeeper(native))
