@@ -126,7 +126,10 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         Some(Observed::Known(backups)) => backups,
     };
     let mut tally = Tally::new();
+    tally.add_problems(find_loss_problem(backups));
+    // A wipe can change the id of the cluster. Its backups then count for another one, and a new backup is no fix.
     let age_problem = find_age_problem(backups, policy, now)
+        .filter(|_| backups.newest.is_some() || backups.loss.is_none())
         .map(|local| judge_remote_backup(backups, policy, now).unwrap_or(local));
     let recent = backups.doubtful.as_ref().filter(|other| judge_age(other.taken_at, policy, now).is_none());
     match (age_problem, recent) {
@@ -140,7 +143,6 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         (Some(problem), _) => tally.add_problem(problem),
         (None, _) => {}
     }
-    tally.add_problems(find_loss_problem(backups));
     if let Some(newest) = &backups.newest {
         check_newest_snapshot(newest, now, &mut tally);
     }
