@@ -81,6 +81,11 @@ pub(in crate::cli) struct SaveArgs {
     /// Its manifest is renamed too. Nothing is deleted.
     #[arg(long = "rename-existing", alias = "force")]
     force: bool,
+    /// Accept that the cluster lacks data of its earlier backups
+    ///
+    /// Until then, `quorate check` reports a cluster that has fallen behind a backup as critical. The manifest records it for all machines.
+    #[arg(long, hide_short_help = true)]
+    accept_data_loss: bool,
     /// Time limit to start the stream
     #[arg(long, default_value = "5s", value_parser = duration, value_name = "DURATION")]
     timeout: Duration,
@@ -307,6 +312,7 @@ pub(super) fn save_cluster(
             saved.and(sealed.deliver(&mut report.snapshots, target, request.is_quiet, context))
         }
     };
+    super::remember::remember_saved(&report.snapshots, target, context);
     Ok((report, saved))
 }
 

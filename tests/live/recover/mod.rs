@@ -12,6 +12,7 @@ mod copied_database;
 mod copies;
 mod ctrl_c;
 mod damaged;
+mod data_safety;
 mod directories;
 mod endings;
 mod remote_survivors;

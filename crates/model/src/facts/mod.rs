@@ -22,6 +22,7 @@ mod machine;
 mod open_run;
 mod other_cluster;
 mod peer_files;
+mod position;
 mod reason;
 mod start;
 #[cfg(test)]
