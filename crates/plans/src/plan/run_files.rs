@@ -79,15 +79,11 @@ pub async fn find_runs_beside(
     wal_dir: Option<&Path>,
     deadline: Deadline,
 ) -> Result<BTreeMap<String, RunFiles>, HostError> {
-    let data = data_names(dir);
     let log = wal_dir.map(log_names).unwrap_or_default();
-    let listed = |names: Vec<PathBuf>| async move {
-        let looks = names.into_iter().map(|name| async move {
-            Ok::<_, HostError>((list_names_beside(host, &name, deadline).await?, name))
-        });
-        try_join_all(looks).await
-    };
-    let (data, log) = tokio::try_join!(listed(data), listed(log))?;
+    let (data, log) = tokio::try_join!(
+        list_names_beside(host, data_names(dir), deadline),
+        list_names_beside(host, log, deadline)
+    )?;
     Ok(group_by_run(&data, &log))
 }
 
@@ -97,10 +93,7 @@ pub(crate) async fn find_all_beside(
     dir: &Path,
     deadline: Deadline,
 ) -> Result<BTreeMap<String, RunFiles>, HostError> {
-    let looks = data_names(dir).into_iter().map(|name| async move {
-        Ok::<_, HostError>((list_names_beside(host, &name, deadline).await?, name))
-    });
-    let data = try_join_all(looks).await?;
+    let data = list_names_beside(host, data_names(dir), deadline).await?;
     let mut runs = group_by_run(&data, &[]);
     for (found, of) in &data {
         for (run, _) in found
@@ -124,17 +117,22 @@ fn log_names(wal_dir: &Path) -> Vec<PathBuf> {
     vec![wal_dir.to_owned(), wal_dir.join(LOG_IN_MOUNT)]
 }
 
+/// Each path with the names in its directory. That is listed once: most steps of a recovery ask every host, and over SSH one
+/// command runs after the other.
 async fn list_names_beside(
     host: &dyn Host,
-    dir: &Path,
+    paths: Vec<PathBuf>,
     deadline: Deadline,
-) -> Result<Vec<String>, HostError> {
-    let Some(above) = dir.parent() else { return Ok(Vec::new()) };
-    match host.list_dir(above, deadline).await {
-        Ok(names) => Ok(names.iter().map(|name| name.to_string_lossy().into_owned()).collect()),
-        Err(HostError::NotFound(_)) => Ok(Vec::new()),
+) -> Result<Vec<(Vec<String>, PathBuf)>, HostError> {
+    let dirs: BTreeSet<&Path> = paths.iter().filter_map(|path| path.parent()).collect();
+    let looks = dirs.into_iter().map(async |dir| match host.list_dir(dir, deadline).await {
+        Ok(names) => Ok((dir, names.iter().map(|name| name.to_string_lossy().into_owned()).collect())),
+        Err(HostError::NotFound(_)) => Ok((dir, Vec::new())),
         Err(error) => Err(error),
-    }
+    });
+    let listed: BTreeMap<&Path, Vec<String>> = try_join_all(looks).await?.into_iter().collect();
+    let find_names = |path: &Path| path.parent().and_then(|dir| listed.get(dir)).cloned().unwrap_or_default();
+    Ok(paths.iter().map(|path| (find_names(path), path.clone())).collect())
 }
 
 /// Sorts the names that were found beside each of these.

@@ -8,6 +8,7 @@ use crate::plan::{AnyCondition, NoOtherRun};
 use crate::site::Site;
 use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -104,14 +105,14 @@ pub async fn find_earlier_runs(
 ) -> EarlierRuns {
     let mut found = Vec::new();
     let mut newer = Vec::new();
-    for (member, site) in sites.iter().filter(|(_, site)| site.timed_out.is_none()) {
-        let Ok(host) = hosts.open(&site.spec) else { continue };
-        let dir = &site.data_dir;
-        let wal_dir = site.wal_dir.as_deref();
-        let Ok(runs) = find_runs_beside(host.as_ref(), dir, wal_dir, Deadline::after(QUERY_TIMEOUT)).await
-        else {
-            continue;
-        };
+    let looks = sites.iter().filter(|(_, site)| site.timed_out.is_none()).map(async |(member, site)| {
+        let host = hosts.open(&site.spec).ok()?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let runs =
+            find_runs_beside(host.as_ref(), &site.data_dir, site.wal_dir.as_deref(), deadline).await.ok()?;
+        Some((member, host, runs))
+    });
+    for (member, host, runs) in join_all(looks).await.into_iter().flatten() {
         for (run, left) in runs {
             let marker = run_path(&left.data_name, &run, BEGUN);
             let read =

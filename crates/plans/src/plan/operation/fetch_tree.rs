@@ -60,6 +60,10 @@ impl Operation for FetchTree {
     }
 }
 
+/// etcd keeps the next segment of its log ready under one of these names: 64 MB without an entry, which take most of a second to copy
+/// and to hash.
+const SPARE_SEGMENTS: [&str; 2] = ["0.tmp", "1.tmp"];
+
 /// Copies all files below `from` into `to`, which may hold a part of them from an attempt that was killed. `room` bytes
 /// are left free beside it.
 pub(crate) async fn fetch_files(
@@ -95,7 +99,11 @@ async fn list_files(host: &dyn Host, from: &Path, deadline: Deadline) -> Result<
     let mut files = FileSizes::new();
     let mut dirs = vec![(PathBuf::new(), 0)];
     while let Some((below, depth)) = dirs.pop() {
-        for name in host.list_dir(&from.join(&below), deadline).await.map_err(error_text)? {
+        let mut names = host.list_dir(&from.join(&below), deadline).await.map_err(error_text)?;
+        if names.iter().any(|name| Path::new(name).extension().is_some_and(|end| end == "wal")) {
+            names.retain(|name| SPARE_SEGMENTS.iter().all(|spare| name != spare));
+        }
+        for name in names {
             let below = below.join(name);
             let mut found = host.stat(&from.join(&below), deadline).await.map_err(error_text)?;
             if found.is_some_and(|found| found.kind == FileKind::Link) {
@@ -224,6 +232,7 @@ mod tests {
         create_dir_all(dir.path().join("other-disk")).expect("made");
         write(from.join("snap/db"), b"a database").expect("written");
         write(dir.path().join("other-disk/0.wal"), b"a log").expect("written");
+        write(dir.path().join("other-disk/1.tmp"), [0; 8]).expect("the next segment");
         std::os::unix::fs::symlink(dir.path().join("other-disk"), from.join("wal")).expect("a link");
         create_dir_all(to.join("wal")).expect("made");
         write(to.join("wal/0.wal"), b"a l").expect("cut short");
@@ -231,7 +240,7 @@ mod tests {
         fetch_files(&LocalHost, &from, &to, 0, test_deadline()).await.expect("copied");
         assert_eq!(read(to.join("snap/db")).expect("there"), b"a database");
         assert_eq!(read(to.join("wal/0.wal")).expect("there"), b"a log", "a link is followed");
-        assert!(!to.join("gone").exists());
+        assert!(!to.join("gone").exists() && !to.join("wal/1.tmp").exists());
         assert_eq!(read(from.join("snap/db")).expect("there"), b"a database");
         let full = fetch_files(&LocalHost, &from, &dir.path().join("more"), u64::MAX, test_deadline()).await;
         assert!(full.is_err_and(|why| why.contains("are free")));

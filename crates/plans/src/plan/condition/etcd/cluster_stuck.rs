@@ -10,6 +10,10 @@ use std::time::Duration;
 /// follower forgets it after one; the timeout is 1 s, in some distributions 5 s.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(12);
 
+/// For a member that was silent for a whole probe in the last check, and that cannot have a quorum. An etcd that starts without a
+/// leader accepts connections and answers none, and most steps before the new cluster starts make this check.
+const REPEATED_PROBE_TIMEOUT: Duration = Duration::from_millis(300);
+
 /// Fewer than `needed` of these client URLs answer as members of the cluster, none of them sees a leader, and none
 /// is a member of another cluster that another operator made of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -54,9 +58,18 @@ impl Condition for ClusterStuck {
         let etcd = driver.etcd()?;
         let limit = Deadline::after(STEP_DOWN_TIMEOUT);
         loop {
-            let asked =
-                self.endpoints.iter().map(|url| etcd.fetch_status(url, Deadline::after(PROBE_TIMEOUT)));
+            let silent = driver.silent_survivors.take();
+            let asked = self.endpoints.iter().map(|url| {
+                let timeout = if silent.contains(url) { REPEATED_PROBE_TIMEOUT } else { PROBE_TIMEOUT };
+                etcd.fetch_status(url, Deadline::after(timeout))
+            });
             let answers: Vec<_> = self.endpoints.iter().zip(join_all(asked).await).collect();
+            match self.list_silent_without_quorum(&answers) {
+                Some(silent) => drop(driver.silent_survivors.replace(silent)),
+                // Now their answers count, so they get the whole time.
+                None if !silent.is_empty() => continue,
+                None => {}
+            }
             for (url, answer) in &answers {
                 if let Some(trouble) =
                     answer.as_ref().err().filter(|trouble| driver.is_way_broken(url, trouble))
@@ -81,6 +94,21 @@ impl Condition for ClusterStuck {
 }
 
 impl ClusterStuck {
+    /// Those that have accepted the connection and not answered. `None` unless so many refuse theirs that there can be no quorum.
+    fn list_silent_without_quorum(
+        &self,
+        answers: &[(&String, Result<EtcdStatus, Trouble>)],
+    ) -> Option<Vec<String>> {
+        let list_with = |kind: TroubleKind| {
+            answers
+                .iter()
+                .filter(move |(_, answer)| answer.as_ref().is_err_and(|trouble| trouble.kind == kind))
+        };
+        let may_run = answers.len() - list_with(TroubleKind::ConnectionRefused).count();
+        (may_run < self.needed)
+            .then(|| list_with(TroubleKind::NoAnswer).map(|(url, _)| (*url).clone()).collect())
+    }
+
     /// The error: too few answer, and one of them still sees a leader.
     fn judge(&self, answers: &[(&String, Result<EtcdStatus, Trouble>)]) -> Result<CheckResult, String> {
         let mut alive = 0;
@@ -139,16 +167,34 @@ mod tests {
         Err(Trouble::new(kind, ""))
     }
 
-    fn judge_answers(answers: [Result<EtcdStatus, Trouble>; 3]) -> Result<CheckResult, String> {
-        let url = String::new();
-        let answers: Vec<_> = answers.into_iter().map(|answer| (&url, answer)).collect();
-        let condition = ClusterStuck {
+    fn two_needed() -> ClusterStuck {
+        ClusterStuck {
             endpoints: Vec::new(),
             cluster_id: "old".into(),
             needed: 2,
             new_cluster_id: Some("new".into()),
+        }
+    }
+
+    fn judge_answers(answers: [Result<EtcdStatus, Trouble>; 3]) -> Result<CheckResult, String> {
+        let url = String::new();
+        let answers: Vec<_> = answers.into_iter().map(|answer| (&url, answer)).collect();
+        two_needed().judge(&answers)
+    }
+
+    #[test]
+    fn a_silent_member_gets_less_time_only_while_the_others_refuse_connections() {
+        use TroubleKind::{ConnectTimeout, ConnectionRefused, NoAnswer};
+        let urls = ["n1", "n2", "n3"].map(str::to_owned);
+        let list = |answers: [_; 3]| {
+            two_needed().list_silent_without_quorum(&urls.iter().zip(answers).collect::<Vec<_>>())
         };
-        condition.judge(&answers)
+        let gone = || trouble(ConnectionRefused);
+        assert_eq!(list([trouble(NoAnswer), gone(), gone()]), Some(vec!["n1".to_owned()]));
+        assert_eq!(list([status("old", None), gone(), gone()]), Some(Vec::new()));
+        for second in [status("old", None), trouble(NoAnswer), trouble(ConnectTimeout)] {
+            assert_eq!(list([trouble(NoAnswer), second, gone()]), None);
+        }
     }
 
     #[test]
