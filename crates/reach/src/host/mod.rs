@@ -4,7 +4,7 @@
 //! **Paths** must be absolute and can contain every byte except NUL. **Deadlines** limit every call. After
 //! [`HostError::TimedOut`] a change may or may not have happened: check before you repeat it. **Durability**: a change
 //! that returned `Ok` survives a power failure. A change that fails leaves nothing under the final name, unless its method
-//! says otherwise. No operation deletes anything but an empty directory.
+//! says otherwise. No method deletes anything but an empty directory: only `removal.rs` deletes data.
 //!
 //! - `ssh/`: `tunnel.rs` is a route through a host, `sudo.rs` becomes root there, and `copies.rs` fetches each file once for a plan.
 //! - `volumes/`: the volumes of a pod or a container as a host, through `helper.c`, which `scripts/build-helpers` compiles.
@@ -26,6 +26,7 @@ mod mounts;
 pub mod path_map;
 pub mod process;
 mod pool;
+pub mod removal;
 pub mod ssh;
 pub mod trusted;
 mod takeover;

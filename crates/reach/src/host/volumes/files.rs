@@ -90,7 +90,11 @@ impl VolumeHost {
     }
 
     /// Each directory before what is in it.
-    async fn list_tree(&self, top: &Path, deadline: Deadline) -> Result<Vec<(PathBuf, FileStat)>, HostError> {
+    pub(in crate::host) async fn list_tree(
+        &self,
+        top: &Path,
+        deadline: Deadline,
+    ) -> Result<Vec<(PathBuf, FileStat)>, HostError> {
         let operation = || HostOperation::on_path(&self.container, "list", top);
         let mut found = Vec::new();
         let mut next = vec![top.to_owned()];
@@ -105,6 +109,19 @@ impl VolumeHost {
             }
         }
         Ok(found)
+    }
+
+    pub(in crate::host) async fn delete_tree(
+        &self,
+        _: &Consent,
+        top: &Path,
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
+        for (path, stat) in self.list_tree(top, deadline).await?.into_iter().rev() {
+            let call = if stat.kind == FileKind::Directory { Call::RemoveDir } else { Call::Unlink };
+            self.call((call, "delete"), &path, [0; 2], deadline).await?;
+        }
+        Ok(())
     }
 
     /// `how` copies a file, or links it.

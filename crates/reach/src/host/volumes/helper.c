@@ -3,7 +3,7 @@
  *   helper wait    the first process of a pod; it ends when it has been alone for some time
  *   helper serve   answers requests on standard input
  *
- * It deletes only empty directories, and a file that it could not finish. Headers give constants only: no library is linked.
+ * It deletes one name at a time, never a tree. Headers give constants only: no library is linked.
  * After a change, run scripts/build-helpers. */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -23,7 +23,7 @@ enum { ALONE_SECONDS = 120, IDLE_SECONDS = 600, PIECE = 1 << 18, MAX_TEXT = 1 <<
 enum { OUTPUT_FILE = 10, ERROR_FILE = 11 };
 
 /* In the order of `Call` in session.rs. */
-enum { USER, STAT, SPACE, RESOLVE, LIST, READ, HASH, LOCKED, CREATE, PATCH, COPY, RENAME, LINK, MKDIR, RMDIR, CHOWN, CHMOD, SYNC, START, END, ASK };
+enum { USER, STAT, SPACE, RESOLVE, LIST, READ, HASH, LOCKED, CREATE, PATCH, COPY, RENAME, LINK, MKDIR, RMDIR, CHOWN, CHMOD, SYNC, START, END, ASK, UNLINK };
 
 /* A reply is any number of pieces, then DONE with a value, or a negative error number. No bytes follow ZEROS. */
 enum { DONE, BYTES, ZEROS };
@@ -315,6 +315,7 @@ static long answer(const struct request *request, char **words) {
     case LINK: return SYS(linkat, AT_FDCWD, path, AT_FDCWD, words[1]);
     case MKDIR: return SYS(mkdirat, AT_FDCWD, path, number[0]);
     case RMDIR: return SYS(unlinkat, AT_FDCWD, path, AT_REMOVEDIR);
+    case UNLINK: return SYS(unlinkat, AT_FDCWD, path, 0);
     case CHOWN: return SYS(fchownat, AT_FDCWD, path, number[0], number[1], AT_SYMLINK_NOFOLLOW);
     case START: return start_program(words);
     case END: return end_program(number[0]);

@@ -40,6 +40,7 @@ pub(super) enum Call {
     End,
     /// With the port.
     Ask,
+    Unlink,
 }
 
 pub(super) struct Request<'a> {

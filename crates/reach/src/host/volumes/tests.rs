@@ -148,6 +148,10 @@ async fn a_program_gets_all_its_arguments_or_does_not_run(helper: LocalHelper) {
     assert!(error.contains("list too long"), "{error}");
 }
 
+async fn a_tree_is_deleted_without_what_its_links_name(helper: LocalHelper) {
+    crate::host::removal::tests::check_deletion(&open(helper).0).await;
+}
+
 macro_rules! test_both_helpers {
     ($($test:ident,)*) => {$(
         mod $test {
@@ -170,6 +174,7 @@ test_both_helpers! {
     files_go_both_ways_with_the_same_digest,
     nothing_is_replaced_and_an_error_does_not_end_the_session,
     a_tree_is_copied_or_linked_with_its_modes,
+    a_tree_is_deleted_without_what_its_links_name,
     a_lock_and_the_end_of_a_program_are_seen,
     a_program_gets_all_its_arguments_or_does_not_run,
 }
