@@ -1261,6 +1261,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
             [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted run, and start no server')
             [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
+            [CompletionResult]::new('clean', 'clean', [CompletionResultType]::ParameterValue, 'Delete the old data that a run has set aside')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -1500,6 +1501,40 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
+        'quorate;recover;clean' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: that of the scheme or the port, else etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key, if it is not in the file of --cert')
+            [CompletionResult]::new('--keystore-password-file', '--keystore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cert or its key, or - for stdin')
+            [CompletionResult]::new('--truststore-password-file', '--truststore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cacert, if that is another')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--jaas-file', '--jaas-file', [CompletionResultType]::ParameterName, 'JAAS file with the SASL login of ZooKeeper: DIGEST-MD5 or Kerberos')
+            [CompletionResult]::new('--keytab', '--keytab', [CompletionResultType]::ParameterName, 'Keytab for a Kerberos login to ZooKeeper; --user chooses among its principals')
+            [CompletionResult]::new('--server-principal', '--server-principal', [CompletionResultType]::ParameterName, 'Kerberos principal of the ZooKeeper servers [default: zookeeper/_HOST]')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the token of Consul or Vault, or - for stdin')
+            [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
+            [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
+            [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only one that has left old data]')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--kerberos', '--kerberos', [CompletionResultType]::ParameterName, 'Log in to ZooKeeper with the Kerberos ticket of `kinit`')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'List the paths and their sizes; delete nothing')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
         'quorate;recover;help' {
             [CompletionResult]::new('plan', 'plan', [CompletionResultType]::ParameterValue, 'Show what a recovery would do and which data may be lost')
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
@@ -1507,6 +1542,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
             [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted run, and start no server')
             [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
+            [CompletionResult]::new('clean', 'clean', [CompletionResultType]::ParameterValue, 'Delete the old data that a run has set aside')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -1526,6 +1562,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;recover;help;status' {
+            break
+        }
+        'quorate;recover;help;clean' {
             break
         }
         'quorate;recover;help;help' {
@@ -2435,6 +2474,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
             [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted run, and start no server')
             [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
+            [CompletionResult]::new('clean', 'clean', [CompletionResultType]::ParameterValue, 'Delete the old data that a run has set aside')
             break
         }
         'quorate;help;recover;plan' {
@@ -2453,6 +2493,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;help;recover;status' {
+            break
+        }
+        'quorate;help;recover;clean' {
             break
         }
         'quorate;help;lock' {

@@ -391,6 +391,9 @@ _quorate() {
             quorate__subcmd__help__subcmd__recover,abandon)
                 cmd="quorate__subcmd__help__subcmd__recover__subcmd__abandon"
                 ;;
+            quorate__subcmd__help__subcmd__recover,clean)
+                cmd="quorate__subcmd__help__subcmd__recover__subcmd__clean"
+                ;;
             quorate__subcmd__help__subcmd__recover,plan)
                 cmd="quorate__subcmd__help__subcmd__recover__subcmd__plan"
                 ;;
@@ -607,6 +610,9 @@ _quorate() {
             quorate__subcmd__recover,abandon)
                 cmd="quorate__subcmd__recover__subcmd__abandon"
                 ;;
+            quorate__subcmd__recover,clean)
+                cmd="quorate__subcmd__recover__subcmd__clean"
+                ;;
             quorate__subcmd__recover,help)
                 cmd="quorate__subcmd__recover__subcmd__help"
                 ;;
@@ -627,6 +633,9 @@ _quorate() {
                 ;;
             quorate__subcmd__recover__subcmd__help,abandon)
                 cmd="quorate__subcmd__recover__subcmd__help__subcmd__abandon"
+                ;;
+            quorate__subcmd__recover__subcmd__help,clean)
+                cmd="quorate__subcmd__recover__subcmd__help__subcmd__clean"
                 ;;
             quorate__subcmd__recover__subcmd__help,help)
                 cmd="quorate__subcmd__recover__subcmd__help__subcmd__help"
@@ -3409,7 +3418,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__recover)
-            opts="plan run resume rollback abandon status"
+            opts="plan run resume rollback abandon status clean"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3423,6 +3432,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__recover__subcmd__abandon)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__recover__subcmd__clean)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -6011,7 +6034,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover)
-            opts="-v -h --config --color --verbose --help plan run resume rollback abandon status help"
+            opts="-v -h --config --color --verbose --help plan run resume rollback abandon status clean help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6142,8 +6165,110 @@ _quorate() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        quorate__subcmd__recover__subcmd__clean)
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --dry-run --yes --output --host-timeout --all --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --backend)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --endpoints)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cacert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keystore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --truststore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --server-name)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --user)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --jaas-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keytab)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --server-principal)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubeconfig)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --context)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --run)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                --host-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         quorate__subcmd__recover__subcmd__help)
-            opts="plan run resume rollback abandon status help"
+            opts="plan run resume rollback abandon status clean help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6157,6 +6282,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__help__subcmd__abandon)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__recover__subcmd__help__subcmd__clean)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )

@@ -1178,6 +1178,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand rollback 'Undo an interrupted recovery, or other run'
             cand abandon 'End an interrupted run, and start no server'
             cand status 'List recoveries and unfinished runs, or show one'
+            cand clean 'Delete the old data that a run has set aside'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;recover;plan'= {
@@ -1410,6 +1411,39 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
         }
+        &'quorate;recover;clean'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --key 'Client key, if it is not in the file of --cert'
+            cand --keystore-password-file 'File that contains the password of --cert or its key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper: DIGEST-MD5 or Kerberos'
+            cand --keytab 'Keytab for a Kerberos login to ZooKeeper; --user chooses among its principals'
+            cand --server-principal 'Kerberos principal of the ZooKeeper servers [default: zookeeper/_HOST]'
+            cand --token-file 'File that contains the token of Consul or Vault, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand --run 'Run [default: the only one that has left old data]'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --host-timeout 'How long an SSH login or one query of a host may take'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --kerberos 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
+            cand --dry-run 'List the paths and their sizes; delete nothing'
+            cand --yes 'Do not ask for confirmation'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
         &'quorate;recover;help'= {
             cand plan 'Show what a recovery would do and which data may be lost'
             cand run 'Plan a recovery, ask for confirmation, and run it'
@@ -1417,6 +1451,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand rollback 'Undo an interrupted recovery, or other run'
             cand abandon 'End an interrupted run, and start no server'
             cand status 'List recoveries and unfinished runs, or show one'
+            cand clean 'Delete the old data that a run has set aside'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;recover;help;plan'= {
@@ -1430,6 +1465,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;recover;help;abandon'= {
         }
         &'quorate;recover;help;status'= {
+        }
+        &'quorate;recover;help;clean'= {
         }
         &'quorate;recover;help;help'= {
         }
@@ -2230,6 +2267,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand rollback 'Undo an interrupted recovery, or other run'
             cand abandon 'End an interrupted run, and start no server'
             cand status 'List recoveries and unfinished runs, or show one'
+            cand clean 'Delete the old data that a run has set aside'
         }
         &'quorate;help;recover;plan'= {
         }
@@ -2242,6 +2280,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;recover;abandon'= {
         }
         &'quorate;help;recover;status'= {
+        }
+        &'quorate;help;recover;clean'= {
         }
         &'quorate;help;lock'= {
             cand exec 'Run a command while holding a lock'

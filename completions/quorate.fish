@@ -1405,19 +1405,20 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All c
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l rename-existing -d 'Rename an existing FILE, then save'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "abandon" -d 'End an interrupted run, and start no server'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "abandon" -d 'End an interrupted run, and start no server'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "clean" -d 'Delete the old data that a run has set aside'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
@@ -1725,12 +1726,44 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l with-ended -d 'Also list runs of defrag, restart and member that have ended'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l keystore-password-file -d 'File that contains the password of --cert or its key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper: DIGEST-MD5 or Kerberos' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l keytab -d 'Keytab for a Kerberos login to ZooKeeper; --user chooses among its principals' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l server-principal -d 'Kerberos principal of the ZooKeeper servers [default: zookeeper/_HOST]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l run -d 'Run [default: the only one that has left old data]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l dry-run -d 'List the paths and their sizes; delete nothing'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l yes -d 'Do not ask for confirmation'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "abandon" -d 'End an interrupted run, and start no server'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "clean" -d 'Delete the old data that a run has set aside'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
@@ -2369,6 +2402,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "abandon" -d 'End an interrupted run, and start no server'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "clean" -d 'Delete the old data that a run has set aside'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "exec" -d 'Run a command while holding a lock'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "show" -d 'Show who holds a lock and who waits for it'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "release" -d 'Take a lock from its holder'

@@ -1,6 +1,7 @@
 //! The document every renderer reads. Its structs are the JSON contract (`quorate.check/v1`): changing a key here is
 //! changing the contract; internal types may change freely.
 
+pub mod clean;
 mod conclusion;
 mod diagnosis;
 mod findings;

@@ -238,7 +238,7 @@ impl Context {
     /// URLs are removed.
     pub fn notify(&self, text: &str) {
         let _writing = Writing::begin();
-        self.write_message(text);
+        super::heartbeat::hide_bar(|| self.write_message(text));
     }
 
     /// For the heartbeat, which has the screen to itself.

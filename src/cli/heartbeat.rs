@@ -125,6 +125,15 @@ pub(super) fn yield_to_bar(bar: ProgressBar) -> ProgressBar {
     bar
 }
 
+/// Takes the bar off the screen while a line is written.
+pub(super) fn hide_bar(write: impl FnOnce()) {
+    let bar = lock_screen().bars.iter().filter_map(WeakProgressBar::upgrade).find(|bar| !bar.is_finished());
+    match bar {
+        Some(bar) => bar.suspend(write),
+        None => write(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

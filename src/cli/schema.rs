@@ -210,6 +210,11 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(recover::RunsReport),
     },
     KnownSchema {
+        name: "recover-clean",
+        about: "quorate recover clean -o json",
+        make: || schema_for!(crate::report::clean::CleanReport),
+    },
+    KnownSchema {
         name: "recover-journal",
         about: "one line of journal.jsonl of a recovery run",
         make: || schema_for!(crate::plan::journal::JournalLine),

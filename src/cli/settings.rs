@@ -35,7 +35,7 @@ use containers::ContainerSearch;
 use std::path::{Path, PathBuf};
 
 /// Heading of the options that most people set in the config file.
-const CONNECTION: &str = "Connection options";
+pub(super) const CONNECTION: &str = "Connection options";
 
 /// Which clusters, and how to connect to them.
 #[derive(Debug, Clone, Default, Args)]

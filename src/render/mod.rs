@@ -5,6 +5,7 @@
 
 mod snapshot_diff;
 mod api_servers;
+pub mod clean;
 mod diagnosis;
 mod github;
 mod grid;
@@ -24,6 +25,7 @@ mod markdown;
 mod membership;
 mod nagios;
 mod page;
+pub mod progress;
 mod prometheus;
 pub mod recover;
 pub mod upkeep;

@@ -6,15 +6,15 @@ use super::text::escape;
 use crate::host::HostSpec;
 use crate::plan::executor::StepEvent;
 use crate::plan::journal::{
-    JournalLine, JournalRecord, Leftover, StepProgress, is_rolled_back, recorded_plan, step_progress,
+    JournalLine, JournalRecord, Leftover, is_cleaned, is_rolled_back, recorded_plan, step_progress,
 };
+use crate::plan::leftovers::{list_old_data, list_unseen_reasons};
 use crate::plan::rehearse::{RehearsalResult, StepRehearsal};
-use crate::plan::{AnyCondition, AnyOperation, EtcdOperation, MemberOutcome, Phase, Plan, Undo};
+use crate::plan::{MemberOutcome, Phase, Plan, Undo};
 use crate::profile::{Consensus, find_profile};
 use crate::quote::shell_join;
 use crate::report::upkeep::progress_name;
 use crate::value::format_count;
-use std::collections::BTreeSet;
 
 /// Columns of a plan where nothing says how wide the terminal is.
 const DEFAULT_WIDTH: usize = 80;
@@ -249,7 +249,7 @@ fn describe_outcome(fate: MemberOutcome) -> &'static str {
     }
 }
 
-/// One line of progress.
+/// The line of one event, for `--verbose`.
 pub fn progress_line(plan: &Plan, event: &StepEvent) -> String {
     let what = |id: &str| plan.find_step(id).map_or_else(String::new, |step| step.what.clone());
     let text = match event {
@@ -332,14 +332,25 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
             writeln!(page, "- {}", md(&trouble));
         }
     }
-    let aside = list_leftovers(lines);
-    if !aside.is_empty() {
-        writeln!(page, "\n## Old data\n\nNothing was deleted. To delete it when you no longer need it:\n");
+    let aside = list_old_data(lines);
+    if is_cleaned(lines) && aside.is_empty() {
+        writeln!(page, "\n## Old data\n\n`quorate recover clean` has deleted it.");
+    } else if !aside.is_empty() {
+        let state = if is_cleaned(lines) { "Its deletion has begun." } else { "Nothing was deleted." };
+        let command = crate::quote::command_line(
+            &format!("quorate recover clean --run={}", plan.run_id),
+            &[&plan.cluster],
+        );
+        writeln!(
+            page,
+            "\n## Old data\n\n{state} When you no longer need it, run {}, or by hand:\n",
+            format_code(&command)
+        );
         for left in aside {
             writeln!(page, "- {}", format_code(&removal_command(plan, &left)));
         }
     }
-    for why in unseen_reasons(lines) {
+    for why in list_unseen_reasons(lines) {
         writeln!(page, "- There may be more that could not be read: {}", md(why));
     }
     let left_out = list_commands_to_add(plan);
@@ -378,8 +389,11 @@ fn list_attempts(lines: &[JournalLine]) -> Vec<String> {
     let is_recovery = recorded_plan(lines).is_some_and(|plan| plan.purpose.is_recovery());
     let begun = lines.iter().filter_map(|line| match &line.record {
         JournalRecord::Begun { verb, consent } => {
-            let agreed =
-                if consent == "typed" && is_recovery { "the cluster's id was typed" } else { consent };
+            let agreed = if consent == "typed" && is_recovery && verb != crate::plan::journal::CLEAN {
+                "the cluster's id was typed"
+            } else {
+                consent
+            };
             Some(format!("{}: {verb} ({agreed})", format_time(line)))
         }
         _ => None,
@@ -411,7 +425,7 @@ fn format_time(line: &JournalLine) -> String {
 }
 
 /// The command that removes it, with its host where that is another machine.
-pub fn removal_command(plan: &Plan, left: &Leftover) -> String {
+fn removal_command(plan: &Plan, left: &Leftover) -> String {
     let command = shell_join(&["rm".to_owned(), "-r".to_owned(), left.path.display().to_string()]);
     match plan.hosts.get(&left.host) {
         Some(HostSpec::Ssh(_)) => format!("on {}: {command}", left.host),
@@ -419,38 +433,4 @@ pub fn removal_command(plan: &Plan, left: &Leftover) -> String {
         Some(HostSpec::Container(_)) => format!("on the volume of {}: {command}", left.host),
         Some(HostSpec::Local) | None => command,
     }
-}
-
-/// Everything that a run leaves: renamed directories, copies, and unfinished copies.
-pub fn list_leftovers(lines: &[JournalLine]) -> Vec<Leftover> {
-    let Some(plan) = recorded_plan(lines) else { return Vec::new() };
-    let done = plan.steps.iter().filter(|step| step_progress(lines, &step.id) == StepProgress::Done);
-    let known = done.filter_map(|step| match (&step.action, &step.undo) {
-        (AnyOperation::CopyTree(copy), _) => Some((&copy.host, &copy.to)),
-        (AnyOperation::Etcd(EtcdOperation::DecideLog(decide)), _) => Some((&decide.host, &decide.to)),
-        (_, Undo::By { effect, .. }) => match effect.first() {
-            Some(AnyCondition::PathAbsent(absent)) => Some((&absent.host, &absent.path)),
-            _ => None,
-        },
-        _ => None,
-    });
-    let known = known.map(|(host, path)| Leftover { host: host.clone(), path: path.clone() });
-    let mut left: BTreeSet<Leftover> =
-        known.filter(|left| left.path.display().to_string().contains(".quorate-")).collect();
-    if let Some((found, _)) = find_leftover_record(lines) {
-        left.extend(found.iter().cloned());
-    }
-    left.into_iter().collect()
-}
-
-/// Why it is not certain that there is no more.
-pub fn unseen_reasons(lines: &[JournalLine]) -> &[String] {
-    find_leftover_record(lines).map_or(&[], |(_, unseen)| unseen)
-}
-
-fn find_leftover_record(lines: &[JournalLine]) -> Option<(&[Leftover], &[String])> {
-    lines.iter().rev().find_map(|line| match &line.record {
-        JournalRecord::LeftBehind { left, unseen } => Some((left.as_slice(), unseen.as_slice())),
-        _ => None,
-    })
 }

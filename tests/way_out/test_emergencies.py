@@ -251,7 +251,7 @@ class OnEtcd(Emergencies, unittest.TestCase):
         first, *others = self.start_cluster([1, 2, 3])
         self.lose(others)
         hosts = [first, *self.install([2, 3], beside=[first])]
-        command = [QUORATE, "recover", "run", "prod", "--yes", "--assume-dead=m2,m3"]
+        command = [QUORATE, "recover", "run", "prod", "--yes", "-v", "--assume-dead=m2,m3"]
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         with subprocess.Popen(command, env=list_variables(self.machines), text=True, **pipes) as process:
             has_started = any(re.match(r"\d+-start-m2: done", line) for line in process.stdout)

@@ -62,11 +62,14 @@ class Operator:
     def __init__(self, machines, knowledge):
         self.machines, self.knowledge = machines, knowledge
         self.typed, self.transcript, self.is_asked_to_unseal = [], [], False
-        self.on_line = lambda line: None
+        self.on_line = None
 
     def type_command(self, words):
         """The exit code, and all that was printed."""
         began, lines = time.monotonic(), []
+        if self.on_line and words[0] == "recover" and "-v" not in words:
+            # Only then does each step have its lines.
+            words = [*words, "-v"]
         self.note(f"$ quorate {shlex.join(words)}\n")
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         with subprocess.Popen([QUORATE, *words], env=list_variables(self.machines), cwd=self.machines.directory, text=True, **pipes) as process:
@@ -77,7 +80,8 @@ class Operator:
                     lines.append(line)
                     self.note(f"{time.monotonic() - began:5.1f} {line}")
                     self.is_asked_to_unseal |= "unseal" in line.lower()
-                    self.on_line(line)
+                    if self.on_line:
+                        self.on_line(line)
                 process.wait()
             finally:
                 limit.cancel()

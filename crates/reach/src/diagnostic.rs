@@ -37,6 +37,11 @@ impl Activity {
         Activity::begin_with_wait(Wait::begin_call(&describe), describe)
     }
 
+    /// The same for a step of a run, which a line about a wait always names.
+    pub fn begin_step(describe: impl Fn() -> String) -> Activity {
+        Activity::begin_with_wait(Wait::begin_step(&describe), describe)
+    }
+
     fn begin_with_wait(wait: Wait, describe: impl FnOnce() -> String) -> Activity {
         let entry = is_enabled().then(|| {
             // Names and addresses can come from a server.

@@ -121,7 +121,7 @@ fn abandon_recovery(
     let mut text = format!(
         "{}\n{}",
         describe_abandoned(plan, journal.lines()),
-        write_run_report(plan, &journal, run_dirs)?
+        write_run_report(&work, &journal, run_dirs, context)?
     );
     text.extend(
         offer_successor(&whole, journal.lines()).map(|next| context.phrase_advice(&next, target) + "\n"),

@@ -47,7 +47,7 @@ pub(super) fn run_to_end(
     {
         text.push_str(&format!("Its data from before: {}\n", path.display()));
     }
-    text.push_str(&write_run_report(session.plan, journal, run_dirs)?);
+    text.push_str(&write_run_report(session, journal, run_dirs, context)?);
     if session.way != RunMode::Rollback {
         for (members, command) in render::recover::list_commands_to_add(session.plan) {
             text.push_str(&format!("To add {members}, which the recovery left out:\n  {command}\n"));
@@ -71,7 +71,7 @@ pub(super) fn run_to_end(
         context.print(text.as_bytes())?;
     } else {
         context.notify(text.trim_end());
-        let left_behind = render::recover::list_leftovers(journal.lines());
+        let left_behind = crate::plan::leftovers::list_leftovers(journal.lines());
         let document = RecoveryReport {
             left_behind,
             report: Some(report),

@@ -8,8 +8,8 @@ use super::open_run::find_run;
 use super::planning::{PlannedRecovery, resolve_target};
 use super::{AnswerArgs, ResumeArgs};
 use crate::cli::runs::{
-    HelperGuard, RunMode, RunSession, journal_failure, offer_on_run, open_driver, warn_about_sudo,
-    write_run_report,
+    HelperGuard, RunMode, RunSession, journal_failure, offer_on_run, open_driver, save_report,
+    warn_about_sudo,
 };
 use crate::cli::{Context, OutputFormat};
 use crate::failure::Failure;
@@ -75,6 +75,11 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         SharedRuns { target: &target, host_timeout: args.hosts.host_timeout, dead: &args.assume_dead };
     let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)
         .inspect_err(|_| warn_about_sudo(&copies, context))?;
+    if journal::is_cleaned(found.lines()) {
+        let run = &found.plan.run_id;
+        return Err(Failure::refused(format!("run {run} has ended, and its old data was deleted by `recover clean`"))
+            .hint("to go back to earlier data, restore a backup: `quorate recover run --snapshot FILE --replace-data`"));
+    }
     let open = |plan: &Plan| open_driver(plan, &target, Timeouts::default(), context);
     let lost = drop_repeated_names(&args.assume_dead, (&found.plan, found.lines()), &target, &open)?;
     let narrowed = NarrowedRun::new(&found.plan, found.lines(), &lost)?;
@@ -139,7 +144,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     };
     let ended = match way {
         RunMode::Abandon => work.execute(&mut journal, &consent, context, async {}).and_then(|()| {
-            write_run_report(plan, &journal, &run_dirs)?;
+            save_report(plan, &journal, &run_dirs)?;
             context.notify(&render::escape(&describe_abandoned(plan, journal.lines())));
             replace_run((&whole, journal.lines()), &target, args, &run_dirs, context)
         }),

@@ -1,6 +1,7 @@
 //! `quorate recover`: a stuck cluster back to full size.
 
 mod abandon;
+mod clean;
 mod commands;
 mod confirmation;
 mod ending;
@@ -26,7 +27,8 @@ use crate::hazard::HazardName;
 use crate::plan::driver::Timeouts;
 use crate::recover::replacement::{GivenReplacement, parse_replacement};
 use crate::recover::request::PlanPurpose;
-use clap::{Args, Subcommand, ValueEnum};
+use clap::builder::Resettable;
+use clap::{Arg, Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -48,6 +50,7 @@ pub(super) enum RecoverCommand {
     Rollback(ResumeArgs),
     Abandon(AbandonArgs),
     Status(StatusArgs),
+    Clean(clean::CleanArgs),
 }
 
 /// The cluster to recover, and facts that the operator confirms.
@@ -243,10 +246,11 @@ enum PlanFormat {
 
 /// Plan a recovery, ask for confirmation, and run it
 ///
-/// Each step is written to a journal before and after. If quorate is interrupted, continue with `quorate recover
-/// resume`. Ctrl-C stops after the current step, a second one at once. Nothing is deleted: old data directories are renamed.
+/// It shows each phase, or with -v each step. Nothing is deleted: old data is renamed. Ctrl-C stops after the current step, a
+/// second one at once; `quorate recover resume` continues. `quorate recover plan --help` says more about each option, and lists
+/// the connection options.
 #[derive(Debug, Args)]
-#[command(mut_arg("all", hide_argument))]
+#[command(mut_arg("all", hide_argument), mut_args(shorten_help))]
 #[command(after_long_help = "Examples:\n  \
     quorate recover run prod-etcd --dry-run\n  \
     quorate recover run prod-etcd\n  \
@@ -264,6 +268,12 @@ pub(super) struct RunArgs {
     answer: AnswerArgs,
     #[command(flatten)]
     limits: TimeoutArgs,
+}
+
+/// `recover run` has too many options for their long texts, which `recover plan` has too. Completions still offer all.
+fn shorten_help(argument: Arg) -> Arg {
+    let is_shared = argument.get_help_heading() == Some(super::settings::CONNECTION);
+    argument.long_help(Resettable::Reset).hide_long_help(is_shared)
 }
 
 /// Continue or undo an interrupted run
@@ -379,5 +389,6 @@ pub(super) fn run(verb: &RecoverCommand, context: &Context) -> Result<u8, Failur
         RecoverCommand::Rollback(args) => execute::continue_run(args, RunMode::Rollback, context),
         RecoverCommand::Abandon(args) => abandon::abandon_run(args, context),
         RecoverCommand::Status(args) => status::show_status(args, context),
+        RecoverCommand::Clean(args) => clean::clean_run(args, context),
     }
 }

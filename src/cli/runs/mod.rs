@@ -2,6 +2,7 @@
 
 mod copies;
 mod key_progress;
+mod progress;
 mod supervisor;
 mod upkeep;
 
@@ -15,11 +16,11 @@ use super::{Context, block_on};
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::keys::{LiveCluster, list_deleted_again, recheck_objects};
 use crate::plan::driver::{LiveDriver, Timeouts};
-use crate::plan::executor::StepEvent;
-use crate::plan::journal::Journal;
+use crate::plan::journal::{self, Journal};
 use crate::plan::keys::list_some_keys;
+use crate::plan::leftovers::{list_old_data, list_unseen_reasons};
 use crate::plan::open_runs::find_open_upkeep;
-use crate::plan::operator::Operator;
+use crate::plan::operator::{Operator, StepDisplay};
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::StoredRun;
 use crate::plan::{Plan, Purpose};
@@ -51,8 +52,8 @@ impl Operator for Context {
         self.notify(&render::escape(line));
     }
 
-    fn show_step(&self, plan: &Plan, event: &StepEvent) {
-        self.notify(&render::recover::progress_line(plan, event));
+    fn open_display<'a>(&'a self, plan: &'a Plan) -> Box<dyn StepDisplay + 'a> {
+        progress::open_display(plan, self)
     }
 }
 
@@ -147,23 +148,29 @@ pub(super) fn warn_about_open_upkeep(target: &Target, context: &Context) {
     }
 }
 
+pub(super) fn save_report(plan: &Plan, journal: &Journal, run_dirs: &RunDirs) -> Result<(), Failure> {
+    let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
+    Ok(private::write_private_file(&run_dirs.run_dir(&plan.run_id).join("report.md"), &report)?)
+}
+
 /// Writes the report of a run that has ended. Returns the lines that say what it has left on hosts.
 pub(super) fn write_run_report(
-    plan: &Plan,
+    session: &RunSession<'_>,
     journal: &Journal,
     run_dirs: &RunDirs,
+    context: &Context,
 ) -> Result<String, Failure> {
-    let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
-    private::write_private_file(&run_dirs.run_dir(&plan.run_id).join("report.md"), &report)?;
+    save_report(session.plan, journal, run_dirs)?;
     let mut text = String::new();
-    let aside = render::recover::list_leftovers(journal.lines());
-    if !aside.is_empty() {
-        text.push_str("Nothing was deleted. To delete the old data when you no longer need it:\n");
+    if !list_old_data(journal.lines()).is_empty() {
+        let command =
+            context.phrase_advice(&offer_on_run("", journal::CLEAN, &session.plan.run_id), session.target);
+        // The cluster of a run that has gone back has no quorum yet.
+        let when =
+            if session.way.goes_back() { "once the cluster serves" } else { "when you no longer need it" };
+        text.push_str(&format!("Nothing was deleted. To delete what was set aside, {when}:\n  {command}\n"));
     }
-    for left in aside {
-        text.push_str(&format!("  {}\n", render::recover::removal_command(plan, &left)));
-    }
-    for why in render::recover::unseen_reasons(journal.lines()) {
+    for why in list_unseen_reasons(journal.lines()) {
         text.push_str(&format!("There may be more that could not be read: {why}\n"));
     }
     Ok(text)

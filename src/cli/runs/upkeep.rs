@@ -201,7 +201,7 @@ impl<'a> UpkeepRun<'a> {
         }
         let mut journal = begin_journal(session.plan, &self.run_dirs, self.context.now())?;
         let ended = session.execute(&mut journal, consent, self.context, async {});
-        let left = ended.and_then(|()| write_run_report(session.plan, &journal, &self.run_dirs));
+        let left = ended.and_then(|()| write_run_report(session, &journal, &self.run_dirs, self.context));
         Ok((journal, left))
     }
 
@@ -245,7 +245,7 @@ impl<'a> UpkeepRun<'a> {
         Ok(Consent::obtain(question, |prompt| self.context.prompt(prompt))?)
     }
 
-    /// As [`UpkeepRun::execute`], with a line for each step.
+    /// As [`UpkeepRun::execute`], with its progress.
     pub(in crate::cli) fn execute_new(
         &self,
         plan: &Plan,

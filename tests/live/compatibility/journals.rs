@@ -66,6 +66,8 @@ fn resume(backend: &str) {
         let run = assert_finished(&site);
         assert_serves(&site, &site.expected.keys, &site.expected.late_keys);
         assert_etcd_cluster_id(&site, &run["new_cluster_id"]);
+        recover(&site, "clean").exits(0).prints(&["Deleted "]);
+        assert_serves(&site, &site.expected.keys, &site.expected.late_keys);
     }
 }
 

@@ -116,7 +116,7 @@ fn proxies_before_stopped_servers_do_not_stop_a_recovery() {
     let cluster = stuck(versions::etcd(), &[]);
     let proxies = [(1, ENDINGS[2]), (2, ENDINGS[4])];
     let proxies = proxies.map(|(member, ending)| EmptyProxy::at(cluster.endpoints()[member], ending));
-    let mut run = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);
+    let mut run = Running::start(&cluster, &["recover", "run", "--yes", "-v", "--config", cluster.config()]);
     run.says("start-n1: done");
     // The members are to listen there themselves now.
     drop(proxies);

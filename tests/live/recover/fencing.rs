@@ -136,7 +136,7 @@ fn a_proxy_before_a_server_whose_host_shows_it_stopped_is_no_member() {
     let cluster = stuck(versions::etcd(), &[]);
     let proxies: Vec<EmptyProxy> =
         [1, 2].map(|member| EmptyProxy::at(cluster.endpoints()[member])).into_iter().collect();
-    let mut run = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);
+    let mut run = Running::start(&cluster, &["recover", "run", "--yes", "-v", "--config", cluster.config()]);
     run.says("start-n1: done");
     // The members are to listen there themselves now.
     drop(proxies);

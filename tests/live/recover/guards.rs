@@ -30,7 +30,7 @@ fn of_two_runs_at_once_the_second_is_refused_and_told_of_the_first() {
     assert_eq!(runs["runs"], serde_json::json!([]), "no run was begun");
 
     // The first is in the middle of it.
-    let mut first = Running::start(&cluster, &[&run[..], &["--yes"]].concat());
+    let mut first = Running::start(&cluster, &[&run[..], &["--yes", "-v"]].concat());
     first.says("fence-n2: done");
     first.signal("-STOP");
     let runs = cluster.run(&["recover", "status", "-o", "json"]).json();

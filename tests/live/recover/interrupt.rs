@@ -15,11 +15,11 @@ pub(crate) fn runs_until(cluster: &Cluster, words: &str, options: &[&str]) {
 }
 
 /// Its stderr is a pipe that holds one write, and a line takes two: its text and its end. So quorate blocks in the line after
-/// these words, and it begins and ends each step with a line.
+/// these words, and with -v it begins and ends each step with a line.
 pub(crate) fn kill_when_it_says(mut command: Command, words: &str) {
     let (messages, stderr) = pipe_with(PipeFlags::DIRECT | PipeFlags::CLOEXEC).expect("a pipe");
     fcntl_setpipe_size(&messages, PAGE).expect("a smaller pipe");
-    let mut run = command.stdout(Stdio::null()).stderr(stderr).spawn().expect("quorate starts");
+    let mut run = command.arg("-v").stdout(Stdio::null()).stderr(stderr).spawn().expect("quorate starts");
     // It keeps the pipe open.
     drop(command);
 

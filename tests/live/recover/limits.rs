@@ -125,10 +125,10 @@ fn a_disk_that_is_full_at_the_restore_stops_the_run_and_what_is_left_is_named_at
     let part = std::fs::read_dir(place).expect("readable").flatten().map(|entry| entry.path());
     let parts: Vec<PathBuf> = part.filter(|path| path.to_string_lossy().contains(".part-")).collect();
     assert_eq!(parts.len(), 1, "what the tool had begun is kept");
-    let line = format!("rm -r {}", parts[0].display());
-    assert!(done.stdout.contains(&line), "{line}: {}", done.stdout);
-    let aside = format!("rm -r {}.quorate-", data.display());
-    assert!(done.stdout.contains(&aside), "{aside}: {}", done.stdout);
+    assert!(done.stdout.contains("quorate recover clean --run="), "{}", done.stdout);
+    let (part, aside) = (parts[0].display().to_string(), format!("{}.quorate-", data.display()));
+    with(&cluster, &config, &["recover", "clean", "--dry-run"]).exits(0).prints(&[&part, &aside]);
+    let line = format!("rm -r {part}");
     let report = cluster.run(&["recover", "status", "-o", "markdown"]).exits(0).stdout;
     for words in [&*line, "**Recovered, ", "## Failures during the run", "restore-n1 failed: ", "run (--yes)"]
     {

@@ -8,6 +8,7 @@ mod takeover;
 mod tokens;
 mod trial;
 mod backup;
+mod clean;
 mod copied_database;
 mod ctrl_c;
 mod damaged;

@@ -237,6 +237,7 @@ fn an_etcd_survivor_that_was_restarted_without_a_quorum_is_recovered() {
     world.cluster.lab("start", &["n1"]);
     world.options.push("--assume-dead=n2");
     wait("there is a plan", || world.recover("plan").code == 0);
+    world.options.push("-v");
     let ran = world.recover("run").exits(0);
     let (_, after_restore) = ran.stderr.split_once("-verify-offline: done").expect("a verified restore");
     assert!(after_restore.contains("-fence-n1: done"), "{}", ran.stderr);

@@ -48,7 +48,7 @@ fn a_recovery_that_another_operator_began_is_not_crossed_and_can_be_resumed() {
     let mut late = Running::at_a_terminal(&cluster, &run);
     late.says("to continue: ");
     let mut first = cluster.home.quorate();
-    first.env("XDG_STATE_HOME", cluster.home.path("elsewhere")).args(run).arg("--yes");
+    first.env("XDG_STATE_HOME", cluster.home.path("elsewhere")).args(run).args(["--yes", "-v"]);
     let mut first = Running::of(&cluster, first);
     first.says("fence-n2: done");
     first.signal("-STOP");

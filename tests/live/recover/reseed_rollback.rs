@@ -56,7 +56,7 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
 
 /// An attempt is killed at a later rename than the one before it, until a further step is undone. The copy of the journal needs some too.
 fn roll_back_with_kills(runs: &KilledRuns) {
-    let rollback = format!("rollback {}", name_last_run(&runs.cluster));
+    let rollback = format!("rollback -v {}", name_last_run(&runs.cluster));
     let (mut nth, mut undone) = (2, std::collections::BTreeSet::new());
     for kills in 0..300 {
         let (status, said) = runs.recover(&rollback, Some(("renameat2", nth)));

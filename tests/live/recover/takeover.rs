@@ -105,7 +105,8 @@ cases!(it_changes_hands_in_each_step {
 
 fn the_first_operator_stops_when_a_colleague_has_rolled_back(last_words: &str) {
     let cluster = super::helpers::stuck(versions::etcd(), &[]);
-    let mut first = Running::start(&cluster, &["recover", "run", "--yes", "--config", cluster.config()]);
+    let mut first =
+        Running::start(&cluster, &["recover", "run", "--yes", "-v", "--config", cluster.config()]);
     first.says(last_words);
     first.signal("-STOP");
     elsewhere(&cluster, &["recover", "rollback", "--yes"]).exits(0);

@@ -131,7 +131,7 @@ fn a_leader_that_still_answers_is_replaced_on_request() {
     let clients = start_clients(&cluster);
     cluster.run(&["member", "lead", "n3", "--yes"]).exits(0);
     cluster
-        .run(&["member", "replace", "n3", "--even-if-alive", "--yes"])
+        .run(&["member", "replace", "n3", "--even-if-alive", "--yes", "-v"])
         .exits(0)
         .says(&["01-lead", "02-remove"]);
     verify_third(&cluster, clients);

@@ -68,7 +68,7 @@ fn a_holder_that_is_suspended_loses_the_lock_and_stops() {
     let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.wait_until_warm();
     fragment(&cluster);
-    let mut first = Running::of(&cluster, command_elsewhere(&cluster, &["restart", "--yes"]));
+    let mut first = Running::of(&cluster, command_elsewhere(&cluster, &["restart", "--yes", "-v"]));
     first.says("02-start-");
     first.signal("-STOP");
     cluster.lab("start", &["n1", "n2", "n3"]);

@@ -47,7 +47,7 @@ fn a_loss_during_the_command_is_said_at_once() {
         lab_command(&cluster, "kill", "n3"),
         gate.display()
     );
-    let restart = ["restart", "--members=n2", "--run", &command, "--yes", "--config", cluster.config()];
+    let restart = ["restart", "--members=n2", "--run", &command, "--yes", "-v", "--config", cluster.config()];
     let mut run = crate::recover::helpers::Running::start(&cluster, &restart);
     run.says("QUORUM LOST");
     cluster.home.file("gate", "");

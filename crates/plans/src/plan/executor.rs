@@ -19,12 +19,14 @@ mod boot_hold;
 mod boot_setting;
 mod dead_joiners;
 mod error;
+mod event;
 mod lost_members;
 mod gate;
 mod rollback;
 mod upkeep;
 
 pub use error::ExecutionError;
+pub use event::StepEvent;
 pub use gate::{Gate, GateError};
 pub use lost_members::can_continue;
 
@@ -38,7 +40,6 @@ use crate::start::ExpectedData;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use jiff::Timestamp;
-use serde::Serialize;
 use std::time::Duration;
 
 /// How long the effect of a step that was begun before is waited for until it is said that it cannot be seen, or is no more.
@@ -144,40 +145,6 @@ pub async fn check_condition(driver: &dyn Driver, condition: &AnyCondition) -> C
     }
 }
 
-/// What happens, as it happens.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[serde(tag = "event", rename_all = "kebab-case")]
-pub enum StepEvent {
-    /// A step was done before.
-    Skipped {
-        step: String,
-    },
-    /// A step's effect is there without this process having acted.
-    AlreadyTrue {
-        step: String,
-    },
-    Started {
-        step: String,
-    },
-    /// A step's effect was seen.
-    Done {
-        step: String,
-        took_ms: u64,
-    },
-    /// A step failed, or its undoing did.
-    Failed {
-        step: String,
-        why: String,
-    },
-    /// A step is being undone.
-    Undoing {
-        step: String,
-    },
-    Undone {
-        step: String,
-    },
-}
-
 /// One process at work on a plan.
 pub struct Executor<'a> {
     /// The plan of the journal, without the members that it names as lost.
@@ -206,7 +173,7 @@ impl<'a> Executor<'a> {
         let mut warnings = Vec::new();
         for step in &plan.steps {
             self.check_not_cancelled(step)?;
-            let activity = Activity::begin(|| format!("step {}", step.id));
+            let activity = Activity::begin_step(|| format!("step {}", step.id));
             let ended = activity.end_with(match self.plan.purpose.is_recovery() {
                 true => self.execute_step(step, consent).await,
                 false => self.execute_upkeep_step(step, consent).await,

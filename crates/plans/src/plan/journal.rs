@@ -15,8 +15,8 @@ use std::io::{self};
 use std::path::{Path, PathBuf};
 
 pub use super::journal_progress::{
-    ABANDON, STARTED_AGAIN, StepProgress, find_end, is_abandoned, is_over, is_rolled_back, is_started_again,
-    keeps_new_data, list_lost_members, recorded_plan, step_progress,
+    ABANDON, CLEAN, STARTED_AGAIN, StepProgress, find_end, is_abandoned, is_cleaned, is_over, is_rolled_back,
+    is_started_again, keeps_new_data, list_lost_members, recorded_plan, step_progress,
 };
 pub use super::journal_storage::{JournalFile, MemoryStorage};
 
@@ -65,7 +65,7 @@ pub enum JournalRecord {
     },
     /// A process begins or goes on.
     Begun {
-        /// `run`, `resume`, `rollback` or `abandon`.
+        /// `run`, `resume`, `rollback`, `abandon` or `clean`.
         verb: String,
         /// How it was agreed to: `typed` or `--yes`.
         consent: String,
@@ -120,7 +120,7 @@ pub enum JournalRecord {
         /// Why.
         why: String,
     },
-    /// What the run leaves on hosts, as it was found at its end.
+    /// What the run leaves on hosts, as it was found at its end, or after a clean-up.
     LeftBehind {
         /// Everything of it.
         left: Vec<Leftover>,
@@ -133,7 +133,7 @@ pub enum JournalRecord {
     RolledBack,
 }
 
-/// Something that a run leaves on a host, for a person to remove.
+/// Something that a run leaves on a host, until `quorate recover clean` deletes it. Its markers stay.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Leftover {

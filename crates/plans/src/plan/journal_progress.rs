@@ -64,6 +64,14 @@ pub fn is_started_again(lines: &[JournalLine], id: &str) -> bool {
 /// The verb that ends a run without its rollback.
 pub const ABANDON: &str = "abandon";
 
+/// The verb that deletes the old data of a run.
+pub const CLEAN: &str = "clean";
+
+/// Whether the deletion of the old data has begun.
+pub fn is_cleaned(lines: &[JournalLine]) -> bool {
+    lines.iter().any(|line| matches!(&line.record, JournalRecord::Begun { verb, .. } if verb == CLEAN))
+}
+
 /// Whether the run was ended without going back all the way. It has no record of its own, so every quorate sees that it is over.
 pub fn is_abandoned(lines: &[JournalLine]) -> bool {
     let Some(end) = lines.iter().position(|line| line.record == JournalRecord::RolledBack) else {

@@ -56,7 +56,7 @@ impl JournalStorage for JournalFile {
     }
 }
 
-/// For a change of the member list by a user without a state directory. Clones share their bytes.
+/// For a clean-up, and for a change of the member list by a user without a state directory. Clones share their bytes.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryStorage(Rc<RefCell<Vec<u8>>>);
 

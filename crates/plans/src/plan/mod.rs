@@ -9,6 +9,7 @@
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
 //! - `plain_copies.rs`: what a run leaves of a cluster whose backups are encrypted. `undone_restore.rs`: the backups of a cluster that
 //!   a rollback has given up.
+//! - `leftovers.rs`: what a run has set aside on its hosts. `cleanup.rs` deletes it.
 //! - `session.rs`: one process at work on a run, for the user that `operator.rs` describes.
 //! - The gates before each step: `upkeep_lock.rs`, and `shared/`, which keeps a copy of the journal with the cluster.
 //! - `supervisor.rs`: what upkeep needs of the checks. `watch.rs`: the cluster during a step. `safe_start.rs`: the last look before a
@@ -23,6 +24,7 @@ pub(crate) mod access;
 pub mod kerberos;
 pub(crate) mod advice;
 pub mod api_servers;
+pub mod cleanup;
 mod client_writes;
 pub(crate) mod own_keys;
 pub(crate) mod condition;
@@ -42,7 +44,7 @@ mod journal_storage;
 pub mod journal_version;
 pub mod keys;
 pub(crate) mod later_history;
-mod leftovers;
+pub mod leftovers;
 pub mod member_change;
 mod member_ref;
 pub(crate) mod operation;

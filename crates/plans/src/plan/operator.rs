@@ -18,5 +18,13 @@ pub trait Operator {
     /// Shows one line. Text from servers is raw.
     fn tell(&self, line: &str);
 
-    fn show_step(&self, plan: &Plan, event: &StepEvent);
+    fn open_display<'a>(&'a self, plan: &'a Plan) -> Box<dyn StepDisplay + 'a>;
+}
+
+/// Shows the progress of one run, until it is dropped.
+pub trait StepDisplay {
+    fn show_event(&mut self, event: &StepEvent);
+
+    /// After the last step of a run that has not stopped.
+    fn finish(&mut self);
 }

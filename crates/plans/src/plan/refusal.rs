@@ -56,6 +56,8 @@ pub enum RefusalRule {
     OtherLineage,
     /// That is neither proven nor disproven.
     UnprovenLineage,
+    /// Data that is to be deleted is mounted, or a server has it.
+    InUse,
     /// Something this version cannot do.
     Unsupported,
 }

@@ -33,6 +33,9 @@ pub const RESTORED: &str = "new";
 /// Old files of a log, on their way out of a mount point or back.
 pub const MOVING: &str = "moving";
 
+/// Old data, or what is left of it, once its deletion has begun.
+const DELETING: &str = "deleting";
+
 /// Parts of a data directory that a run renames: of etcd, where the directory itself is a mount point.
 const PARTS: [&str; 5] = ["", "member", "member/snap", "version-2", "raft"];
 
@@ -180,6 +183,14 @@ pub fn run_path(dir: &Path, run: &str, suffix: &str) -> PathBuf {
     PathBuf::from(name)
 }
 
+/// The name under which old data is deleted. It keeps the end `.wal`: see [`super::operation::MoveLog`].
+pub fn deleting_path(path: &Path) -> PathBuf {
+    match path.extension() {
+        Some(end) if end == "wal" => path.with_extension(format!("{DELETING}.wal")),
+        _ => path.with_added_extension(DELETING),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -215,6 +226,7 @@ mod tests {
             run_files(&["", "begun", "finished"], &[""]),
             run_files(&["new", "begun", "rolled-back"], &["new"]),
             run_files(&["", "rejoined"], &[""]),
+            run_files(&["deleting", "new.deleting"], &["deleting"]),
             run_files(&["given-up", "replay", "new.part-0123456789abcdef"], &[]),
         ] {
             assert!(!over.is_unfinished(), "{over:?}");

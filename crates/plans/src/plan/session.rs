@@ -17,8 +17,15 @@ use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
 use crate::plan::upkeep_lock::{UpkeepLock, describe_missing_lock};
 use crate::plan::ways_on::{RunMode, StoppedRun, journal_failure};
+use crate::suggest::suggest_command;
 use crate::target::Target;
-use crate::transport::block_on;
+use crate::transport::{Deadline, block_on};
+use std::cell::{Cell, RefCell};
+use std::convert::Infallible;
+use std::time::Duration;
+
+/// Longer than the waits of an ordinary run, of which that for Vault's autopilot is the longest.
+const SLOW_STEP: Duration = Duration::from_secs(30);
 
 /// How a run was agreed to, for its journal.
 pub fn name_consent(yes: bool) -> &'static str {
@@ -31,7 +38,7 @@ pub struct RunSession<'a> {
     pub target: &'a Target,
     pub way: RunMode,
     pub yes: bool,
-    /// Whether each step is reported when it begins and ends.
+    /// Whether its progress is shown.
     pub shows_steps: bool,
     /// The copy of its journal, as it was when this process was confirmed.
     pub shared: Option<&'a StoredRun>,
@@ -56,9 +63,13 @@ impl RunSession<'_> {
             // A job that is ended by its scheduler does not leave a step half done.
             interrupt::catch_ctrl_c_and_term();
         }
+        let display = RefCell::new(self.shows_steps.then(|| operator.open_display(self.plan)));
+        let slow_from = Cell::new(Deadline::after(SLOW_STEP));
         let mut emit = |event: StepEvent| {
-            if self.shows_steps && !(is_upkeep && matches!(event, StepEvent::Skipped { .. })) {
-                operator.show_step(self.plan, &event);
+            slow_from.set(Deadline::after(SLOW_STEP));
+            let is_shown = !(is_upkeep && matches!(event, StepEvent::Skipped { .. }));
+            if let Some(display) = display.borrow_mut().as_mut().filter(|_| is_shown) {
+                display.show_event(&event);
             }
         };
         let clock = || operator.now();
@@ -113,7 +124,17 @@ impl RunSession<'_> {
             lock.keep_during(consent, Box::pin(steps)).await
         };
         let ended = block_on(async {
-            let ended = if self.shows_steps { announce_ctrl_c(steps, operator).await } else { steps.await };
+            let ended = match self.shows_steps {
+                true => tokio::select! {
+                    biased;
+                    ended = announce_ctrl_c(steps, operator) => ended,
+                    never = self.explain_slow_step(&slow_from, operator) => match never {},
+                },
+                false => steps.await,
+            };
+            if let Some(mut display) = display.take().filter(|_| ended.is_ok()) {
+                display.finish();
+            }
             if let Err(stop) = ended {
                 let silent = if stop.may_mean_lost_host() {
                     self.driver.find_silent_hosts(self.plan).await
@@ -135,7 +156,7 @@ impl RunSession<'_> {
             .append(JournalRecord::LeftBehind { left, unseen }, operator.now())
             .map_err(journal_failure)?;
         let Some(why) = lost else { return Ok(end) };
-        let check = crate::suggest::suggest_command("check", self.target, &[]);
+        let check = suggest_command("check", self.target, &[]);
         let message = format!("the run is rolled back, but QUORUM LOST, clients cannot write: {why}");
         let hint = format!("find the problem: `{check}`");
         let has_started = |step: &crate::plan::Step| {
@@ -150,6 +171,19 @@ impl RunSession<'_> {
         Ok(end)
     }
 
+    /// Says once how to get out of a step that takes long. The lines about waits say which step it is, and why.
+    async fn explain_slow_step(&self, slow_from: &Cell<Deadline>, operator: &dyn Operator) -> Infallible {
+        while !slow_from.get().remaining().is_zero() {
+            tokio::time::sleep(slow_from.get().remaining()).await;
+        }
+        let verb = if self.way.goes_back() { self.way.name() } else { "resume" };
+        let next = suggest_command(&format!("recover {verb} --run={}", self.plan.run_id), self.target, &[]);
+        operator.tell(&format!(
+            "note: this step takes long. To stop, press Ctrl-C twice. To continue later: `{next}`"
+        ));
+        std::future::pending().await
+    }
+
     fn explain_stop(
         &self,
         stop: ExecutionError,
@@ -158,7 +192,7 @@ impl RunSession<'_> {
         operator: &dyn Operator,
     ) -> Failure {
         if let ExecutionError::Gate(GateError::TakenOver(_)) = stop {
-            let status = crate::suggest::suggest_command("recover status", self.target, &[]);
+            let status = suggest_command("recover status", self.target, &[]);
             return Failure::refused(format!("{stop}; this process has stopped"))
                 .hint(format!("see its progress: `{status}`"));
         }

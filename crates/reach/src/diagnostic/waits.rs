@@ -18,7 +18,9 @@ static OPEN: Mutex<BTreeMap<u64, (Subject, Deadline)>> = Mutex::new(BTreeMap::ne
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Subject {
-    /// A step, a request or a command, in the words of the diagnostic log.
+    /// A step of a run.
+    Step(String),
+    /// A request or a command, in the words of the diagnostic log.
     Call(String),
     /// A lower-case phrase that says why quorate cannot go on.
     Reason(String),
@@ -36,6 +38,10 @@ impl Wait {
 
     pub(super) fn begin_call(describe: impl FnOnce() -> String) -> Wait {
         Wait::open(|| Subject::Call(describe()))
+    }
+
+    pub(super) fn begin_step(describe: impl FnOnce() -> String) -> Wait {
+        Wait::open(|| Subject::Step(describe()))
     }
 
     pub(super) fn none() -> Wait {
@@ -94,8 +100,9 @@ fn describe_waits(open: &[(Subject, Duration)]) -> Option<String> {
     for (subject, age) in open {
         let text = match subject {
             Subject::Reason(reason) => reason,
+            Subject::Step(step) if has_reason || *age >= SLOW_CALL => step,
             Subject::Call(call) if !has_reason && *age >= SLOW_CALL => call,
-            Subject::Call(_) => continue,
+            Subject::Step(_) | Subject::Call(_) => continue,
         };
         longest = longest.max(*age);
         if !named.contains(&text.as_str()) {
@@ -131,10 +138,11 @@ mod tests {
     }
 
     #[test]
-    fn a_reason_replaces_the_calls_that_it_explains() {
+    fn a_reason_replaces_the_calls_that_it_explains_but_not_the_step() {
+        let step = (Subject::Step("step 3".to_owned()), Duration::from_secs(8));
         let reason = (Subject::Reason("n2 does not serve yet".to_owned()), Duration::from_secs(5));
-        let open = [call("step 3", 8000), reason, call("connect a", 3000)];
-        assert_eq!(describe_waits(&open).as_deref(), Some("waiting (5 s): n2 does not serve yet"));
+        let open = [step, reason, call("connect a", 3000)];
+        assert_eq!(describe_waits(&open).as_deref(), Some("waiting (8 s): step 3; n2 does not serve yet"));
     }
 
     #[test]

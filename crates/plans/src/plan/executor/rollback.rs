@@ -2,9 +2,11 @@
 
 use super::{ExecutionError, Executor, StepEvent, StepWatch, Unmet, run_watched};
 use crate::consent::Consent;
+use crate::diagnostic::Activity;
 use crate::plan::journal::{self, JournalRecord, StepProgress};
+use crate::plan::leftovers::is_old_data;
 use crate::plan::run_files::ROLLED_BACK;
-use crate::plan::{Step, Undo};
+use crate::plan::{AnyCondition, AnyOperation, Step, Undo};
 use crate::transport::Deadline;
 use std::time::Duration;
 
@@ -44,6 +46,7 @@ impl<'a> Executor<'a> {
         }
         for step in steps {
             self.check_not_cancelled(step)?;
+            let activity = Activity::begin_step(|| format!("undo of step {}", step.id));
             self.renew_hold(step, consent).await?;
             let (driver, undo) = (self.driver, Box::pin(self.undo_step(step, consent)));
             if is_recovery {
@@ -53,6 +56,7 @@ impl<'a> Executor<'a> {
                 let ended = run_watched(driver, &watch, undo).await;
                 ended.unwrap_or_else(|why| Err(ExecutionError::UndoFailed { step: step.id.clone(), why }))?;
             }
+            activity.end("ok");
         }
         Ok(())
     }
@@ -65,6 +69,7 @@ impl<'a> Executor<'a> {
                 return no(why.clone());
             }
         }
+        self.check_old_data_is_left(step).await?;
         // A rename that never happened, for this run was killed before it: there is nothing to go back over.
         if let Undo::By { action, effect, .. } = &step.undo
             && action.operation().is_atomic()
@@ -75,6 +80,23 @@ impl<'a> Executor<'a> {
         match self.find_unmet(step, &step.undo_pre).await? {
             None => Ok(()),
             Some(not) => no(not.why),
+        }
+    }
+
+    /// After the end of a run, a person or another machine may have deleted what it has set aside. That looks like a rename that is undone.
+    async fn check_old_data_is_left(&self, step: &Step) -> Result<(), ExecutionError> {
+        let is_aside = |effect: &&AnyCondition| matches!(effect, AnyCondition::PathExists(old) if is_old_data(&old.path, &self.plan.run_id));
+        let is_moved = matches!(step.action, AnyOperation::Rename(_) | AnyOperation::MoveLog(_));
+        let is_due =
+            is_moved && matches!(step.undo, Undo::By { .. }) && journal::is_over(self.journal.lines());
+        let needed: Vec<AnyCondition> =
+            step.effect.iter().filter(|_| is_due).filter(is_aside).cloned().collect();
+        match self.find_unmet(step, &needed).await? {
+            None => Ok(()),
+            Some(not) => Err(ExecutionError::NoReturn {
+                step: step.id.clone(),
+                why: format!("the old data is gone: {}", not.why),
+            }),
         }
     }
 

@@ -7,6 +7,7 @@ mod await_member;
 mod change_members;
 mod copy_raft_dir;
 mod copy_tree;
+mod delete_aside;
 pub(super) mod etcd;
 mod extract_backup;
 mod fetch_file;
@@ -48,6 +49,7 @@ pub use self::{
     change_members::ChangeMembers,
     copy_raft_dir::CopyRaftDir,
     copy_tree::CopyTree,
+    delete_aside::DeleteAside,
     extract_backup::ExtractBackup,
     fetch_file::FetchFile,
     fetch_tree::FetchTree,
@@ -134,6 +136,8 @@ variants! {
         FetchFile(FetchFile),
         /// Copies a file or a directory to a host.
         SendTree(SendTree),
+        /// Only `recover clean` has it, whose plan is not stored.
+        DeleteAside(DeleteAside),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

@@ -148,6 +148,7 @@ impl<'a> StepTranslation<'a> {
                 value["text"] = json!("");
                 findings.lacks = Some(LOST_SETTINGS);
             }
+            "delete-aside" => return Err("deletes data".to_owned()),
             // Docker's settings are by the name of the container.
             "hold" => {
                 let before: Value =
