@@ -132,7 +132,14 @@ impl SaveArgs {
     fn to_request<'a>(&'a self, target: &'a Target) -> SaveRequest<'a> {
         let SaveArgs { all_members, force, timeout, idle, .. } = *self;
         SaveRequest {
-            options: SaveOptions { from: self.from.as_deref(), all_members, force, timeout, idle },
+            options: SaveOptions {
+                from: self.from.as_deref(),
+                all_members,
+                force,
+                accepts_loss: self.accept_data_loss,
+                timeout,
+                idle,
+            },
             is_backup: false,
             stem: &target.name,
             encryption: self.encryption.clone(),
@@ -146,7 +153,14 @@ impl<'a> SaveRequest<'a> {
     pub(super) fn for_recovery(stem: &'a str, target: &Target) -> SaveRequest<'a> {
         let (timeout, idle) = (target.raise_timeout(Duration::from_secs(5)), Duration::from_secs(30));
         SaveRequest {
-            options: SaveOptions { from: None, all_members: false, force: false, timeout, idle },
+            options: SaveOptions {
+                from: None,
+                all_members: false,
+                force: false,
+                accepts_loss: true,
+                timeout,
+                idle,
+            },
             is_backup: true,
             stem,
             encryption: EncryptionArgs::unattended(),
