@@ -157,7 +157,7 @@ impl<'a> SaveRequest<'a> {
                 from: None,
                 all_members: false,
                 force: false,
-                accepts_loss: true,
+                accepts_loss: false,
                 timeout,
                 idle,
             },

@@ -1,6 +1,6 @@
 //! Plans that give a backup to ZooKeeper servers.
 
-use super::plan_recovery;
+use crate::recover::planner::build_plan;
 use super::tests::{configure_server, keep_only_backup};
 use crate::facts::FileFacts;
 use crate::plan::{AnyOperation, Plan, SeedServer};
@@ -25,7 +25,7 @@ fn list_seeds(plan: &Plan) -> Vec<&SeedServer> {
 
 #[test]
 fn a_backup_gets_the_list_of_its_new_ensemble_also_if_no_zoo_cfg_was_read() {
-    let plan = plan_recovery(&lose_all_disks()).expect("a plan");
+    let plan = build_plan(&lose_all_disks()).expect("a plan");
     let seeds = list_seeds(&plan);
     assert_eq!(seeds.len(), 3);
     for seed in seeds {
@@ -47,7 +47,7 @@ fn a_standalone_server_needs_no_id_and_begins_a_new_epoch() {
         if let Some(text) = settings {
             configure_server(&mut situation, "n1", "").text = text.into();
         }
-        let plan = plan_recovery(&situation).expect("a plan");
+        let plan = build_plan(&situation).expect("a plan");
         let [seed] = list_seeds(&plan)[..] else { unreachable!("one server") };
         assert_eq!(seed.epoch_begins_ms, Some(situation.now.as_millisecond()));
         let changes_settings =
@@ -62,5 +62,5 @@ fn an_ensemble_of_one_server_is_not_standalone() {
     situation.facts.common.members.truncate(1);
     situation.sites.retain(|name, _| name == "n1");
     configure_server(&mut situation, "n1", "standaloneEnabled=false\n");
-    assert_eq!(list_seeds(&plan_recovery(&situation).expect("a plan"))[0].epoch_begins_ms, None);
+    assert_eq!(list_seeds(&build_plan(&situation).expect("a plan"))[0].epoch_begins_ms, None);
 }

@@ -1,6 +1,6 @@
 //! Plans for a Consul survivor that may have been restarted.
 
-use super::plan_recovery;
+use crate::recover::planner::build_plan;
 use crate::facts::{GossipServer, NativeFacts, Observed, RaftStats};
 use crate::plan::{AnyCondition, AnyOperation, Step};
 use crate::recover::situation::Situation;
@@ -16,7 +16,7 @@ fn no_step_depends_on_the_snapshot_of_a_consul_survivor() {
         let NativeFacts::Consul(facts) = &mut situation.facts.native else { unreachable!("it is Consul") };
         let raft = RaftStats { last_log_term: 2, last_log_index: 20, commit_index, ..RaftStats::default() };
         facts.members[0].raft = Observed::Known(RaftStats { last_contact_ms: Some(5.0), ..raft });
-        let steps = plan_recovery(&situation).expect("a plan").steps;
+        let steps = build_plan(&situation).expect("a plan").steps;
         let saving = steps.iter().position(|step| step.id.ends_with("-snapshot-n1"));
         assert_eq!(saving.is_some(), is_asked);
         let conditions =
@@ -39,7 +39,7 @@ fn a_survivor_that_has_forgotten_the_lost_servers_is_told_their_addresses() {
         let (address, gossip_address) = (format!("n1:{rpc_port}"), "n1:9301".to_owned());
         let own = GossipServer { name: "n1".into(), address, gossip_address, ..GossipServer::default() };
         facts.members[0].gossip = Observed::Known(vec![own]);
-        let steps = plan_recovery(&situation).expect("a plan").steps.into_iter();
+        let steps = build_plan(&situation).expect("a plan").steps.into_iter();
         let joined = steps.filter_map(|step| match step.action {
             AnyOperation::JoinGossip(join) => Some(join.address),
             _ => None,
