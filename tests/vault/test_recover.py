@@ -110,6 +110,8 @@ class Recover(VaultTest):
         self.assertIn("prod is recovered.", run.stdout.read())
         self.assert_whole()
         self.assertFalse(any((server.data / "raft/raft.db").exists() for server in self.servers))
+        self.quorate("recover", "clean", "--yes", says=["Deleted "])
+        self.assert_whole()
 
     def test_leaves_out_servers_without_a_host(self):
         self.start_cluster()

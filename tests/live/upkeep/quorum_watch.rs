@@ -62,7 +62,7 @@ fn a_rollback_does_not_succeed_without_a_quorum() {
     let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.lab("kill", &["n1", "n2", "n3"]);
     cluster.lab("start", &["n1"]);
-    cluster.run(&["restart", "--without-quorum", "--run=false", "--yes"]).exits(75).says(&["stop-n1"]);
+    cluster.run(&["restart", "--without-quorum", "--run=false", "--yes", "-v"]).exits(75).says(&["stop-n1"]);
     cluster.run(&["recover", "rollback", "--yes"]).exits(2).says(&["rolled back", "QUORUM LOST"]);
 }
 

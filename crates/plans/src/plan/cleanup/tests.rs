@@ -1,7 +1,6 @@
 use super::*;
-use crate::plan::{MemberOutcome, MemberPlan, model};
-use crate::recover::plan_recovery;
-use crate::recover::testing::sample_situation;
+use crate::facts::{CommonFacts, Observed};
+use crate::plan::{MemberOutcome, MemberPlan, Rename, Undo, model};
 
 fn leftover(path: &str) -> Leftover {
     Leftover { host: "localhost".to_owned(), path: path.into() }
@@ -16,8 +15,10 @@ fn record_left(journal: &mut Journal, paths: &[&str]) {
 
 #[test]
 fn only_the_record_of_a_clean_up_shortens_the_old_data() {
-    let (plan, now) = (plan_recovery(&sample_situation()).expect("a plan"), Timestamp::UNIX_EPOCH);
-    let plan = Plan { open_hazards: Vec::new(), ..plan };
+    let (mut plan, now) = (model::sample_plan(), Timestamp::UNIX_EPOCH);
+    let Leftover { host, path } = leftover("/data/n1.quorate-r1");
+    let back = Rename { host: host.clone(), from: path.clone(), to: "/data/n1".into() };
+    plan.steps[0].undo = Undo::by(back, Vec::new(), PathAbsent { host, path });
     let mut journal = Journal::open_for_plan(&plan, Box::<MemoryStorage>::default(), now).expect("begins");
     for step in &plan.steps {
         journal
@@ -70,9 +71,11 @@ fn a_marker_takes_the_place_of_data_that_was_given_up() {
 
 #[test]
 fn a_cluster_with_another_id_or_a_lower_term_is_not_the_recovered_one() {
-    let situation = sample_situation();
-    let plan = plan_recovery(&situation).expect("a plan");
-    let mut facts = situation.facts.common;
+    let saved: serde_json::Value =
+        serde_json::from_str(include_str!("../../../../../tests/facts/healthy.json")).expect("JSON");
+    let mut facts: CommonFacts = serde_json::from_value(saved[0]["common"].clone()).expect("facts");
+    facts.cluster_ids = vec![model::OLD_CLUSTER.to_owned()];
+    let plan = Plan { new_cluster_id: Some("cccc".to_owned()), ..model::sample_plan() };
     assert!(ExpectedCluster::after_run(&plan, false).compare(&facts).is_ok(), "after a rollback");
     let expected = ExpectedCluster::after_run(&plan, true);
     assert_eq!(expected.compare(&facts).map_err(|refusal| refusal.rule), Err(RefusalRule::OtherCluster));
@@ -81,7 +84,7 @@ fn a_cluster_with_another_id_or_a_lower_term_is_not_the_recovered_one() {
 
     let expected = ExpectedCluster { least_term: 1002, ..ExpectedCluster::default() };
     for (term, is_same) in [(1001, false), (1002, true)] {
-        facts.members.iter_mut().for_each(|member| member.term = crate::facts::Observed::Known(term));
+        facts.members.iter_mut().for_each(|member| member.term = Observed::Known(term));
         assert_eq!(expected.compare(&facts).is_ok(), is_same, "{term}");
     }
 }
