@@ -10,6 +10,7 @@ use crate::cli::runs::{
 };
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
+use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::Upkeep;
 use crate::maintain::members::{RemovedServer, find_list_hazard, plan_list_changes};
@@ -210,8 +211,10 @@ fn run_list_changes(
     let ended = session.execute(&mut journal, consent, context, async {});
     let failure = record_results(subject, report, driver.take_change_results())?;
     let ordered = if ended.is_ok() { order.changes } else { &[] };
-    let updated = update_config_file((plan, journal.lines()), ordered, target, context);
-    render::escape_lines(&updated.text).lines().for_each(|line| context.notify(line));
+    if server.is_some() || !leaves_server_running(subject, order.changes) {
+        let updated = update_config_file((plan, journal.lines()), ordered, target, context);
+        render::escape_lines(&updated.text).lines().for_each(|line| context.notify(line));
+    }
     // After an addition, it would say that quorate has started the new server.
     let is_only_removal = server.is_some() && !report.steps.iter().any(is_addition);
     report.machine = is_only_removal.then(|| RunProgress::new(plan, journal.lines()));
@@ -230,6 +233,24 @@ fn run_list_changes(
         _ => Failure::failed(stop.message),
     });
     Err(explain_incomplete_replacement(target, report, failure))
+}
+
+/// Whether a removed server goes on running unless it is stopped. It then stays in the config file, so that `check` and the next change
+/// of members see it.
+fn leaves_server_running(subject: &ObservedCluster, changes: &[MembershipChange]) -> bool {
+    let removes_live_member = |change: &MembershipChange| match change {
+        MembershipChange::Remove { id } => {
+            subject.facts.common.find_member(id).is_some_and(|old| old.reachable)
+        }
+        _ => false,
+    };
+    match subject.target.backend {
+        // Its server ends when it learns of its removal.
+        BackendKind::Etcd => false,
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            changes.iter().any(removes_live_member)
+        }
+    }
 }
 
 /// Puts how each change has ended into the report. Returns the failure of the one that did not succeed.

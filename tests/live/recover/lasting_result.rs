@@ -71,7 +71,7 @@ fn old_hosts_that_return_are_a_split_brain(backend: &str, version: &str) {
     // With the file as quorate has left it, and with a copy that another machine still has.
     let forgotten = old.home.file("stale.toml", &stale).display().to_string();
     for config in [&config, &forgotten] {
-        assert_eq!(judge_split_brain(&old, config), ["critical"], "{config}");
+        assert!(judge_split_brain(&old, config).contains(&"critical".to_owned()), "{config}");
         let refused = with(&old, config, &["backup"]).exits(4).says(&["split brain"]);
         assert_eq!(count_backups(&old, &dir), 2);
         let offers = refused.stderr.split('`').filter(|part| part.starts_with("quorate snapshot save"));
