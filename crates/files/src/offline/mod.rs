@@ -1,11 +1,10 @@
 //! Files of a cluster on disk, read without a server and without disturbing one: what is at a path, and its content as
 //! plain facts. Nothing is written or locked.
 //!
-//! - `origin.rs`: whether two backups are of one cluster. `ancestry.rs`: whether one state is the past of another.
+//! - `origin.rs`: which cluster a backup names, by its ids and addresses.
 //! - `etcd/completeness.rs`: whether well-formed pages lack writes.
 //! - Each system's `remains.rs`, and `zookeeper/salvage.rs`, open damaged files for a salvage.
 
-mod ancestry;
 mod as_saved;
 mod etcd;
 mod keys;
@@ -21,8 +20,6 @@ pub mod consul;
 pub mod vault;
 pub mod zookeeper;
 
-pub use crate::copies::{RECOVERY_JUMP, is_recovery_jump};
-pub use ancestry::{Ancestry, SharedPast, judge_ancestry};
 pub use etcd::{
     ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, EtcdMemberFiles, Playback, PossibleLoss, RankError,
     RankedCopy, Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files,

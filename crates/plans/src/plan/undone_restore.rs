@@ -6,8 +6,9 @@ use super::journal::{self, JOURNAL_FILE, JournalLine, JournalRecord, recorded_pl
 use super::plain_copies::find_copy;
 use super::runs::RunDirs;
 use crate::advice::{Advice, Repeat};
+use crate::copies::is_recovery_jump;
 use crate::failure::Failure;
-use crate::offline::{SnapshotManifest, is_recovery_jump};
+use crate::offline::SnapshotManifest;
 use crate::repository::SpanEnd;
 use crate::value::format_rfc3339;
 use jiff::Timestamp;

@@ -1,7 +1,7 @@
 //! Which snapshot, and which changes after it, come closest to a moment; and what they lack of it. They never go beyond it.
 
 use super::{Base, Coverage, CoveredSpan, Point, SpanKind, count_positions};
-use crate::offline::is_recovery_jump;
+use crate::copies::is_recovery_jump;
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use schemars::JsonSchema;

@@ -8,6 +8,7 @@
 mod loss;
 mod voters;
 
+use crate::copies::{DataCopy, Relation, relate};
 use crate::facts::{EntryMark, EtcdFiles, FilesVerdict, IndexSpan, LogEntry, LogPosition, WRITE_AHEAD_LOG};
 use crate::failure::Failure;
 use crate::quorum::majority_size;
@@ -133,6 +134,10 @@ pub enum RankError {
          identity"
     )]
     Contradiction { first: String, second: String, index: u64 },
+    #[error(
+        "{first} and {second} each have writes that the other lacks: they are from two clusters with the same identity"
+    )]
+    Fork { first: String, second: String },
 }
 
 impl From<RankError> for Failure {
@@ -141,7 +146,7 @@ impl From<RankError> for Failure {
             RankError::Nothing | RankError::DifferentClusters(_) => {
                 Failure::usage(error.to_string()).hint("give copies of one cluster only")
             }
-            RankError::Contradiction { .. } => Failure::failed(error.to_string()).hint(
+            RankError::Contradiction { .. } | RankError::Fork { .. } => Failure::failed(error.to_string()).hint(
                 "two clusters were made with one token and the same members; find out which one clients used",
             ),
         }
@@ -282,6 +287,21 @@ fn check_contradictions(copies: &[EtcdFiles]) -> Result<(), RankError> {
                     second: other.path.clone(),
                     index,
                 });
+            }
+        }
+    }
+    check_forks(copies)
+}
+
+/// Both sides of a fork can give the same terms.
+fn check_forks(copies: &[EtcdFiles]) -> Result<(), RankError> {
+    let sound: Vec<&EtcdFiles> = copies.iter().filter(|copy| copy.damage.is_empty()).collect();
+    for (at, one) in sound.iter().enumerate() {
+        for other in &sound[at + 1..] {
+            let relation =
+                relate(&DataCopy::from_etcd_files(one), &DataCopy::from_etcd_files(other)).relation;
+            if matches!(relation, Relation::Forked | Relation::Unrelated) {
+                return Err(RankError::Fork { first: one.path.clone(), second: other.path.clone() });
             }
         }
     }

@@ -1,9 +1,9 @@
 //! Plans that give a backup to ZooKeeper servers.
 
-use crate::recover::planner::build_plan;
 use super::tests::{configure_server, keep_only_backup};
 use crate::facts::FileFacts;
 use crate::plan::{AnyOperation, Plan, SeedServer};
+use crate::recover::planner::build_plan;
 use crate::recover::situation::Situation;
 use crate::recover::testing::zookeeper_situation;
 

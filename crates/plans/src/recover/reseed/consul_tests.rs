@@ -1,8 +1,8 @@
 //! Plans for a Consul survivor that may have been restarted.
 
-use crate::recover::planner::build_plan;
 use crate::facts::{GossipServer, NativeFacts, Observed, RaftStats};
 use crate::plan::{AnyCondition, AnyOperation, Step};
+use crate::recover::planner::build_plan;
 use crate::recover::situation::Situation;
 use crate::recover::testing::consul_situation;
 
