@@ -44,6 +44,7 @@ fn old_hosts_that_return_are_a_split_brain(backend: &str, version: &str) {
     with(&old, &config, &["backup"]).exits(0);
     old.lab("kill", &ALL);
     let new = Cluster::of(backend, version, 3, &[]);
+    let list = new.run(&["member", "list", "-o", "json"]).json();
     new.lab("kill", &ALL);
     take_disks(&new, &[0, 1, 2]);
     let split = |path: &str| {
@@ -51,7 +52,12 @@ fn old_hosts_that_return_are_a_split_brain(backend: &str, version: &str) {
         let (cluster, members) = text.split_at(text.find("\n\n[").expect("members"));
         (cluster.to_owned(), members.to_owned())
     };
-    let stale = split(&config).0 + &split(new.config()).1;
+    let mut stale = split(&config).0 + &split(new.config()).1;
+    // The start commands of a lab do not show the settings of etcd.
+    for member in list["members"].as_array().expect("members").iter().filter(|_| backend == "etcd") {
+        let header = format!(".members.{}]\n", member["name"].as_str().expect("a name"));
+        stale = stale.replace(&header, &format!("{header}peer_url = {}\n", member["peer_urls"][0]));
+    }
     std::fs::write(&config, &stale).expect("written");
     let recover = ["recover", "run", "--yes", "--snapshot", &dir, "--assume-dead=n1,n2,n3"];
     with(&old, &config, &recover).exits(0).prints(&["Updated ", "Backup: "]);
@@ -65,8 +71,12 @@ fn old_hosts_that_return_are_a_split_brain(backend: &str, version: &str) {
     assert_eq!((judge_split_brain(&old, &config).len(), count_backups(&old, &dir)), (0, 2));
 
     old.lab("start", &ALL);
+    let look = ["check", "--backend", backend, "--endpoints", old.endpoints()[0], "--only=linearizable-read"];
     wait("the old cluster serves", || {
-        old.home.run(&["check", &old.target(), "--only=quorum-lost"]).code == 0
+        let state =
+            old.home.run(&[&look[..], &["-o", "json"]].concat()).json()["clusters"][0]["quorum"]["state"]
+                .take();
+        ["healthy", "degraded", "at-risk"].iter().any(|serving| state == *serving)
     });
     // With the file as quorate has left it, and with a copy that another machine still has.
     let forgotten = old.home.file("stale.toml", &stale).display().to_string();
