@@ -22,6 +22,7 @@ mod consul_disks;
 mod consul_files;
 mod consul_local;
 mod consul_wal;
+mod copy_pairs;
 mod destinations;
 mod diagnose;
 mod diagnosis;
