@@ -183,13 +183,17 @@ fn an_uncommitted_tail_is_no_fork(backend: BackendKind) {
     history.connect();
     write_to_all(&mut history, &[0, 1, 2], "last-acknowledged");
 
-    // A leader notices a closed connection at once, and `lab pause` may take longer than its lease.
+    // `lab pause` may take longer than the leader's lease, and after `lab kill` a paused follower can still read its sockets.
     let pids = crate::cluster::pids(&history.cluster.lab);
-    for follower in followers {
-        let pid = i32::try_from(pids[follower]).ok().and_then(Pid::from_raw).expect("a process id");
-        kill_process(pid, Signal::STOP).expect("it runs");
-    }
+    let signal_followers = |signal| {
+        for follower in followers {
+            let pid = i32::try_from(pids[follower]).ok().and_then(Pid::from_raw).expect("a process id");
+            kill_process(pid, signal).expect("it runs");
+        }
+    };
+    signal_followers(Signal::STOP);
     history.write_in_vain(TAIL);
+    signal_followers(Signal::KILL);
     history.cluster.lab("kill", &NAMES);
     for follower in followers {
         assert!(!has_logged(&history, follower, TAIL), "a follower has got the write");
