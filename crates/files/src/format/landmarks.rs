@@ -18,9 +18,6 @@ const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
 const NAMED_KEYS: usize = 32;
 const MAX_NAME_BYTES: usize = 512;
 
-/// The checksum of a value covers its length and so many bytes. A Kubernetes object has its uid in them.
-pub(super) const VALUE_HEAD_BYTES: usize = 1024;
-
 /// Locks and marks of quorate say nothing about the data, and a new cluster gets them too.
 const OWN_PREFIXES: [&[u8]; 4] = [b"quorate.", b"quorate/recover/", b"quorate-probe-", SHIPPER_LOCK_PREFIX];
 pub(super) const SHIPPER_LOCK_PREFIX: &[u8] = b"snapshot-follow-";
@@ -71,11 +68,6 @@ fn mix_bits(bits: u64) -> u64 {
     bits ^ (bits >> 31)
 }
 
-/// `head` has at least the first [`VALUE_HEAD_BYTES`] of the value.
-pub(super) fn checksum_value(head: &[u8], length: u64) -> u32 {
-    crc32c::crc32c_append(length as u32, &head[..head.len().min(VALUE_HEAD_BYTES)])
-}
-
 /// A key that a cluster or a backup has given by its name. `None` for a key of quorate.
 pub fn mark_key(name: &[u8], state: &super::keys::KeyState) -> Option<Landmark> {
     let key = KeyHash::new(name)?;
@@ -83,9 +75,7 @@ pub fn mark_key(name: &[u8], state: &super::keys::KeyState) -> Option<Landmark> 
     let value = &state.content.value;
     Some(match state.created_ms {
         Some(time) => Landmark { tag: key.to_unique_tag(time.cast_unsigned()), ..mark },
-        None if value.len() as u64 == state.size => {
-            Landmark { value: Some(checksum_value(value, state.size)), ..mark }
-        }
+        None if value.len() as u64 == state.size => Landmark { value: Some(crc32c::crc32c(value)), ..mark },
         None => mark,
     })
 }
@@ -109,6 +99,10 @@ pub struct LandmarkSampler {
     pub(super) trail: LogTrail,
     /// The id of the last session that a ZooKeeper log has created, and the zxid of that.
     pub(super) newest_session: Option<(u64, u64)>,
+    /// The time and the zxid of a transaction of ZooKeeper that is not yet known to be committed.
+    pub(super) pending: Option<(i64, u64)>,
+    pub(super) has_other_data: bool,
+    pub(super) has_had_children: bool,
 }
 
 impl Default for LandmarkSampler {
@@ -121,6 +115,9 @@ impl Default for LandmarkSampler {
             applications: ApplicationKeys::default(),
             trail: LogTrail::default(),
             newest_session: None,
+            pending: None,
+            has_other_data: false,
+            has_had_children: false,
         }
     }
 }
@@ -191,7 +188,8 @@ impl LandmarkSampler {
             limits: self.limits,
             marks,
             named,
-            has_other_data: false,
+            has_other_data: self.has_other_data,
+            has_had_children: self.has_had_children,
             last_write: Some(self.last_write),
             applications: self.applications,
             trail: self.trail,
@@ -256,7 +254,7 @@ pub mod testing {
                 .or_insert((self.position, crc32c::crc32c(value.as_bytes())));
             let Some(hash) = KeyHash::new(key.as_bytes()) else { return };
             let mut mark = hash.to_landmark(created, self.position);
-            mark.value = Some(checksum_value(value.as_bytes(), value.len() as u64));
+            mark.value = Some(crc32c::crc32c(value.as_bytes()));
             mark.tag = self.time.map_or(mark.tag, |time| hash.to_unique_tag(time << 32 | u64::from(moment)));
             self.sampler.note_write(self.position);
             self.sampler.put(hash, mark);

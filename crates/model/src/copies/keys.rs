@@ -31,6 +31,7 @@ pub(super) struct KeyEvidence {
     agreed: Keys,
     last_agreed: u64,
     has_equal_value: bool,
+    has_other_value: bool,
     /// It has passed the position of their write without it.
     passed: Keys,
     /// It has deleted them, or never had them.
@@ -93,6 +94,7 @@ impl KeyEvidence {
             self.last_agreed = self.last_agreed.max(position);
         }
         self.has_equal_value |= is_equal;
+        self.has_other_value |= has_other_value;
         is_equal || was_created && mark.is_unique() && mark.created == mark.modified
     }
 }
@@ -129,12 +131,15 @@ impl SharedPast {
             earlier.position <= later.position
                 && lasting.filter(|mark| mark.created > last_agreed).count() > MOST_UNCONFIRMED_KEYS
         });
+        let has_equal_value = one.1.has_equal_value || other.1.has_equal_value;
+        // One script can give a new cluster the same names at the same positions.
+        let has_only_other_values = !has_equal_value && (one.1.has_other_value || other.1.has_other_value);
         let kin = match () {
             _ if one.1.agreed.has_unique || other.1.agreed.has_unique => Kinship::Proven,
-            _ if has_other_birth || contradicted > 0 && agreed == 0 => Kinship::Foreign,
-            _ if (one.1.has_equal_value || other.1.has_equal_value) && !has_unconfirmed_keys => {
-                Kinship::Proven
+            _ if has_other_birth || has_only_other_values || contradicted > 0 && agreed == 0 => {
+                Kinship::Foreign
             }
+            _ if has_equal_value && !has_unconfirmed_keys => Kinship::Proven,
             _ if agreed > 0 => Kinship::Likely,
             _ => Kinship::Unknown,
         };
@@ -178,12 +183,13 @@ impl Question<'_, '_> {
         let (state, sample) = self.holder.keys.zip(self.wanted.keys)?;
         let is_whole = |keys: &Landmarks| keys.limits == SampleLimits::ALL;
         let ends_with_write = self.wanted.last_write == Some(sample.position);
-        let has_all_deletions =
-            self.reverse.absent.count == 0 && (ends_with_write || is_whole(state) && is_whole(sample));
+        // The sample of the holder does not show the keys that it has only in its log.
+        let sees_all_keys = is_whole(state) && is_whole(sample) && !self.holder.has_later_writes;
+        let has_all_deletions = self.reverse.absent.count == 0 && (ends_with_write || sees_all_keys);
         if sample.has_other_data || self.wanted.has_later_writes || !has_all_deletions {
             return None;
         }
-        let is_kin = self.kin == Kinship::Proven || sample.marks.is_empty();
+        let is_kin = self.kin == Kinship::Proven && !sample.marks.iter().all(Landmark::is_built_in);
         let has_all_keys = is_whole(sample) && self.found.confirmed == sample.marks.len() && is_kin;
         (self.found.has_newest_write.then_some(Proof::NewestWrite)).or(has_all_keys.then_some(Proof::AllKeys))
     }

@@ -61,7 +61,11 @@ impl SharedLog {
             (None, Some(split)) if wanted.counts_log_entries() => split.index,
             (None, _) => return Has::Open,
         };
-        let lacking = trail.list_from(first_lacking).filter(|entry| entry.is_write()).count();
+        let count_writes = |first: u64| trail.list_from(first).filter(|entry| entry.is_write()).count();
+        let lacking = count_writes(first_lacking.max(trail.doubtful_until + 1));
+        if lacking == 0 && count_writes(first_lacking) > 0 {
+            return Has::Open;
+        }
         let is_dropped = self.split.is_some_and(|split| !split.is_fork) && holder.has_later_leader(wanted);
         match (lacking, self.shared_until) {
             (0, Some(shared)) if holder.find_trail().is_some_and(|own| own.doubtful_until < shared) => {

@@ -99,8 +99,11 @@ impl<'a> DataCopy<'a> {
         // A snapshot of ZooKeeper can have writes after its zxid.
         copy.end = copy.end.max(keys.last_write);
         if copy.counts_log_entries() {
-            let last_write =
-                keys.trail.list_from(0).rfind(|entry| entry.is_write()).map(|entry| entry.at.index);
+            let last_write = keys
+                .trail
+                .list_from(keys.trail.doubtful_until + 1)
+                .rfind(|entry| entry.is_write())
+                .map(|entry| entry.at.index);
             copy.last_write = copy.last_write.max(last_write);
             copy.end = copy.end.max(keys.trail.find_end().map(|end| end.index));
         }
@@ -122,6 +125,23 @@ impl<'a> DataCopy<'a> {
 
     pub fn is_without_data(&self) -> bool {
         self.keys.is_some_and(Landmarks::is_without_data) && !self.has_later_writes
+    }
+
+    /// Whether no client has ever written to it. A copy whose keys were all deleted has those deletions.
+    pub fn is_unwritten(&self) -> bool {
+        let Some(keys) =
+            self.keys.filter(|_| self.is_without_data() && self.last_write.unwrap_or_default() == 0)
+        else {
+            return false;
+        };
+        match self.backend {
+            // A new store is at revision 1.
+            BackendKind::Etcd => keys.position <= 1,
+            BackendKind::Zookeeper => !keys.has_had_children,
+            BackendKind::Consul | BackendKind::Vault => {
+                keys.position == 0 || keys.trail.list_from(0).next().is_some_and(|first| first.at.index == 1)
+            }
+        }
     }
 
     /// The index up to which its log is known to be committed. A ZooKeeper server enters an epoch only with the history of its leader.
@@ -208,22 +228,16 @@ struct Question<'q, 'a> {
 impl Question<'_, '_> {
     fn answer(&self) -> Has {
         let (holder, wanted) = (self.holder, self.wanted);
-        // A copy whose keys were all deleted has those deletions, unless they were of other keys.
-        let has_no_data = wanted.is_without_data()
-            && (wanted.last_write.unwrap_or_default() == 0 || self.kin == Kinship::Foreign);
-        if has_no_data {
+        if wanted.is_unwritten() {
             return Has::Yes(Proof::NoData);
         }
         if self.kin == Kinship::Foreign {
             return Has::No(Lack::OtherData);
         }
         let by_log = self.log.answer(holder, wanted);
-        if by_log == Has::Uncommitted {
-            return by_log;
-        }
         // Members with one log can still have different keys, so what the keys deny counts first.
         match (self.find_lacking_key(), by_log) {
-            (Has::No(_), Has::No(_)) | (Has::Open, Has::Yes(_) | Has::No(_)) => by_log,
+            (Has::No(_), Has::No(_)) | (Has::Open, Has::Yes(_) | Has::No(_) | Has::Uncommitted) => by_log,
             (Has::Open, _) => self.prove_by_keys().map_or(Has::Open, Has::Yes),
             (by_keys, _) => by_keys,
         }

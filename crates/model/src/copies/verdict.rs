@@ -109,7 +109,11 @@ impl Verdict {
     /// Whether the first copy can take the place of the second one: it contains it, or they are of one history, in which it goes at
     /// least as far. On a busy cluster, containment is rarely proven.
     pub fn supersedes(&self) -> bool {
-        self.forward.is_yes() || self.kin == Kinship::Proven && self.order.is_some_and(Ordering::is_ge)
+        // A position also grows without writes, so it cannot outweigh a proof.
+        let is_later = self.order.is_some_and(|order| {
+            order.is_eq() || order.is_gt() && (!self.backward.is_yes() || self.forward == Has::Uncommitted)
+        });
+        self.forward.is_yes() || self.kin == Kinship::Proven && is_later
     }
 
     /// The same verdict, of the second copy to the first one.

@@ -48,6 +48,8 @@ pub enum RefusalRule {
     NoLogin,
     /// What is left goes further than the snapshot that is given.
     OlderSnapshot,
+    /// The backup has a higher position than a member, which has all its writes.
+    NoNewerWrites,
     /// The snapshot is damaged, or none.
     UnfitSnapshot,
     /// The snapshot is of another cluster.

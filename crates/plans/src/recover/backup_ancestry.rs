@@ -39,7 +39,7 @@ impl Situation {
                 && copy.keys.is_some_and(|keys| Some(keys.position) <= backup.end);
             if has_lower_index {
                 copy.end = copy.end.min(backup.end);
-            } else if !(copy.is_without_data() || copy.end.is_some() && copy.end < backup.end) {
+            } else if !(copy.is_unwritten() || copy.end.is_some() && copy.end < backup.end) {
                 return Ok(BackupRank::NotFurther);
             }
             copies.push((member, copy));
@@ -48,7 +48,7 @@ impl Situation {
             copies.iter().map(|(member, copy)| self.check_continued(&backup, member, copy)).collect();
         // What is proven comes first.
         let refusals = results.iter().filter_map(|result| result.as_ref().err());
-        match refusals.min_by_key(|refusal| refusal.rule != RefusalRule::OtherLineage) {
+        match refusals.min_by_key(|refusal| refusal.rule == RefusalRule::UnprovenLineage) {
             Some(refusal) => Err(refusal.clone()),
             None => Ok(BackupRank::Newest { is_kin: results.contains(&Ok(Kinship::Proven)) }),
         }
@@ -62,7 +62,12 @@ impl Situation {
     ) -> Result<Kinship, Refusal> {
         let (name, verdict) = (member.label(), self.relate_copies(backup, copy));
         let why = match (verdict.relation, self.read_disk(&member.name)) {
-            _ if verdict.supersedes() => return Ok(verdict.kin),
+            // It ends before the backup, so its keys were not deleted after that.
+            _ if verdict.supersedes() || copy.is_without_data() => return Ok(verdict.kin),
+            (Relation::ContainedIn, _) => {
+                let why = format!("{name} is left, and has all writes of the backup");
+                return Err(Refusal::new(RefusalRule::NoNewerWrites, why, advise_on_lineage()));
+            }
             (Relation::Unrelated, _) => {
                 let why = format!(
                     "the backup does not continue the data of {name}: they have different writes at the same positions, as \

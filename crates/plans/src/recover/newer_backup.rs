@@ -208,7 +208,7 @@ impl NewerBackup {
             .advise(offer_members_data())
     }
 
-    /// Another backup that goes further is used.
+    /// Another copy has all its writes, or goes further.
     pub(super) fn leave_unused(&self, situation: &Situation, unused: &mut UnusedBackups) {
         unused.add_copy(&self.place, describe_end(&situation.to_copy(self.end)), CopyStanding::Older);
     }
@@ -226,6 +226,11 @@ impl NewerBackup {
         failure.hints.retain(|hint| !hint.contains("--snapshot"));
         let find =
             |rule| refusal.and_then(|refusal| refusal.list_reasons().find(|reason| reason.rule == rule));
+        // The position of Consul, Vault and ZooKeeper also grows without writes.
+        if find(RefusalRule::NoNewerWrites).is_some() {
+            self.leave_unused(situation, unused);
+            return Ok(());
+        }
         let options =
             Repeat::with("--snapshot", [self.place.display().to_string()]).and_switch("--replace-data");
         if let Some(other) = find(RefusalRule::OtherLineage).or_else(|| find(RefusalRule::OtherCluster)) {

@@ -5,7 +5,7 @@ use super::kinds::{CA_ROOT, DEREGISTER, KEY_VALUE, REGISTER};
 use super::log_queries::{ConsulWrite, parse_write};
 use crate::facts::{ApplicationKeys, KeyWrites, Landmark, Landmarks, LogTrail, TrailContent};
 use crate::format::applications::{ValueShape, forget_tree, note_key};
-use crate::format::landmarks::{KeyHash, LandmarkSampler, VALUE_HEAD_BYTES, checksum_value};
+use crate::format::landmarks::{KeyHash, LandmarkSampler};
 use crate::format::raft::log_entries::StoredEntry;
 use crate::format::raft::log_store::LogStore;
 use crate::format::raft::log_store::read_sound_log;
@@ -13,6 +13,8 @@ use crate::format::raft::msgpack::{MsgpackError, MsgpackReader, Token};
 
 /// Longer keys are cut; Consul has no limit of its own.
 pub(super) const MAX_KEY_BYTES: usize = 4096;
+/// The shape of a value is judged by so many bytes.
+const VALUE_HEAD_BYTES: usize = 1024;
 const SESSION: u8 = 3;
 const COORDINATES: u8 = 6;
 const TRANSACTION: u8 = 8;
@@ -31,17 +33,18 @@ pub(super) fn read_value(
 ) -> Result<(u32, ValueShape), MsgpackError> {
     let length = match reader.read_token()? {
         Token::Bytes(length) => length,
-        other => return reader.skip_token(other).map(|()| (checksum_value(&[], 0), ValueShape::Other)),
+        other => return reader.skip_token(other).map(|()| (crc32c::crc32c(&[]), ValueShape::Other)),
     };
     let mut head = [0; VALUE_HEAD_BYTES];
-    let mut filled = 0;
+    let (mut filled, mut checksum) = (0, 0);
     reader.read_pieces(length, &mut |piece| {
         let taken = piece.len().min(VALUE_HEAD_BYTES - filled);
         head[filled..filled + taken].copy_from_slice(&piece[..taken]);
         filled += taken;
+        checksum = crc32c::crc32c_append(checksum, piece);
         each(piece);
     })?;
-    Ok((checksum_value(&head[..filled], length), ValueShape::classify(&head[..filled])))
+    Ok((checksum, ValueShape::classify(&head[..filled])))
 }
 
 /// Every sample has it.
@@ -57,7 +60,14 @@ pub fn read_log_keys(store: &LogStore<'_>, state: &mut Landmarks) -> Result<KeyW
     let after = state.position;
     let mut found = KeyWrites { after, ..KeyWrites::default() };
     let mut trail = LogTrail::default();
+    let mut last_coordinates = 0;
     let log = read_sound_log(store, 0, &mut |entry| {
+        // A leader writes the next batch of coordinates only when the last one is committed.
+        if let (0, Some(COORDINATES), Some(index)) =
+            (entry.kind, entry.command.first().map(|kind| kind & 0x7f), entry.index)
+        {
+            trail.committed = std::mem::replace(&mut last_coordinates, index);
+        }
         entry.add_to_trail(&mut trail, |hash| classify_command(entry, hash));
         if entry.index > Some(after) {
             add_entry(&mut found, &mut state.applications, entry);

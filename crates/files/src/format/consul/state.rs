@@ -323,7 +323,8 @@ impl StateSummary {
         if let Some((term, index)) = snapshot.term.zip(snapshot.index) {
             snapshot.landmarks.trail = LogTrail::from_snapshot(LogPosition { term, index });
         }
-        snapshot.landmarks.has_other_data = self.catalog.services > self.server_names.len() as u64
+        snapshot.landmarks.has_other_data = self.catalog.services.max(self.catalog.nodes)
+            > self.server_names.len() as u64
             || self.records.keys().any(|kind| is_client_data(*kind));
         for server in &mut snapshot.servers {
             server.name = self.server_names.remove(&server.id);

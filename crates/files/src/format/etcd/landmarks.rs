@@ -4,7 +4,7 @@ use super::revision::{KeyValue, Row, RowChange};
 use crate::facts::{KeyWrites, Landmarks};
 use crate::format::applications::{ValueShape, note_key};
 use crate::format::bbolt::{Cursor, Database};
-use crate::format::landmarks::{KeyHash, LandmarkSampler, checksum_value};
+use crate::format::landmarks::{KeyHash, LandmarkSampler};
 use crate::format::source::{Damage, Source};
 use std::collections::BTreeSet;
 
@@ -34,7 +34,7 @@ pub fn sample_row(sampler: &mut LandmarkSampler, row: &Row<'_>) {
 }
 
 fn checksum_row(kv: &KeyValue<'_>) -> Option<u32> {
-    Some(checksum_value(kv.value, kv.value.len() as u64))
+    Some(crc32c::crc32c(kv.value))
 }
 
 /// What a database has at the revisions that wrote the `wanted` landmarks. It has every revision after `compacted`.

@@ -89,8 +89,7 @@ fn names_alone_prove_nothing_unless_the_backup_has_its_old_revisions() {
         let (keys, old) = (backup.to_landmarks(), list_writes(past));
         let backup = DataCopy { old_revisions: Some(&old), ..to_backup(&keys) };
         let relation = relate_both_ways(&backup, &to_backup(&member.to_landmarks())).relation;
-        // The names of the backup's own keys still agree.
-        assert_eq!(relation, if expected == Relation::Unrelated { Relation::Forked } else { expected });
+        assert_eq!(relation, expected);
     }
 }
 
@@ -123,6 +122,16 @@ fn a_recovery_to_an_older_backup_does_not_supersede_the_member() {
         let verdict = relate_backups(&member, &restored.with_keys("since", 1, "v"));
         assert!(!verdict.supersedes() && !verdict.reversed().supersedes(), "{verdict:?}");
     }
+}
+
+#[test]
+fn a_store_whose_keys_were_all_deleted_is_not_contained_in_an_older_one() {
+    let old = fill("k", 3, "v");
+    let mut emptied = old.clone();
+    (0..3).for_each(|number| emptied.delete(&format!("k{number}")));
+    // As after a compaction.
+    let emptied = Landmarks { last_write: Some(0), ..emptied.to_landmarks() };
+    assert!(!relate_both_ways(&to_backup(&old.to_landmarks()), &to_backup(&emptied)).supersedes());
 }
 
 #[test]

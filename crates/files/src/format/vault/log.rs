@@ -11,6 +11,7 @@ use prost::Message;
 /// Values of `op_type` (physical/raft/fsm.go).
 pub(super) const DELETE: u32 = 1;
 pub(super) const PUT: u32 = 2;
+const END_RESTORE: u32 = 4;
 const GET: u32 = 8;
 /// Only OpenBao has it, as the first operation of a transaction.
 pub(super) const BEGIN_TRANSACTION: u32 = 64;
@@ -70,7 +71,9 @@ pub fn add_log_trail(store: &LogStore<'_>, state: &mut Landmarks) -> KeyWrites {
     let mut trail = LogTrail::default();
     let (_, damages) = read_log_entries(store, 0, &mut |entry| {
         let is_write = list_operations(entry).is_none_or(|operations| {
-            operations.iter().any(|one| is_client_path(&String::from_utf8_lossy(&one.key)))
+            operations
+                .iter()
+                .any(|one| one.op_type != END_RESTORE && is_client_path(&String::from_utf8_lossy(&one.key)))
         });
         entry.add_to_trail(&mut trail, |hash| match is_write {
             true => TrailContent::Write(hash),

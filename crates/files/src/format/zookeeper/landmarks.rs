@@ -8,6 +8,10 @@ use crate::facts::{Landmark, LogPosition, TrailContent, TrailEntry};
 use crate::format::applications::{ValueShape, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, SHIPPER_LOCK_PREFIX};
 
+/// A leader without a quorum steps down after `syncLimit` ticks, by default 10 s. What it has logged longer before its last
+/// transaction is committed.
+const LONGEST_UNCOMMITTED_MS: i64 = 60_000;
+
 /// `None` for a node of quorate. The lock of a shipper can be below a chroot.
 fn hash_path(path: &[u8]) -> Option<KeyHash> {
     let name = path.rsplit(|byte| *byte == b'/').next()?;
@@ -16,6 +20,8 @@ fn hash_path(path: &[u8]) -> Option<KeyHash> {
 
 /// Built-in nodes have no zxid. The log of a server before 3.6 does not say when an ephemeral node ends.
 pub(super) fn sample_node(sampler: &mut LandmarkSampler, node: &SnapshotNode<'_>) {
+    sampler.has_other_data |= node.acl_version > 0 && !node.path.starts_with(b"/zookeeper");
+    sampler.has_had_children |= node.children_changed > 0;
     if node.created.0 > 0
         && !is_session(node.owner)
         && let Some(key) = hash_path(node.path)
@@ -63,12 +69,21 @@ pub fn trace_old_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) 
 /// A client sends a request only when its session is established, so the creation of that session is committed.
 fn trace_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
     sampler.trail.append(to_trail_entry(record));
-    let TxnHeader { session, zxid, .. } = record.header;
+    let TxnHeader { session, zxid, time_ms, .. } = record.header;
+    match sampler.pending {
+        Some((since, _)) if time_ms.saturating_sub(since) < LONGEST_UNCOMMITTED_MS => {}
+        earlier => {
+            sampler.trail.committed = sampler.trail.committed.max(earlier.map_or(0, |(_, zxid)| zxid));
+            sampler.pending = Some((time_ms, zxid.0));
+        }
+    }
     match (record.txn.as_ref().map(|txn| txn.operation.kind), sampler.newest_session) {
         (Some(TxnKind::CreateSession), _) => sampler.newest_session = Some((session, zxid.0)),
         // A leader ends a session by itself.
         (Some(TxnKind::CloseSession), _) => {}
-        (_, Some((newest, created))) if newest == session => sampler.trail.committed = created,
+        (_, Some((newest, created))) if newest == session => {
+            sampler.trail.committed = sampler.trail.committed.max(created)
+        }
         _ => {}
     }
 }
@@ -119,6 +134,7 @@ fn sample_operation(sampler: &mut LandmarkSampler, operation: &TxnOperation, hea
             note_key(&mut sampler.applications, &operation.path, None);
             sampler.delete(key);
         }
+        TxnKind::SetAcl => sampler.has_other_data = true,
         // One that fails changes nothing.
         TxnKind::Multi if operation.parts.iter().all(|part| part.kind != TxnKind::Error) => {
             operation.parts.iter().for_each(|part| sample_operation(sampler, part, header));

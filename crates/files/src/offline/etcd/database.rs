@@ -148,7 +148,8 @@ fn read_once(
         )
     });
     let mut landmarks = sampler.into_landmarks(summary.current_revision().cast_unsigned());
-    landmarks.has_other_data = !summary.records.auth.users.is_empty();
+    landmarks.has_other_data =
+        !summary.records.auth.users.is_empty() || !summary.records.auth.roles.is_empty();
     Ok(DatabaseRead {
         landmarks,
         summary,

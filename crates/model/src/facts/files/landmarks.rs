@@ -26,6 +26,11 @@ impl Landmark {
     pub fn is_unique(&self) -> bool {
         self.tag & Landmark::UNIQUE != 0
     }
+
+    /// The unique marks that Consul and Vault make by themselves have the rank 0.
+    pub fn is_built_in(&self) -> bool {
+        self.is_unique() && self.rank == 0
+    }
 }
 
 /// A sample has every live key that is below one of these. The default covers no key.
@@ -55,6 +60,8 @@ pub struct Landmarks {
     pub named: Vec<(Vec<u8>, Landmark)>,
     /// Whether clients have stored something besides keys, such as users or services.
     pub has_other_data: bool,
+    /// Whether a node of ZooKeeper has had children, which clients may have deleted.
+    pub has_had_children: bool,
     /// Where a client last created or changed a key; 0 if none did, and `None` if that is not known.
     pub last_write: Option<u64>,
     /// Among all keys, not only those of the sample. They are never stored.
@@ -65,9 +72,9 @@ pub struct Landmarks {
 
 impl Landmarks {
     pub fn is_without_data(&self) -> bool {
-        // The unique marks that Consul makes by itself have the rank 0.
-        let is_built_in = |mark: &Landmark| mark.is_unique() && mark.rank == 0;
-        self.limits == SampleLimits::ALL && !self.has_other_data && self.marks.iter().all(is_built_in)
+        self.limits == SampleLimits::ALL
+            && !self.has_other_data
+            && self.marks.iter().all(Landmark::is_built_in)
     }
 }
 
