@@ -12,7 +12,7 @@
         </properties>
         <testcase name="quorum-lost" classname="lost">
             <failure message="1 of 3 voters answers; 2 are needed. No write can succeed." type="critical">1 of 3 voters answers; 2 are needed. No write can succeed.
-fix: If a lost voter can start on its own disk, start it: no data is lost. If not, `quorate inspect LOGFILE` says why. If too many are lost for good, recover from what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster that has lost quorum.</failure>
+fix: If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. If too many are lost for good, recover from what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster that has lost quorum.</failure>
         </testcase>
         <testcase name="quorum-margin" classname="lost">
             <error message="not evaluated: quorum is lost: see quorum-lost" type="unknown"/>
