@@ -3,11 +3,14 @@
 use super::planning::resolve_target;
 use super::{AnswerArgs, HostArgs};
 use crate::advice::{Advice, QuorateCommand};
+use crate::cli::accept::AcceptArgs;
 use crate::cli::runs::{HelperGuard, name_consent, offer_on_run, open_driver, save_report};
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
+use crate::hazard::{Hazard, HazardName};
+use crate::plan::CopyStanding;
 use crate::plan::Plan;
 use crate::plan::cleanup::{Cleanup, ExpectedCluster, OldData, OldDataState, refuse_used_data};
 use crate::plan::driver::{LiveDriver, Timeouts};
@@ -42,6 +45,8 @@ pub(in crate::cli) struct CleanArgs {
     /// List the paths and their sizes; delete nothing
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    accept: AcceptArgs,
     #[command(flatten)]
     answer: AnswerArgs,
     #[command(flatten)]
@@ -84,6 +89,8 @@ pub(super) fn clean_run(args: &CleanArgs, context: &Context) -> Result<u8, Failu
     let mut ended = Ok(());
     let is_all_gone = !found.is_empty() && report.paths.is_empty();
     if !args.dry_run && (is_all_gone || report.paths.iter().any(|one| one.bytes.is_some())) {
+        let only_copies = Vec::from_iter(find_only_copies(&plan).filter(|_| !is_all_gone));
+        args.accept.to_acceptance(!args.answer.yes).settle(&only_copies, context)?;
         let consent = work.ask_consent(&report)?;
         ended = work.delete(&mut found, &mut journal, &consent)?;
         report.add_result(&found);
@@ -98,6 +105,33 @@ pub(super) fn clean_run(args: &CleanArgs, context: &Context) -> Result<u8, Failu
         Some(why) => Err(Failure::new(FailureKind::Resumable, why).advise(repeat("after the repair: "))),
         None => Ok(0),
     }
+}
+
+/// Disks with writes that the recovered cluster lacks.
+fn find_only_copies(plan: &Plan) -> Option<Hazard> {
+    let has_more = |standing| match standing {
+        CopyStanding::Forked | CopyStanding::Unrelated | CopyStanding::Further => true,
+        CopyStanding::Damaged => plan.has_accepted(HazardName::NewerDisk),
+        CopyStanding::Unknown | CopyStanding::Unread => plan.has_accepted(HazardName::ForeignDisk),
+        CopyStanding::Source
+        | CopyStanding::Contained
+        | CopyStanding::Behind
+        | CopyStanding::Uncommitted
+        | CopyStanding::Older
+        | CopyStanding::Empty => false,
+    };
+    let is_set_aside =
+        |name: &&str| plan.members.iter().any(|member| member.name == *name && plan.uses_member(member));
+    let names = plan.copies.iter().filter(|copy| has_more(copy.standing)).map(|copy| copy.name.as_str());
+    let names = names.filter(is_set_aside).collect::<Vec<_>>().join(", ");
+    (!names.is_empty()).then(|| {
+        Hazard::new(
+            HazardName::ForeignDisk,
+            "the only copy of some writes may be deleted",
+            format!("the old data of {names} may have writes that the recovered cluster lacks"),
+            "Copy those directories elsewhere first; `quorate inspect` shows what each has.",
+        )
+    })
 }
 
 struct CleanWork<'a> {
@@ -157,9 +191,7 @@ impl CleanWork<'_> {
         let agreed = name_consent(self.args.answer.yes);
         block_on(async {
             let serves = cleanup.require_whole_cluster().await?;
-            Ok(cleanup
-                .delete(found, &serves, (journal, agreed), consent, (&|| context.now(), &mut emit))
-                .await)
+            Ok(cleanup.delete(found, &serves, (journal, agreed), consent, &|| context.now(), &mut emit).await)
         })?
     }
 }

@@ -42,7 +42,7 @@ pub(in crate::cli) fn settle_backup(
                 "Move {stem}-* out of {place}: it is a backup of the cluster that was rolled back ({why})."
             ))
         }),
-        false => Some(save_backup(place, &stem, &access, target, context).unwrap_or_else(|failure| {
+        false => Some(save_backup(place, &stem, target, context).unwrap_or_else(|failure| {
             let words = format!("The recovered cluster has no backup yet: {}. Save one: ", failure.message);
             context.phrase_advice(&Advice::offer(words, QuorateCommand::new("backup")), target)
         })),
@@ -56,16 +56,7 @@ fn name_backup(plan: &Plan) -> String {
     format!("{cluster}-{}", plan.run_id.to_uppercase())
 }
 
-fn save_backup(
-    place: &Path,
-    stem: &str,
-    access: &Access,
-    target: &Target,
-    context: &Context,
-) -> Result<String, Failure> {
-    if crate::repository::is_bucket(place) {
-        Repository::open(place, access)?.check_access()?;
-    }
+fn save_backup(place: &Path, stem: &str, target: &Target, context: &Context) -> Result<String, Failure> {
     let request = SaveRequest::for_recovery(stem, target);
     let (report, saved) = save_cluster(target, &locate_backups(place), &request, context)?;
     saved?;

@@ -4,7 +4,12 @@ use super::helpers::{config_with, with};
 use super::oracle::{Ctl, data_dir};
 use super::reseed::Store;
 use super::world::World;
-use crate::common::wait;
+use crate::common::{Finish, wait};
+use std::path::Path;
+
+fn copy_directory(from: &Path, to: &Path) {
+    std::process::Command::new("cp").arg("-a").args([from, to]).finish().exits(0);
+}
 
 #[test]
 fn a_newer_backup_of_etcdctl_is_used() {
@@ -29,14 +34,7 @@ fn a_forked_disk_is_neither_started_nor_used(backend: &'static str) {
     let dirs = [0, 1, 2].map(|member| data_dir(&world.cluster, member));
     world.cluster.lab("kill", &["--signal=TERM", "n1", "n2", "n3"]);
     let image = dirs[1].with_extension("image");
-    assert!(
-        std::process::Command::new("cp")
-            .arg("-a")
-            .args([&dirs[1], &image])
-            .status()
-            .expect("cp runs")
-            .success()
-    );
+    copy_directory(&dirs[1], &image);
     world.cluster.lab("start", &["n2", "n3"]);
     let is_serving =
         |world: &World| world.cluster.check(&[]).json()["clusters"][0]["quorum"]["state"] == "at-risk";
@@ -66,7 +64,42 @@ fn a_forked_disk_is_neither_started_nor_used(backend: &'static str) {
     assert_eq!((&copies[0]["name"], &copies[2]["standing"]), (&"n1".into(), &"forked".into()), "{copies}");
     world.recover("run").exits(0);
     world.assert_no_write_is_lost();
+    world.cluster.wait_for_quorum_state("healthy");
+    world.recover("clean").exits(4).says(&["hazard foreign-disk", "the old data of n3"]);
 }
 
 cases!(a_forked_disk_is_neither_started_nor_used { etcd("etcd"), zookeeper("zookeeper"), consul("consul") }
     matrix { consul_wal("consul_wal") });
+
+/// All three disks go back in time, as with images of the machines.
+#[test]
+fn disks_are_not_started_or_used_while_a_backup_has_later_writes() {
+    let mut world = World::healthy("etcd");
+    let dirs = [0, 1, 2].map(|member| data_dir(&world.cluster, member));
+    world.cluster.lab("kill", &["--signal=TERM", "n1", "n2", "n3"]);
+    dirs.iter().for_each(|dir| copy_directory(dir, &dir.with_extension("image")));
+    world.cluster.lab("start", &["n1", "n2", "n3"]);
+    (0..4).for_each(|_| world.write());
+    let place = world.cluster.home.path("backups");
+    std::fs::create_dir(&place).expect("a directory");
+    let snapshots = format!("snapshots = {:?}\nbackend = ", place.display().to_string());
+    world.config = config_with(&world.cluster, "with.toml", &[("backend = ", &snapshots)]);
+    with(
+        &world.cluster,
+        &world.config,
+        &["snapshot", "save", "--member=n1", "--to", &format!("{}/", place.display())],
+    )
+    .exits(0);
+    world.cluster.lab("kill", &["n1", "n2", "n3"]);
+    for dir in &dirs {
+        std::fs::rename(dir, dir.with_extension("later")).expect("renamed");
+        std::fs::rename(dir.with_extension("image"), dir).expect("renamed");
+    }
+    world
+        .recover("run")
+        .exits(4)
+        .says(&["the backup has writes that the disks lack", "--assume-dead=n1,n2,n3"]);
+    world.options.push("--assume-dead=n1,n2,n3");
+    world.recover("run").exits(0);
+    world.assert_no_write_is_lost();
+}

@@ -5,7 +5,7 @@ use super::copy::{SavedCopy, lacked_quorum};
 use super::descent::has_other_lineage;
 use super::live::BackupPlace;
 use super::store::{StoredSnapshot, taken_at};
-use crate::copies::{Kinship, Verdict, is_recovery_jump};
+use crate::copies::{Kinship, Verdict, find_restore_position, is_recovery_jump};
 use crate::facts::LostBackup;
 use crate::offline::{ClusterOrigin, SnapshotManifest, Standing};
 use crate::profile::SnapshotFormat;
@@ -70,9 +70,9 @@ impl<'a> DatedCopy<'a> {
 
     fn is_lost_in(&self, next: &Successor) -> bool {
         // A recovery goes back on purpose. One that follows another raises the position by little.
-        let is_recovered = self.is_raised_to(next.end)
-            || is_recovery_jump(self.saved.backend, self.saved.least_end)
-                && next.end >= Some(self.saved.least_end);
+        let restored = find_restore_position(self.saved.backend, self.taken_at);
+        let is_recovered =
+            self.is_raised_to(next.end) || self.saved.least_end <= restored && next.end > Some(restored);
         !self.is_empty() && (next.is_unrelated || next.verdict.forward.is_no() && !is_recovered)
     }
 

@@ -116,11 +116,14 @@ impl SharedPast {
             return SharedPast { kin: Kinship::Unknown, agreed: 0, contradicted: 0 };
         };
         let sides = [(own, one.1, theirs), (theirs, other.1, own)];
-        // A later state may have deleted what it lacks.
+        // A later state may have deleted what it lacks, and so may one that has no key left.
         let contradictions = sides.iter().flat_map(|(state, found, sample)| {
-            [Some(found.passed), (state.position <= sample.position).then_some(found.absent)]
-                .into_iter()
-                .flatten()
+            [
+                Some(found.passed),
+                (state.position <= sample.position && !state.marks.is_empty()).then_some(found.absent),
+            ]
+            .into_iter()
+            .flatten()
         });
         let contradicted = contradictions.clone().map(|keys| keys.count).sum();
         let has_other_birth = contradictions.clone().any(|keys| keys.has_unique);

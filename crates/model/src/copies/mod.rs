@@ -21,6 +21,7 @@ pub use verdict::{Has, Kinship, Lack, Proof, Relation, Verdict};
 
 use crate::facts::{KeyWrites, Landmarks, LogPosition, LogTrail};
 use crate::profile::{BackendKind, Consensus};
+use jiff::Timestamp;
 use keys::KeyEvidence;
 use logs::SharedLog;
 use std::cmp::Ordering;
@@ -33,6 +34,33 @@ const RECOVERY_EPOCHS: u64 = 500;
 
 /// Half of what a recovery adds to the term of Consul and Vault.
 const RECOVERY_TERMS: u64 = 50_000;
+
+/// 2026-01-01, in seconds since 1970.
+pub const CLOCK_START: u64 = 1_767_225_600;
+
+/// More than etcd or Consul commit.
+pub const WRITES_PER_SECOND: u64 = 100_000;
+
+/// More than a cluster finishes over a longer time.
+pub const ELECTIONS_PER_SECOND: u64 = 1;
+
+/// Seconds since [`CLOCK_START`] that a correct clock shows. An epoch of ZooKeeper has 31 bits.
+const PLAUSIBLE_SECONDS: std::ops::Range<u64> = 1 << 24..1 << 30;
+
+/// A number that grows with the clock; 0 if the clock is wrong.
+pub fn find_clock_limit(time: Timestamp, per_second: u64) -> u64 {
+    let seconds = u64::try_from(time.as_second()).unwrap_or_default().saturating_sub(CLOCK_START);
+    if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 }
+}
+
+/// The position to which a restore at that time raises the data. No recovery passes it, so one that soon follows another jumps
+/// only as far as this.
+pub fn find_restore_position(backend: BackendKind, time: Timestamp) -> u64 {
+    match backend.profile().consensus {
+        Consensus::Zab => find_clock_limit(time, ELECTIONS_PER_SECOND) << 32,
+        Consensus::Raft => find_clock_limit(time, WRITES_PER_SECOND),
+    }
+}
 
 /// Whether a position has grown by more than writes and elections add.
 pub fn is_recovery_jump(backend: BackendKind, distance: u64) -> bool {

@@ -155,7 +155,8 @@ impl Cleanup<'_> {
         serves: &AnyCondition,
         (journal, agreed): (&mut Journal, &str),
         consent: &Consent,
-        (clock, emit): (&dyn Fn() -> Timestamp, &mut dyn FnMut(&Plan, StepEvent)),
+        clock: &dyn Fn() -> Timestamp,
+        emit: &mut dyn FnMut(&Plan, StepEvent),
     ) -> Result<(), ExecutionError> {
         let plan = &plan_deletion(self.plan, found, serves);
         let mut steps = Journal::open_for_plan(plan, Box::<MemoryStorage>::default(), clock())?;

@@ -12,8 +12,19 @@ pub struct Refusal {
     pub instead: Advice,
     /// Members that only the operator can say to be dead. With that, there may be a plan.
     pub unproven: Vec<String>,
+    /// Set if these members only have to be started.
+    pub stopped: Option<Box<StoppedMembers>>,
     /// What else stands in the way. These have no further ones.
     pub others: Vec<Refusal>,
+}
+
+/// Members whose disks are intact, and enough for a quorum.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoppedMembers {
+    /// The highest position that any member has; `None` if that is not known.
+    pub end: Option<u64>,
+    /// The same command, with these members called dead.
+    pub as_dead: crate::advice::Repeat,
 }
 
 /// The rules, by name.
@@ -79,7 +90,14 @@ impl Refusal {
     }
 
     pub fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<Advice>) -> Refusal {
-        Refusal { rule, why: why.into(), instead: instead.into(), unproven: Vec::new(), others: Vec::new() }
+        Refusal {
+            rule,
+            why: why.into(),
+            instead: instead.into(),
+            unproven: Vec::new(),
+            stopped: None,
+            others: Vec::new(),
+        }
     }
 
     /// This one, and the others.

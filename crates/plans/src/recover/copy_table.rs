@@ -92,6 +92,8 @@ impl Situation {
         let site = self.sites.get(&member.name).filter(|site| site.running.known().is_some());
         let standing = match site.map(|site| self.judge_disk(&member.name, site)) {
             _ if used.member.as_ref() == Some(&member.name) => CopyStanding::Source,
+            // A container that the operator has named is shown as empty, whatever its volume has.
+            Some(DiskContent::Empty) if site.is_some_and(Site::is_container) => CopyStanding::Unread,
             Some(DiskContent::Empty) => CopyStanding::Empty,
             Some(DiskContent::Damaged(_)) => CopyStanding::Damaged,
             Some(DiskContent::Unread(_)) | None if !member.reachable => CopyStanding::Unread,
@@ -123,8 +125,10 @@ impl Situation {
                     "The disk of {name} has the data from before the other servers started empty, and is not used. {inspect}"
                 )),
                 _ if has_writes.is_yes() => {}
-                Some(position) if has_writes.is_no() || used.is_some_and(|used| position > used) => {
-                    let end = position.describe(backend);
+                position if has_writes.is_no() || position.zip(used).is_some_and(|(own, used)| own > used) => {
+                    let end = position.filter(|own| Some(*own) > used).map(|own| own.describe(backend));
+                    let of_keys = DataCopy { log_end: None, ..self.read_member_copy(name) };
+                    let end = end.or_else(|| describe_end(&of_keys)).unwrap_or_else(|| "a later write".to_owned());
                     entries.push(format!("The disk of {name} goes further, to {end}, and is not used. {inspect}"));
                     let source_end = used.map(|used| used.describe(backend)).or_else(|| describe_end(source));
                     let evidence = format!("its disk goes up to {end}, and the source up to {}", source_end.unwrap_or_default());

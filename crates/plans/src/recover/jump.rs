@@ -3,23 +3,13 @@
 //! other recovery passes that number.
 
 use super::situation::Situation;
+use crate::copies::{CLOCK_START, find_clock_limit, find_restore_position};
 use crate::format::consul::TERM_JUMP;
 use crate::plan::parse_run_time;
-use crate::profile::Consensus;
 use jiff::Timestamp;
-
-/// More than etcd or Consul commit.
-pub(super) const WRITES_PER_SECOND: u64 = 100_000;
-/// More than a cluster finishes over a longer time.
-pub(super) const ELECTIONS_PER_SECOND: u64 = 1;
 
 /// More than servers of Consul begin while they have no quorum.
 const TERMS_PER_SECOND: u64 = 10;
-
-/// 2026-01-01, in seconds since 1970.
-const CLOCK_START: u64 = 1_767_225_600;
-/// Seconds since then that a correct clock shows. An epoch of ZooKeeper has 31 bits.
-const PLAUSIBLE_SECONDS: std::ops::Range<u64> = 1 << 24..1 << 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Jump {
@@ -53,23 +43,13 @@ impl Situation {
     /// far as the clock has gone on. Its id says where that was.
     pub(super) fn list_undone_jumps(&self) -> Vec<u64> {
         let times = self.earlier_runs.rolled_back.iter().filter_map(|run| parse_run_time(run));
-        let limits = times.map(|time| match self.facts.common.backend.profile().consensus {
-            Consensus::Zab => find_clock_limit(time, ELECTIONS_PER_SECOND) << 32,
-            Consensus::Raft => find_clock_limit(time, WRITES_PER_SECOND),
-        });
-        limits.collect()
+        times.map(|time| find_restore_position(self.facts.common.backend, time)).collect()
     }
 }
 
 /// Seconds since 1970, but not before [`CLOCK_START`].
 fn read_clock(time: Timestamp) -> u64 {
     u64::try_from(time.as_second()).unwrap_or_default().max(CLOCK_START)
-}
-
-/// 0 if the clock is wrong.
-fn find_clock_limit(time: Timestamp, per_second: u64) -> u64 {
-    let seconds = read_clock(time) - CLOCK_START;
-    if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 }
 }
 
 fn choose_jump(until_limit: u64, usual: u64, is_restore: bool) -> Jump {
@@ -83,6 +63,7 @@ fn choose_jump(until_limit: u64, usual: u64, is_restore: bool) -> Jump {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::copies::ELECTIONS_PER_SECOND;
 
     #[test]
     fn a_restore_passes_all_earlier_recoveries() {

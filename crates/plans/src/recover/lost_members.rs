@@ -7,7 +7,7 @@ use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::format::consul::explain_refused_start;
 use crate::plan::Statement;
-use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::refusal::{Refusal, RefusalRule, StoppedMembers};
 use crate::quorum::{self, QuorumState};
 use crate::service::ServiceState;
 use crate::site::Site;
@@ -359,7 +359,15 @@ pub(super) fn check_startable_members(
     members: &[(String, Option<String>)],
 ) -> Result<(), Refusal> {
     let refuse = |why: String, names: &[&String]| {
-        Err(Refusal::new(RefusalRule::CanBeStarted, why, advise_to_start(situation, old, names)))
+        let end = old.voters().filter_map(|member| situation.read_member_copy(&member.name).end).max();
+        let stopped = Some(Box::new(StoppedMembers {
+            end,
+            as_dead: situation.repeat_with_dead(names.iter().copied()),
+        }));
+        Err(Refusal {
+            stopped,
+            ..Refusal::new(RefusalRule::CanBeStarted, why, advise_to_start(situation, old, names))
+        })
     };
     let intact: Vec<&String> =
         members.iter().filter(|(_, unread)| unread.is_none()).map(|(name, _)| name).collect();

@@ -131,13 +131,4 @@ impl Situation {
             member.voter,
         ))
     }
-
-    /// The highest position that a member can have. `None` if one answers whose data is not known.
-    pub(super) fn find_newest_data(&self) -> Option<u64> {
-        let answering =
-            self.facts.common.reachable_members().map(|member| self.read_member_copy(&member.name).end);
-        let answering = answering.collect::<Option<Vec<u64>>>()?;
-        let disks = self.sites.keys().filter(|name| self.read_disk(name).is_ok());
-        answering.into_iter().chain(disks.filter_map(|name| self.read_member_copy(name).end)).max()
-    }
 }

@@ -4,11 +4,12 @@
 use super::copy_table::describe_end;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
-use crate::copies::DataCopy;
+use crate::copies::{DataCopy, relate};
+use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::hazard::{Hazard, HazardName};
 use crate::offline::format_position;
-use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::refusal::{Refusal, RefusalRule, StoppedMembers};
 use crate::plan::{CopyKind, CopyStanding, DataLoss, Plan, PlannedCopy};
 use crate::quote::shell_join;
 use crate::repository::NewestMoment;
@@ -101,17 +102,27 @@ impl Situation {
         end.time.map_or(position.clone(), |time| format!("{position} ({})", format_rfc3339(time)))
     }
 
-    /// Returns those that go further than every member, the furthest first. An end is `None` if the place has no backup.
+    /// Returns those that go further than the member whose data the plan uses, the furthest first. An end is `None` if the place
+    /// has no backup.
     pub(super) fn weigh_backups(
         &self,
+        plan: &Plan,
         found: Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)>,
         unused: &mut UnusedBackups,
     ) -> Vec<NewerBackup> {
         let mut newer = Vec::new();
+        let Some(source) = plan.copies.iter().find(|copy| copy.standing == CopyStanding::Source) else {
+            return newer;
+        };
+        let newest = self.read_member_copy(&source.name).end;
         for (place, read) in found {
             match read {
-                Ok(Some(end)) => newer.extend(self.weigh_backup(place, end, unused)),
+                Ok(Some(end)) => newer.extend(self.weigh_backup(place, end, newest, unused)),
                 Ok(None) => {}
+                // Every acknowledged write is on the disks, unless all of them were put back in time.
+                Err(_) if matches!(plan.loss, Some(DataLoss::Lossless { .. })) => {
+                    unused.add_copy(&place, None, CopyStanding::Unread);
+                }
                 Err(failure) => {
                     unused.add_copy(&place, None, CopyStanding::Unread);
                     let evidence = format!(
@@ -131,11 +142,12 @@ impl Situation {
         &self,
         place: PathBuf,
         end: BackupEnd,
+        newest: Option<u64>,
         unused: &mut UnusedBackups,
     ) -> Option<NewerBackup> {
         let (backend, backup) = (self.facts.common.backend, self.to_copy(end));
         let (name, reached) = (place.display(), self.describe_backup_end(end));
-        let Some(newest) = self.find_newest_data() else {
+        let Some(newest) = newest else {
             unused.add_copy(&place, describe_end(&backup), CopyStanding::Unknown);
             let evidence = format!("{name} goes up to {reached}, and it is not known how far the members go");
             unused.add_doubt(
@@ -186,6 +198,29 @@ impl Situation {
             )
         })
     }
+}
+
+/// For members that only have to be started. If a backup has later writes, their disks were put back in time.
+pub(super) fn refuse_to_start(
+    backend: BackendKind,
+    stopped: &StoppedMembers,
+    found: Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)>,
+) -> Option<Refusal> {
+    let members = DataCopy::at_position(backend, stopped.end?);
+    let mut ends = found.into_iter().filter_map(|(place, end)| Some((place, end.ok()??)));
+    let (place, end) = ends.find(|(_, end)| {
+        let backup = DataCopy { last_write: end.last_write, ..DataCopy::at_position(backend, end.position) };
+        relate(&members, &backup).forward.is_no()
+    })?;
+    let [reached, own] = [end.position, stopped.end?].map(|at| format_position(backend, at.cast_signed()));
+    let why = format!(
+        "{} goes up to {reached}, and no member beyond {own}: the backup has writes that the disks lack",
+        place.display()
+    );
+    let restore =
+        Advice::offer("Do not start the members. To recover from the newest copy: ", stopped.as_dead.clone());
+    let start = Advice::offer("To continue with the disks: ", Repeat::with_switch("--ignore-repository"));
+    Some(Refusal::new(RefusalRule::Undecided, why, restore.say(".").and(start).say(".")))
 }
 
 pub(super) fn describe_unused(backup: &Path, evidence: String) -> Hazard {

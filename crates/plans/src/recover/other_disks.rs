@@ -64,6 +64,14 @@ impl Situation {
     /// Whether one of them could lose writes if both counted as members of one cluster.
     fn are_rivals(&self, one: &String, other: &String) -> bool {
         let verdict = self.relate_members(one, other);
+        // No server starts on a damaged disk, and its keys may be missing. It only must not name the wrong cluster.
+        if [one, other]
+            .iter()
+            .any(|name| matches!(self.judge_disk(name, &self.sites[*name]), DiskContent::Damaged(_)))
+        {
+            let [own, theirs] = [one, other].map(|name| self.read_member_copy(name).log_id);
+            return own.zip(theirs).is_some_and(|(own, theirs)| own != theirs);
+        }
         // It neither wins an election nor decides which cluster is meant.
         let gives_way = |name: &String, to: &String| {
             !self.is_answering(name)
@@ -92,6 +100,15 @@ impl Situation {
         }
     }
 
+    /// Whether the disk has an id of etcd that a member has reported, now or to an earlier check.
+    fn is_last_seen(&self, name: &String) -> bool {
+        let common = &self.facts.common;
+        self.sites[name].etcd_files().and_then(|files| files.identity.as_ref()).is_some_and(|own| {
+            common.cluster_ids.contains(&own.cluster)
+                || common.members.iter().any(|member| member.id == own.member)
+        })
+    }
+
     /// The likeliest first: one that no other contains, then the one that answers, that quorate remembers, or that is the largest.
     fn group_disks(&self) -> Vec<RelatedDisks<'_>> {
         let has_data = |(name, site): &(&String, &Site)| {
@@ -112,12 +129,11 @@ impl Situation {
         let heads: Vec<&String> = groups.iter().map(|group| group.names[0]).collect();
         groups.sort_by_cached_key(|group| {
             let head = group.names[0];
-            let is_remembered = |id: &str| self.facts.common.cluster_ids.iter().any(|known| known == id);
             let listed = self.sites[head].etcd_files().map(|files| files.membership.members.len());
             Reverse((
                 heads.iter().all(|other| self.relate_members(head, other).relation != Relation::ContainedIn),
                 group.names.iter().any(|name| self.is_answering(name)),
-                self.read_member_copy(head).log_id.is_some_and(is_remembered),
+                self.is_last_seen(head),
                 listed.unwrap_or(group.names.len()),
             ))
         });
@@ -130,6 +146,8 @@ impl Situation {
         let etcd = self.sites[head].etcd_files();
         let zookeeper = self.zookeeper.server_files.get(head).and_then(Observed::known);
         let mut facts = Vec::new();
+        let is_only_known = self.is_last_seen(head) && !self.is_last_seen(other.names[0]);
+        facts.extend(is_only_known.then(|| "the cluster that quorate last saw".to_owned()));
         facts.extend(etcd.filter(|files| !files.membership.members.is_empty()).map(|files| {
             let members: Vec<&str> =
                 files.membership.members.iter().map(|member| member.name.as_str()).collect();

@@ -8,6 +8,7 @@
 use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{Advice, QuorateCommand};
+use crate::copies::Kinship;
 use crate::facts::{BackendKind, EtcdFiles, NativeFacts, Observed, Trouble, TroubleKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{assess_quorum, list_serving_voters};
@@ -138,7 +139,11 @@ impl Situation {
                         && common.cluster_ids.iter().any(|id| Some(id) == cluster(own).as_ref())
                     || self.find_position(name) > end
                         && (!is_other || common.reachable_members().next().is_none());
+                // A damaged log ends early, so its cluster's sound logs are longer.
+                let is_of_one_history =
+                    !old.damage.is_empty() && self.relate_members(name, best).kin == Kinship::Proven;
                 is_preferred
+                    && !is_of_one_history
                     && own.damage.is_empty()
                     && (self.relate_members(name, best).forward.is_no()
                         && read_revision(own) < read_revision(old)

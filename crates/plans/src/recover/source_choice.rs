@@ -2,7 +2,7 @@
 //! be compacted, and where the repository turns out to be newer than every disk.
 
 use super::given_backup::{ReadBackup, find_saving_plan};
-use super::newer_backup::{BackupEnd, UnusedBackups, describe_unused};
+use super::newer_backup::{BackupEnd, UnusedBackups, describe_unused, refuse_to_start};
 use super::planning::{OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution};
 use super::request::{PlanPurpose, RecoveryRequest};
 use super::situation::{Replacement, Situation};
@@ -11,8 +11,8 @@ use crate::advice::{Advice, Repeat};
 use crate::backend::last_run;
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
+use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{DataLoss, Plan};
 use crate::repository::{FetchedBackup, NewestMoment};
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::target::Target;
@@ -46,12 +46,24 @@ pub fn choose_plan(
 ) -> Result<(Plan, Vec<OpenedBackup>), Failure> {
     let dead = request.assume_dead.iter().chain(replacements.iter().map(|one| &one.old)).cloned().collect();
     let mut planner = Planner { target, request, replacements, here, work, dead, refusal: None };
-    let (RecoveryPlan { mut plan, situation }, mut fetched) = planner.plan_with(request.snapshot)?;
     let place =
         target.snapshots.as_deref().filter(|_| request.snapshot.is_none() && !request.ignores_repository);
-    if let (Some(place), Some(DataLoss::AtRisk { .. })) = (place, &plan.loss) {
+    let (RecoveryPlan { mut plan, situation }, mut fetched) =
+        planner.plan_with(request.snapshot).map_err(|failure| {
+            let stopped = planner
+                .refusal
+                .iter()
+                .flat_map(Refusal::list_reasons)
+                .find_map(|reason| reason.stopped.as_ref());
+            let newer = stopped.zip(place).and_then(|(stopped, place)| {
+                refuse_to_start(target.backend, stopped, planner.read_backup_ends(place))
+            });
+            newer.map_or(failure, Failure::from)
+        })?;
+    if let Some(place) = place {
         let mut unused = UnusedBackups::default();
-        let mut newer = situation.weigh_backups(planner.read_backup_ends(place), &mut unused).into_iter();
+        let mut newer =
+            situation.weigh_backups(&plan, planner.read_backup_ends(place), &mut unused).into_iter();
         for backup in newer.by_ref() {
             if request.alone || request.restart_survivor.is_some() {
                 return Err(backup.refuse_survivor_options());

@@ -101,7 +101,9 @@ fn classify_command(entry: &StoredEntry, hash: u32) -> TrailContent {
         Some(ConsulWrite::Other(_)) => {
             entry.chunk || [KEY_VALUE, REGISTER, DEREGISTER].contains(&kind) || is_client_data(kind)
         }
-        Some(ConsulWrite::Node { .. }) | None => false,
+        // An agent has an id, and registers itself.
+        Some(ConsulWrite::Node { id, .. }) => kind == REGISTER && id.is_empty(),
+        None => false,
     };
     match kind {
         _ if is_write => TrailContent::Write(hash),
@@ -118,8 +120,7 @@ fn add_entry(found: &mut KeyWrites, applications: &mut ApplicationKeys, entry: &
         return;
     };
     let kind = kind & 0x7f;
-    let is_other_write = matches!(parse_write(entry), Some(ConsulWrite::Other(_)));
-    found.has_data |= is_other_write && (entry.chunk || kind == REGISTER || is_client_data(kind));
+    found.has_data |= matches!(classify_command(entry, 0), TrailContent::Write(_));
     let reader = &mut MsgpackReader::new(&mut request);
     let read = match kind {
         _ if entry.chunk => Err(reader.damage_here("it is a part of a command")),

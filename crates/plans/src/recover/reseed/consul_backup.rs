@@ -5,10 +5,10 @@ use super::steps::ReseedSteps;
 use crate::facts::{ConsulSnapshot, ConsulStoredServer, FileFacts, Member};
 use crate::site::joining::is_node_id;
 
+use crate::copies::WRITES_PER_SECOND;
 use crate::format::sha256::Sha256;
 use crate::plan::refusal::Refusal;
 use crate::plan::{LOCAL_HOST, Phase, UnpackBackup};
-use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::situation::GivenBackup;
 use crate::site::Site;

@@ -5,6 +5,7 @@ use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
 use super::zookeeper_lists::{ListedServer, list_coming_lines, list_servers};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
+use crate::copies::ELECTIONS_PER_SECOND;
 use crate::copies::{Has, Kinship};
 use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -12,7 +13,6 @@ use crate::plan::{
     AnyCondition, AnyOperation, LOCAL_HOST, MemberDirs, Phase, Position, SameNodeCount, SaveBackup,
     SeedServer, SeededFiles, ServerSeeded, Step, WriteFile,
 };
-use crate::recover::jump::ELECTIONS_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::situation::{GivenBackup, Situation};
 use crate::site::Site;

@@ -1,11 +1,11 @@
 //! The server that starts as the only voter, and its data.
 use super::{Place, find_node_id};
 use crate::address::Address;
+use crate::copies::WRITES_PER_SECOND;
 use crate::facts::{FileFacts, Member, VaultData};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, RecoveryStart};
 use crate::recover::fetched_files::SourceFiles;
-use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::reseed::ReseedChoice;
 use crate::recover::situation::GivenBackup;
