@@ -6166,7 +6166,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__clean)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --dry-run --yes --output --host-timeout --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --run --dry-run --accept --yes --output --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6238,6 +6238,10 @@ _quorate() {
                     ;;
                 --run)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --output)

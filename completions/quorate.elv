@@ -1432,6 +1432,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --run 'Run [default: the only one that has left old data]'
+            cand --accept 'Go on despite these hazards'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --host-timeout 'How long an SSH login or one query of a host may take'

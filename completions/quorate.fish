@@ -1746,6 +1746,35 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l run -d 'Run [default: the only one that has left old data]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
+client-outage\t''
+copy-reaches-original\t''
+copy-revokes-leases\t''
+empty-volumes\t''
+foreign-backup\t''
+foreign-disk\t''
+incomplete-backup\t''
+inexact-moment\t''
+locked-out-clients\t''
+newer-backup\t''
+newer-disk\t''
+no-upkeep-lock\t''
+open-access\t''
+plain-secrets\t''
+repeated-ids\t''
+repeated-jobs\t''
+repeated-tokens\t''
+revoked-leases\t''
+running-application\t''
+sealed-member\t''
+unchecked-objects\t''
+unfinished-keys\t''
+unknown-members\t''
+unproven-backup\t''
+unproven-id\t''
+unproven-start\t''
+unreachable-member\t''
+unreadable-secrets\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from clean" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r

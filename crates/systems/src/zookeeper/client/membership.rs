@@ -169,9 +169,11 @@ impl Membership for Zookeeper {
         let is_new = |line: &ServerLine| peer_urls.first().is_some_and(|at| line.has_quorum_address(at));
         let own = servers.0.iter().find(|(_, line)| is_new(line)).map(|(id, _)| *id);
         let id = own.or_else(|| parse_server_number(name)).unwrap_or_else(|| servers.next_id());
-        // Before it is added, it is shown as it will be.
-        if own.is_none()
-            && let Ok(line) = self.build_new_line(id, NewMember { peer_urls, learner: true }, &servers)
+        // Before it is added, or while its line was not read back, it is shown as it will be.
+        let is_seen = peer_urls.first().is_some_and(|at| self.find_seen_line(&id.to_string(), at).is_some());
+        let learner = servers.0.get(&id).filter(|_| own.is_some()).is_none_or(|line| line.observer);
+        if !(own.is_some() && is_seen)
+            && let Ok(line) = self.build_new_line(id, NewMember { peer_urls, learner }, &servers)
         {
             servers.0.insert(id, line);
         }
