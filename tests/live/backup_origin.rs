@@ -68,7 +68,7 @@ fn assert_kept_apart(one: &Cluster, other: &Cluster, scheme: &str) {
     let address = |cluster: &Cluster| cluster.endpoints()[0].split_once("://").expect("a URL").1.to_owned();
     let both = format!("{scheme}://{},{}", address(one), address(other));
     let refused = one.home.run(&["snapshot", "save", &both, "--to", "one-side.snap"]);
-    refused.exits(4).says(&["split brain", "only one of its endpoints"]);
+    refused.exits(4).says(&["split brain", "to save the side of", "--member="]);
     assert!(!one.home.path("one-side.snap").exists());
 }
 

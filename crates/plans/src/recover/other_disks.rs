@@ -197,7 +197,10 @@ impl Situation {
     pub(super) fn find_other_disks(&self) -> Result<OtherDisks, Refusal> {
         let groups = if self.is_decided_by_answers() { Vec::new() } else { self.group_disks() };
         let is_named = |group: &&RelatedDisks<'_>| {
-            group.names.iter().all(|name| self.assumed_dead.contains(name) && !self.is_answering(name))
+            // The run stops a server that has never taken a write.
+            let is_off =
+                |name: &String| !self.is_answering(name) || self.read_member_copy(name).is_unwritten();
+            group.names.iter().all(|name| self.assumed_dead.contains(name) && is_off(name))
         };
         if let Some(backup) = self.read_backup_copy().filter(|_| groups.iter().all(|group| is_named(&group)))
         {

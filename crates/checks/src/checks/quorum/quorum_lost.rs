@@ -87,8 +87,8 @@ const START_LOST_MEMBERS: LossRemedy = loss_remedy!(
 
 const START_LOST_VOTERS: LossRemedy = loss_remedy!(
     "If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. \
-     Unless the ensemble is new, never start one with an empty \
-     data directory while quorum is lost: empty voters can outvote the others. If that has happened, or if too \
+     Unless the ensemble is new, never start one without its \
+     data while quorum is lost: empty voters can outvote the others. If that has happened, or if too \
      many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
