@@ -84,9 +84,13 @@ pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
     };
     let Draft { mut plan, used } = draft;
     plan.statements = describe_assumed_dead(situation, &left.assumed);
+    // The hazards about the data come before those of a system.
+    let of_system =
+        std::mem::replace(&mut plan.open_hazards, situation.other_disks.hazard.iter().cloned().collect());
     seen.weigh_copies(&mut plan, situation, common, &used);
     situation.describe_replacement(&mut plan, common, &used.position);
     situation.confirm_backup_origin(&mut plan)?;
+    plan.open_hazards.extend(of_system);
     Ok(plan.with_hash())
 }
 

@@ -189,7 +189,7 @@ impl Situation {
             kept: Vec::new(),
             statements: Vec::new(),
             hazards: Vec::new(),
-            open_hazards: self.other_disks.hazard.iter().cloned().collect(),
+            open_hazards: Vec::new(),
             encrypts_copies: false,
             members: Vec::new(),
             hosts: hosts.collect(),

@@ -111,6 +111,7 @@ impl<'a> RestartChoice<'a> {
             source,
             rollback_limit,
             notes: self.notes(),
+            open_hazards: self.situation.other_disks.hazard.iter().cloned().collect(),
             ..self.situation.new_plan(id, id, loss, steps)
         }
         .with_hash()
