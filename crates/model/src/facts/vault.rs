@@ -19,6 +19,9 @@ pub struct VaultFacts {
     /// `sys/storage/raft/autopilot/state`, which is some seconds old.
     pub health: Observed<AutopilotHealth>,
     pub has_token: bool,
+    /// Retired addresses of the config file at which a sealed server runs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sealed_retired: Vec<String>,
     /// Paths for which the token was refused, with the reason.
     pub denied: BTreeMap<String, String>,
     /// Since each earlier run that is remembered.

@@ -5,6 +5,7 @@
 
 use super::ObserveOptions;
 use super::connection::Connection;
+use crate::facts::NativeFacts;
 use crate::facts::{CommonFacts, Facts, ForeignServer, Member};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -33,6 +34,8 @@ pub(crate) struct ReportedLeader {
     pub(crate) peers: Vec<String>,
     /// Of ZooKeeper: whether the server is that leader. It can then still have the list of the data that it was restored from.
     pub(crate) is_reporter: bool,
+    /// Of Vault: it has data, and reports nothing until it is unsealed.
+    pub(crate) is_sealed: bool,
 }
 
 /// What one system does for the search.
@@ -74,7 +77,12 @@ pub(crate) async fn observe_with_other_clusters(
         let others = declared.chain(given).filter(is_new).filter(is_open).collect();
         seen.retain(|(server, _)| is_open(server));
         seen.extend(Box::pin(ask_servers(source, others, options, deadline)).await);
+        let (sealed, seen): (Vec<_>, Vec<_>) = seen.into_iter().partition(|(_, leader)| leader.is_sealed);
         facts.common.foreign_servers = select_foreign(&seen, common);
+        if let NativeFacts::Vault(vault) = &mut facts.native {
+            let retired = sealed.into_iter().filter(|(server, _)| server.is_retired);
+            vault.sealed_retired = retired.map(|(server, _)| server.endpoint).collect();
+        }
     }
     connection.settle_last_run(options, &facts.common);
     facts

@@ -56,6 +56,9 @@ const RECOVER: &str = "Too few voters have their data for a quorum. If its disk 
 const RESTORE: &str = "No voter has its data. If their disks are only not mounted, mount them. Otherwise call the key holders, and \
                     restore a backup: `quorate recover run --snapshot FILE` shows the plan and asks first. Do not initialize a \
                     server: that makes an empty cluster.";
+const KEEP_SEALED: &str = "Do not unseal a former member. Old servers that are a majority of the old list overwrite the data of \
+                    this cluster. Stop it, and disable its start; `quorate member add` sets its data aside, and lets it join. Unseal \
+                    only a new server that has started with an empty data directory.";
 const RETIRE: &str = "Stop it. It can join again only with an empty data directory: `quorate runbook show \
                     vault-replace-member`.";
 
@@ -63,8 +66,11 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let severity =
         if quorum::assess_quorum(facts).state.is_serving() { Severity::Warning } else { Severity::Critical };
     let mut tally = each_member(vault.list_answers(facts), Severity::Critical, |(member, server), tally| {
-        tally.add_problems(describe_server(facts, member, server, severity));
+        if !is_sealed_outsider(facts, member, server) {
+            tally.add_problems(describe_server(facts, member, server, severity));
+        }
     });
+    tally.add_problems(describe_sealed_outsiders(vault, facts));
     if let Some(server) = vault.servers.first() {
         tally.add_evidence("seal", server.seal.kind.as_str());
     }
@@ -73,6 +79,24 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         tally.add_problems(services.and_then(describe_failed_services));
     }
     tally.into_outcome()
+}
+
+fn is_sealed_outsider(facts: &CommonFacts, member: &Member, server: &VaultServer) -> bool {
+    server.state == VaultState::Sealed
+        && facts.unlisted.contains(member)
+        && quorum::assess_quorum(facts).state.is_serving()
+}
+
+/// A server that a recovery has left out still has the keys of the cluster port, and the old member list. One that waits to join looks
+/// the same. One old server alone elects nobody.
+fn describe_sealed_outsiders(vault: &VaultFacts, facts: &CommonFacts) -> Option<Problem> {
+    let unlisted =
+        vault.list_answers(facts).filter(|(member, server)| is_sealed_outsider(facts, member, server));
+    let servers: Vec<String> =
+        unlisted.map(|(member, _)| member.label()).chain(vault.sealed_retired.iter().cloned()).collect();
+    let severity = if servers.len() > 1 { Severity::Critical } else { Severity::Warning };
+    let problem = Problem::new(severity, "sealed servers run that are not in the member list: {servers}");
+    (!servers.is_empty()).then(|| problem.with_value("servers", servers).with_remedy(KEEP_SEALED))
 }
 
 /// With several seals, one that works unseals a server.
@@ -179,6 +203,20 @@ mod tests {
         assert!(
             !may_restart(&known(&[false])) && !may_restart(&with_services(Observed::unknown("no answer")))
         );
+    }
+
+    #[test]
+    fn nobody_is_told_to_unseal_the_old_majority() {
+        let mut sample = vault_cluster(5);
+        sample.0.common.unlisted = sample.0.common.members.split_off(3);
+        let NativeFacts::Vault(vault) = &mut sample.0.native else { unreachable!("facts of Vault") };
+        vault.servers[3].state = VaultState::Sealed;
+        assert_problems(&CHECK, &sample, &[Severity::Warning]);
+
+        let NativeFacts::Vault(vault) = &mut sample.0.native else { unreachable!("facts of Vault") };
+        vault.sealed_retired = vec!["http://10.0.0.9:8200".into()];
+        assert_problems(&CHECK, &sample, &[Severity::Critical]);
+        assert!(!format!("{:?}", sample.run_check(&CHECK)).contains("operator unseal"));
     }
 
     #[test]

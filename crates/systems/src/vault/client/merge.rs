@@ -65,7 +65,7 @@ fn to_vault_facts(vault: &Vault, answers: &[Answer]) -> VaultFacts {
         health: view.map_or_else(|| Observed::unknown(why), |view| view.health.clone()),
         has_token: vault.connection.credentials.has_login(),
         denied: answers.iter().flat_map(|answer| answer.details.denied.clone()).collect(),
-        term_growth: Vec::new(),
+        ..VaultFacts::default()
     }
 }
 

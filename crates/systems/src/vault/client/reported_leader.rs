@@ -4,6 +4,7 @@ use super::query::{Details, read_status};
 use super::{Vault, parse_address};
 use crate::backend::connection::Connection;
 use crate::backend::other_clusters::{LeaderSource, ReportedLeader};
+use crate::facts::VaultState;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 
@@ -23,7 +24,9 @@ impl LeaderSource for Vault {
         let health = api.get_open("sys/health", deadline).await.ok()?;
         let mut details = Details::default();
         let server = read_status(&api, health, &mut details, deadline).await.ok()?;
-        details.is_connected.then(|| ReportedLeader {
+        let is_sealed = server.state == VaultState::Sealed;
+        (details.is_connected || is_sealed).then(|| ReportedLeader {
+            is_sealed,
             candidates: server.leader.into_iter().map(|leader| leader.cluster_address).collect(),
             cluster_id: server.cluster_id,
             ..ReportedLeader::default()
