@@ -55,11 +55,12 @@ fn servers_in_two_clusters(consul: &ConsulFacts) -> Option<Problem> {
 }
 
 fn judge_addresses(consul: &ConsulFacts, facts: &CommonFacts) -> Outcome {
-    let outcome = if facts.cluster_ids.is_empty() {
-        compare_configurations(consul)
-    } else {
-        judge_clusters(facts, group_addresses(facts))
-    };
+    let has_problem =
+        |outcome: &Outcome| matches!(outcome, Outcome::Judged { problems, .. } if !problems.is_empty());
+    let by_lists = compare_configurations(consul);
+    // A server that has started without a leader may report no id.
+    let by_ids = (!facts.cluster_ids.is_empty()).then(|| judge_clusters(facts, group_addresses(facts)));
+    let outcome = by_ids.filter(|by_ids| has_problem(by_ids) || !has_problem(&by_lists)).unwrap_or(by_lists);
     let alone: BTreeSet<&str> = lone_bootstrap_servers(consul).map(|native| native.name.as_str()).collect();
     match outcome {
         Outcome::Judged { problems, gaps } if alone.len() > 1 && !problems.is_empty() => {
