@@ -1,7 +1,7 @@
 //! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
 //! has it, and without a survivor that of the new machines, else their `myid`, else the manifest of the backup.
 
-use crate::facts::{Member, ZookeeperConfig, ZookeeperServer};
+use crate::facts::{Member, MembershipSource, ZookeeperConfig, ZookeeperServer};
 use crate::plan::Position;
 use crate::profile::JoinMethod;
 use crate::recover::destination::{find_own_line, is_same_host};
@@ -14,8 +14,33 @@ pub(super) fn is_server_id(id: &str) -> bool {
     id.parse::<u64>().is_ok()
 }
 
+/// Where only the config file names the members, it also has the hosts that are to replace lost ones. Those are empty, and a server
+/// with data does not list them.
+fn drop_new_hosts(situation: &mut Situation) {
+    let common = &situation.facts.common;
+    let has_data = |name: &str| situation.find_position(name).map(|end| end > Position::default());
+    let with_data =
+        situation.sites.iter().filter(|(name, site)| has_data(name) == Some(true) && !site.is_container());
+    let lists: Vec<ZookeeperConfig> =
+        with_data.filter_map(|(_, site)| site.zookeeper.config.known()?.read_member_list()).collect();
+    if lists.is_empty() || !matches!(common.membership.known(), Some(MembershipSource::Declared)) {
+        return;
+    }
+    let is_new = |member: &&Member| {
+        let own = situation.sites.get(&member.name).and_then(|site| site.identity.known()?.as_deref());
+        let id = own.or(member.name.strip_prefix("server."));
+        let lacks = |list: &ZookeeperConfig| {
+            id.is_some_and(|id| !list.servers.contains_key(id)) && find_listed_id(list, member).is_none()
+        };
+        has_data(&member.name) == Some(false) && lists.iter().all(lacks)
+    };
+    let new: Vec<String> = common.members.iter().filter(is_new).map(|member| member.name.clone()).collect();
+    situation.facts.common.members.retain(|member| !new.contains(&member.name));
+}
+
 /// Replaces addresses by the ids of the servers, if each can be told.
 pub fn adopt_listed_ids(situation: &mut Situation) {
+    drop_new_hosts(situation);
     let members = &mut situation.facts.common.members;
     let sites = &situation.sites;
     let is_known = members.iter().all(|member| is_server_id(&member.id));
@@ -162,6 +187,21 @@ mod tests {
         assert_eq!(list(&found), ["server.8"]);
         found.copies.clear();
         assert!(list(&found).is_empty(), "the settings of an empty host say nothing about the old ensemble");
+    }
+
+    #[test]
+    fn an_empty_host_that_no_disk_lists_is_no_old_member() {
+        let mut found = situation("server.1=n1:1:2\nserver.2=n2:1:2\n");
+        found.facts.common.membership = Observed::Known(MembershipSource::Declared);
+        for (name, id, index) in [("n1", "1", 5), ("n2", "2", 0), ("n3", "7", 0)] {
+            let site = found.sites.get_mut(name).expect("a site");
+            site.identity = Observed::Known(Some(id.into()));
+            let position = Some(Position { term: 0, index });
+            let copy = SeenCopy { member: name.into(), at: site.copy_dirs(), position, stamp: "any".into() };
+            found.copies.insert(name.into(), copy);
+        }
+        adopt_listed_ids(&mut found);
+        assert_eq!(ids(&found), ["1", "2"]);
     }
 
     #[test]
