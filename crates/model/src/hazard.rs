@@ -70,6 +70,8 @@ hazard_names! {
     RunningApplication = "running-application",
     /// A voter that only has to be unsealed loses its seat.
     SealedMember = "sealed-member",
+    /// Servers of former members form another cluster, which takes writes.
+    SecondCluster = "second-cluster",
     /// Kubernetes may delete restored objects again, or fail to list them.
     UncheckedObjects = "unchecked-objects",
     /// Restored keys stay without their owners or ACLs.

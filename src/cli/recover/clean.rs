@@ -9,10 +9,10 @@ use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
-use crate::hazard::{Hazard, HazardName};
-use crate::plan::CopyStanding;
 use crate::plan::Plan;
-use crate::plan::cleanup::{Cleanup, ExpectedCluster, OldData, OldDataState, refuse_used_data};
+use crate::plan::cleanup::{
+    Cleanup, ExpectedCluster, OldData, OldDataState, find_only_copies, refuse_used_data,
+};
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::executor::{ExecutionError, StepEvent};
 use crate::plan::journal::{self, JOURNAL_FILE, Journal};
@@ -105,33 +105,6 @@ pub(super) fn clean_run(args: &CleanArgs, context: &Context) -> Result<u8, Failu
         Some(why) => Err(Failure::new(FailureKind::Resumable, why).advise(repeat("after the repair: "))),
         None => Ok(0),
     }
-}
-
-/// Disks with writes that the recovered cluster lacks.
-fn find_only_copies(plan: &Plan) -> Option<Hazard> {
-    let has_more = |standing| match standing {
-        CopyStanding::Forked | CopyStanding::Unrelated | CopyStanding::Further => true,
-        CopyStanding::Damaged => plan.has_accepted(HazardName::NewerDisk),
-        CopyStanding::Unknown | CopyStanding::Unread => plan.has_accepted(HazardName::ForeignDisk),
-        CopyStanding::Source
-        | CopyStanding::Contained
-        | CopyStanding::Behind
-        | CopyStanding::Uncommitted
-        | CopyStanding::Older
-        | CopyStanding::Empty => false,
-    };
-    let is_set_aside =
-        |name: &&str| plan.members.iter().any(|member| member.name == *name && plan.uses_member(member));
-    let names = plan.copies.iter().filter(|copy| has_more(copy.standing)).map(|copy| copy.name.as_str());
-    let names = names.filter(is_set_aside).collect::<Vec<_>>().join(", ");
-    (!names.is_empty()).then(|| {
-        Hazard::new(
-            HazardName::ForeignDisk,
-            "the only copy of some writes may be deleted",
-            format!("the old data of {names} may have writes that the recovered cluster lacks"),
-            "Copy those directories elsewhere first; `quorate inspect` shows what each has.",
-        )
-    })
 }
 
 struct CleanWork<'a> {

@@ -111,6 +111,13 @@ fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, ve
     cluster.run(&["check", "--before-restart=n1"]).exits(4);
     let said = read_findings(&cluster, cluster.config());
     assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");
+
+    // Their log passes that of n1, and changes while it is read.
+    let clients = start_clients(&cluster);
+    (0..150).for_each(|_| clients.wait_for_writes());
+    let said = read_findings(&cluster, cluster.config());
+    assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");
+    cluster.run(&["recover", "plan"]).exits(4).says(&["begun again without the data that n1 has"]);
     assert!(crate::recover::oracle::files(&data_dir(&cluster, 0).join(part)) == before);
 }
 cases!(old_data_is_not_started_beside_members_that_have_begun_again { etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()) });

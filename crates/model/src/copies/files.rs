@@ -1,6 +1,6 @@
 //! The files of each system as a copy.
 
-use super::DataCopy;
+use super::{DataCopy, MemberList};
 use crate::facts::{EtcdFiles, FileFacts, KeyWrites, Landmarks, LogPosition, ZookeeperFiles};
 use crate::profile::BackendKind;
 
@@ -23,6 +23,9 @@ impl<'a> DataCopy<'a> {
         };
         copy.end = database.map(|database| database.revision.cast_unsigned());
         copy.log_id = files.identity.as_ref().map(|identity| identity.cluster.as_str());
+        copy.members = MemberList::Stored(&files.membership);
+        let id = files.identity.as_ref().map(|identity| identity.member.as_str());
+        copy.started_as = id.filter(|id| copy.members.has_started(id) == Some(true));
         let Some(log) = &files.log else { return copy };
         // An entry adds one revision at most.
         let applied = database.and_then(|database| database.consistent_index);
@@ -32,7 +35,8 @@ impl<'a> DataCopy<'a> {
             has_later_writes: log.tail.more > 0
                 || log.tail.entries.iter().any(|entry| !entry.keys.is_empty()),
             log_end: log.last,
-            committed: log.commit,
+            committed: log.commit.max(applied.unwrap_or_default()),
+            terms: &log.terms,
             ..copy
         }
     }

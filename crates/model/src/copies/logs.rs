@@ -96,3 +96,15 @@ fn may_have_dropped(winner: &DataCopy<'_>, loser: &DataCopy<'_>, first: &TrailEn
     };
     winner.has_later_leader(loser) && first.at.index > loser.find_committed_index() && !has_own_leader
 }
+
+/// Two logs that agree at an index agree before it, so the last entry that both have committed is enough. Terms reach further back
+/// than hashes, and are also known of a log whose database is damaged.
+pub(super) fn have_other_committed_terms(one: &DataCopy<'_>, other: &DataCopy<'_>) -> bool {
+    let find_last = |copy: &DataCopy<'_>| Some(copy.committed.min(copy.log_end?.index));
+    let find_term =
+        |copy: &DataCopy<'_>, index| Some(copy.terms.iter().rfind(|run| run.first <= index)?.term);
+    let terms = find_last(one)
+        .min(find_last(other))
+        .and_then(|index| find_term(one, index).zip(find_term(other, index)));
+    terms.is_some_and(|(own, theirs)| own != theirs)
+}

@@ -7,19 +7,22 @@
 //! - `files.rs`: the files of each system as a copy
 //! - `logs.rs`: what the ends of two logs prove
 //! - `keys.rs`: what two samples of keys prove
+//! - `rebirth.rs`: signs that a log has begun again
 //! - `remembered.rs`: a position that an earlier check has seen
 //! - `verdict.rs`: the answer, and the system's own order where containment cannot be proven
 
 mod files;
 mod keys;
 mod logs;
+mod rebirth;
 mod remembered;
 mod verdict;
 
+pub use rebirth::{DatedEntry, LogTimes, MemberList};
 pub use remembered::lacks_remembered;
-pub use verdict::{Has, Kinship, Lack, Proof, Relation, Verdict};
+pub use verdict::{Has, Kinship, Lack, Proof, Rebirth, Relation, Verdict};
 
-use crate::facts::{KeyWrites, Landmarks, LogPosition, LogTrail};
+use crate::facts::{KeyWrites, Landmarks, LogPosition, LogTrail, TermRun};
 use crate::profile::{BackendKind, Consensus};
 use jiff::Timestamp;
 use keys::KeyEvidence;
@@ -93,6 +96,14 @@ pub struct DataCopy<'a> {
     pub committed: u64,
     /// Positions to which recoveries are known to have jumped. A long jump shows by itself.
     pub seams: &'a [u64],
+    /// The terms of its whole log, oldest first.
+    pub terms: &'a [TermRun],
+    pub times: LogTimes,
+    /// Whether it leads a quorum, and its `log_end` was read after that of the other copy.
+    pub leads: bool,
+    pub members: MemberList<'a>,
+    /// Its member id, if that member is known to have started.
+    pub started_as: Option<&'a str>,
 }
 
 impl<'a> DataCopy<'a> {
@@ -110,12 +121,22 @@ impl<'a> DataCopy<'a> {
             log_end: None,
             committed: 0,
             seams: &[],
+            terms: &[],
+            times: LogTimes::default(),
+            leads: false,
+            members: MemberList::Unread,
+            started_as: None,
         }
     }
 
     /// For a copy that only reports how far it goes.
     pub fn at_position(backend: BackendKind, end: u64) -> DataCopy<'a> {
         DataCopy { end: Some(end), ..DataCopy::unread(backend) }
+    }
+
+    /// For a member of which only the last entry was read.
+    pub fn at_log_end(backend: BackendKind, end: LogPosition) -> DataCopy<'a> {
+        DataCopy { log_end: Some(end), ..DataCopy::unread(backend) }
     }
 
     pub fn from_keys(backend: BackendKind, keys: &'a Landmarks) -> DataCopy<'a> {
@@ -226,8 +247,15 @@ pub fn relate(one: &DataCopy<'_>, other: &DataCopy<'_>) -> Verdict {
     if relation == Relation::Unrelated {
         kin = Kinship::Foreign;
     }
-    let has_separate_logs =
-        log.is_forked() || one.log_id.zip(other.log_id).is_some_and(|(own, theirs)| own != theirs);
+    let rebirth = match () {
+        _ if rebirth::has_begun_again(one, other) => Rebirth::First,
+        _ if rebirth::has_begun_again(other, one) => Rebirth::Second,
+        _ => Rebirth::Unseen,
+    };
+    let has_separate_logs = log.is_forked()
+        || rebirth != Rebirth::Unseen
+        || logs::have_other_committed_terms(one, other)
+        || one.log_id.zip(other.log_id).is_some_and(|(own, theirs)| own != theirs);
     let has_split = has_separate_logs || matches!(relation, Relation::Forked | Relation::Unrelated);
     Verdict {
         relation,
@@ -235,6 +263,7 @@ pub fn relate(one: &DataCopy<'_>, other: &DataCopy<'_>) -> Verdict {
         forward,
         backward,
         has_separate_logs,
+        rebirth,
         order: if has_split { None } else { find_order(one, other, (forward, backward)) },
         agreed_keys: past.agreed,
         contradicted_keys: past.contradicted,

@@ -61,6 +61,14 @@ pub enum Lack {
     PassedWrite(u64),
 }
 
+/// Which log is seen to have begun again since the other one ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rebirth {
+    First,
+    Second,
+    Unseen,
+}
+
 /// How two copies are related, with the evidence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Verdict {
@@ -71,6 +79,7 @@ pub struct Verdict {
     pub backward: Has,
     /// Whether their logs cannot be of one cluster. Their servers must not meet, even if one copy contains the other.
     pub has_separate_logs: bool,
+    pub rebirth: Rebirth,
     /// Which one goes further by the system's own order; `Greater` is the first. `None` with any sign of a fork. It means nothing
     /// without kinship.
     pub order: Option<Ordering>,
@@ -120,6 +129,11 @@ impl Verdict {
     pub fn reversed(self) -> Verdict {
         let (forward, backward) = (self.backward, self.forward);
         let relation = Relation::from_answers(forward, backward, self.kin);
-        Verdict { relation, forward, backward, order: self.order.map(Ordering::reverse), ..self }
+        let rebirth = match self.rebirth {
+            Rebirth::First => Rebirth::Second,
+            Rebirth::Second => Rebirth::First,
+            Rebirth::Unseen => Rebirth::Unseen,
+        };
+        Verdict { relation, forward, backward, rebirth, order: self.order.map(Ordering::reverse), ..self }
     }
 }

@@ -15,6 +15,9 @@ pub struct StartFacts {
     /// The members that answer, and whose history has begun again since its own ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub later_histories: Vec<String>,
+    /// Whether the time ran out before its log was compared with theirs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_history_unread: bool,
     /// The unfinished recovery that has left its mark beside its data. Only the executor reads this: `check` reports the run itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery: Option<String>,

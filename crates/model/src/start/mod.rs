@@ -48,6 +48,8 @@ pub struct StartScene<'a> {
     pub is_serving: bool,
     /// Whether members without its data serve as a cluster of their own.
     pub is_other_cluster_serving: bool,
+    /// Whether the members that serve lack data of their own backup.
+    pub is_behind_backup: bool,
     /// The other members that answer.
     pub peers: Vec<&'a Member>,
     /// The member itself, if it answers.
@@ -139,6 +141,11 @@ impl<'a> StartScene<'a> {
             has_other_voters,
             is_serving,
             is_other_cluster_serving: false,
+            is_behind_backup: facts
+                .backups
+                .as_ref()
+                .and_then(Observed::known)
+                .is_some_and(|found| found.loss.is_some()),
             peers,
         }
     }
@@ -152,6 +159,7 @@ impl<'a> StartScene<'a> {
             has_other_voters: true,
             is_serving: false,
             is_other_cluster_serving: false,
+            is_behind_backup: false,
             peers,
         }
     }
@@ -163,7 +171,7 @@ pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Star
     let (harmful, harmless): (Vec<_>, Vec<_>) = [
         starter.facts.recovery.as_deref().map(judge_recovery),
         judge_other_cluster(starter, scene),
-        judge_history(starter),
+        judge_history(starter, scene),
         settings.and_then(|settings| judge_member_list(settings, scene)),
         judge_peers_file(starter, scene),
         judge_mounts(starter),
@@ -199,19 +207,26 @@ fn judge_recovery(run: &str) -> StartProblem {
     problem(StartFault::Fenced, why, "Bring that run to its end first: `quorate recover status`.")
 }
 
-fn judge_history(starter: &Starter<'_>) -> Option<StartProblem> {
-    let later = Some(&starter.facts.later_histories).filter(|later| !later.is_empty())?.join(" and ");
-    let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
-    (starter.data != ExpectedData::Replaced).then(|| {
-        problem(
-            StartFault::LosesData,
-            format!("it has the data from before {later} started empty, and one side would overwrite the other"),
+fn judge_history(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let is_stopped_with_data = scene.own.is_none() && starter.facts.has_data.known() == Some(&true);
+    let why = match starter.facts.later_histories.join(" and ") {
+        _ if starter.data == ExpectedData::Replaced => return None,
+        later if !later.is_empty() => {
             format!(
-                "It may have the only copy. To continue with its data: `quorate recover run`, which asks before it sets \
-                 theirs aside. To continue with theirs: `{replace}`."
-            ),
-        )
-    })
+                "it has the data from before {later} started empty, and one side would overwrite the other"
+            )
+        }
+        _ if scene.is_behind_backup && scene.is_serving && is_stopped_with_data => {
+            "the others have lost data that it may have, and one side would overwrite the other".to_owned()
+        }
+        _ => return None,
+    };
+    let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
+    let instead = format!(
+        "It may have the only copy. To continue with its data: `quorate recover run`, which asks before it sets theirs aside. To \
+         continue with theirs: `{replace}`."
+    );
+    Some(problem(StartFault::LosesData, why, instead))
 }
 
 fn judge_member_list(settings: &StartSettings, scene: &StartScene<'_>) -> Option<StartProblem> {

@@ -147,3 +147,15 @@ fn no_new_data_is_written_below_a_disk_that_is_not_mounted() {
         assert!(found.is_some_and(|problem| problem.instead.contains(command)), "{file}");
     }
 }
+
+#[test]
+fn a_stopped_member_may_have_what_the_others_have_lost() {
+    let facts = sound();
+    let judge = |data, is_behind_backup| {
+        let scene =
+            StartScene { is_serving: true, is_behind_backup, ..StartScene::worst(BackendKind::Consul) };
+        judge_start(&Starter::new("n3", &facts, data), &scene).map(|problem| problem.fault)
+    };
+    assert_eq!(judge(ExpectedData::Own, true), Some(StartFault::LosesData));
+    assert_eq!([judge(ExpectedData::Own, false), judge(ExpectedData::Replaced, true)], [None; 2]);
+}

@@ -14,9 +14,9 @@ use crate::membership::MembershipChange;
 use crate::plan::StopMember;
 use crate::plan::refusal::Refusal;
 use crate::plan::{
-    AnyCondition, AwaitMember, AwaitUnseal, ChangeMembers, ChangesAllowed, DirectoryOf, JoinGossip,
-    LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose, SeedJoiner,
-    SeedMember, StepList, Undo, WriteFile,
+    AnyCondition, AwaitMember, AwaitUnseal, ChangeMembers, ChangesAllowed, CopyKind, CopyStanding,
+    DirectoryOf, JoinGossip, LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PlannedCopy,
+    PromoteJoiner, Purpose, SeedJoiner, SeedMember, StepList, Undo, WriteFile,
 };
 use crate::profile::JoinMethod;
 use crate::site::Site;
@@ -140,7 +140,8 @@ pub fn plan_joining(
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
     let open_hazards = joining.find_unproven_id(upkeep.facts).into_iter().collect();
-    let plan = Plan { open_hazards, ..upkeep.new_plan(Purpose::Members, list.steps, outcome) };
+    let copies = joining.find_other_data().into_iter().collect();
+    let plan = Plan { open_hazards, copies, ..upkeep.new_plan(Purpose::Members, list.steps, outcome) };
     if joining.hold.is_some() {
         let mut notes =
             vec!["Nothing is deleted. Do not upgrade or scale the cluster until the run ends.".to_owned()];
@@ -157,6 +158,24 @@ pub fn plan_joining(
         ));
     }
     Ok(Plan { notes, ..plan }.with_hash())
+}
+
+impl Joining<'_> {
+    /// The data that is set aside, unless it is what the replaced member had in this cluster. `recover clean` asks about it.
+    fn find_other_data(&self) -> Option<PlannedCopy> {
+        let Machine { site, identity, .. } = self.machine;
+        let is_own = self.old.is_some_and(|old| {
+            old.started
+                && identity.as_ref().is_none_or(|id| *id == old.id)
+                && site.start.later_histories.is_empty()
+        });
+        (!is_own && site.start.has_data.known() == Some(&true)).then(|| PlannedCopy {
+            name: self.name.to_owned(),
+            kind: CopyKind::Disk,
+            end: None,
+            standing: CopyStanding::Unknown,
+        })
+    }
 }
 
 struct JoinSteps<'a> {

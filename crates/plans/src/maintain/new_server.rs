@@ -1,7 +1,7 @@
 //! The server that `member add` or `member replace` brings in, and the machines on which that change can work.
 
 use super::members::Machine;
-use super::observe::{check_hold, find_sites, inspect_machine};
+use super::observe::{check_hold, compare_histories, find_sites, inspect_machine};
 use crate::advice::Advice;
 use crate::facts::{Facts, Member};
 use crate::host::Hosts;
@@ -77,6 +77,7 @@ pub async fn find_machines(
     let model_name = model.map(|member| member.name.as_str()).filter(|name| *name != new.name);
     let names: Vec<&str> = [new.name].into_iter().chain(old_name).chain(model_name).collect();
     let mut sites = find_sites(target, &names, &hosts, FileReading::None).await;
+    compare_histories(&mut sites, target, facts, &hosts).await;
     // The model is only read.
     let used = sites.iter().filter(|(name, site)| Some(name.as_str()) != model_name || site.spec.uses_sudo());
     crate::site::check_logins(used.map(|(_, site)| site))?;

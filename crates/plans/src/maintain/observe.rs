@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::host::volumes::ObstacleKind;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::condition::find_open_port;
-use crate::plan::later_history::list_later_histories;
+use crate::plan::later_history::compare_history;
 use crate::plan::operation::read_log_identity;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::LogFormat;
@@ -43,8 +43,7 @@ pub async fn compare_histories(
     hosts: &Hosts,
 ) {
     for (name, site) in sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&false)) {
-        site.start.later_histories =
-            list_later_histories(name, facts, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
+        compare_history(&mut site.start, name, facts, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
     }
 }
 

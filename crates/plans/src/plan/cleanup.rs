@@ -2,10 +2,12 @@
 //! again from what is left, so it can be repeated at any time.
 
 mod identity;
+mod only_copies;
 #[cfg(test)]
 mod tests;
 
 pub use identity::ExpectedCluster;
+pub use only_copies::find_only_copies;
 
 use super::driver::{LiveDriver, SERVER_TIMEOUT};
 use super::executor::{CheckResult, ExecutionError, Executor, StepEvent, check_condition};

@@ -1,9 +1,10 @@
-//! Members that start empty elect each other, and give the same zxids, terms and indexes a second time. A member with the data from
-//! before joins them: one side overwrites the other, or they go on with different data.
+//! Reads just enough of the logs to ask [`relate`] whether the members that answer have begun again without a stopped one. If that
+//! one joins them, one side overwrites the other, or they go on with different data.
 
 use super::position::{CopyReader, find_first_transaction, find_transaction};
 use super::{MemberDirs, Position};
-use crate::facts::{Facts, Member, NativeFacts, Role};
+use crate::copies::{DataCopy, DatedEntry, LogTimes, MemberList, Rebirth, relate};
+use crate::facts::{Facts, LogPosition, Member, NativeFacts, Role, StartFacts};
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
 use crate::profile::{Consensus, LogFormat};
@@ -11,13 +12,8 @@ use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 
-/// By how much the clocks of two leaders may differ.
-const CLOCK_SKEW_MS: i64 = 60_000;
-
-/// In one history, a transaction with a lower zxid is not younger.
-pub(crate) fn begins_later(first: &TxnHeader, last: &TxnHeader) -> bool {
-    let skew = if first.zxid.0 >> 32 == last.zxid.0 >> 32 { 0 } else { CLOCK_SKEW_MS };
-    first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew)
+pub(crate) fn to_dated(header: TxnHeader) -> DatedEntry {
+    DatedEntry { zxid: header.zxid.0, time_ms: header.time_ms }
 }
 
 /// As the leader has reported it, a moment before any disk is read.
@@ -41,14 +37,29 @@ fn find_leader_end(facts: &Facts) -> Option<Position> {
     }
 }
 
-/// The members that answer, and whose log has begun again since that of this stopped member ended. A log that cannot be read in time
-/// is left out. Raft entries have no time, so there it shows only while the stopped member is ahead of the leader, or if etcd
-/// lists it as never started.
-pub(crate) async fn list_later_histories(
+/// Notes the members that answer, and whose log has begun again since that of this stopped member ended.
+pub(crate) async fn compare_history(
+    start: &mut StartFacts,
+    name: &str,
+    facts: &Facts,
+    machines: (&Target, &Hosts),
+    deadline: Deadline,
+) {
+    let found = deadline.run(list_later_histories(name, facts, machines)).await;
+    // A new cluster of Raft does not list a server that it has never met, or lists it as never started. ZooKeeper has only its settings.
+    let common = &facts.common;
+    let has_met = common.backend.profile().consensus == Consensus::Raft
+        && common.members.iter().any(|member| member.label() == name && member.started);
+    start.is_history_unread = found.is_none() && !has_met;
+    start.later_histories = found.unwrap_or_default();
+}
+
+/// Raft entries have no time, so there it shows only while the stopped member is ahead of the leader, or if etcd lists it as never
+/// started.
+async fn list_later_histories(
     name: &str,
     all_facts: &Facts,
     (target, hosts): (&Target, &Hosts),
-    deadline: Deadline,
 ) -> Vec<String> {
     let (backend, facts) = (target.backend, &all_facts.common);
     let open = |name: &str| {
@@ -68,35 +79,46 @@ pub(crate) async fn list_later_histories(
         Some(end).filter(|end| *end > Position::default())
     };
     let others = || facts.reachable_members().filter(|member| member.label() != name);
-    let Some(end) = deadline.run(read_end(name)).await.flatten() else { return Vec::new() };
+    if others().next().is_none() {
+        return Vec::new();
+    }
+    let Some(end) = read_end(name).await else { return Vec::new() };
     // A member that answered may have got entries after the leader's report.
     let was_silent = facts.reachable_members().all(|member| member.label() != name);
+    let to_copy = |Position { term, index }| DataCopy::at_log_end(backend, LogPosition { term, index });
+    // A log of etcd has only term 1 until its member has met a leader.
+    let listed = facts.members.iter().find(|member| member.label() == name && end.term > 1);
+    let stopped = DataCopy { started_as: listed.map(|member| member.id.as_str()), ..to_copy(end) };
+    let has_new_log = |leader_end, members| {
+        relate(&DataCopy { leads: true, members, ..to_copy(leader_end) }, &stopped).rebirth == Rebirth::First
+    };
     // This needs no login to another host, for which a check may have no time.
-    // Only etcd lists a member as never started. Its log has only term 1 until it has met a leader, and after that no list
-    // forgets that it has run.
-    let is_forgotten =
-        end.term > 1 && facts.members.iter().any(|member| member.label() == name && !member.started);
-    if find_leader_end(all_facts).is_some_and(|leader| (end > leader || is_forgotten) && was_silent) {
+    if was_silent
+        && find_leader_end(all_facts)
+            .is_some_and(|end| has_new_log(end, MemberList::Reported(&facts.members)))
+    {
         return others().map(Member::label).collect();
     }
     let compare_with_leader = async {
         let leader = others().find(|member| member.role == Role::Leader)?.label();
-        // In this order: a leader has every entry of its term that another member has got before.
-        let is_ahead = end > read_end(&leader).await?;
-        is_ahead.then(|| others().map(Member::label).collect())
+        has_new_log(read_end(&leader).await?, MemberList::Unread)
+            .then(|| others().map(Member::label).collect())
     };
     let compare_times = async {
         let (host, at) = open(name)?;
-        let last = find_transaction(host.as_ref(), &at, end).await.ok()??;
+        let last = find_transaction(host.as_ref(), &at, end).await.ok()?.map(to_dated);
+        let stopped = DataCopy { times: LogTimes { first: None, last }, ..stopped };
         let compare = async |peer: String| {
             let (host, at) = open(&peer)?;
-            begins_later(&find_first_transaction(host.as_ref(), &at).await.ok()??, &last).then_some(peer)
+            let first = find_first_transaction(host.as_ref(), &at).await.ok()?.map(to_dated);
+            let running = DataCopy { times: LogTimes { first, last: None }, ..DataCopy::unread(backend) };
+            (relate(&running, &stopped).rebirth == Rebirth::First).then_some(peer)
         };
         Some(join_all(others().map(Member::label).map(compare)).await.into_iter().flatten().collect())
     };
     let found = match backend.profile().consensus {
-        Consensus::Zab => deadline.run(compare_times).await,
-        Consensus::Raft => deadline.run(compare_with_leader).await,
+        Consensus::Zab => compare_times.await,
+        Consensus::Raft => compare_with_leader.await,
     };
-    found.flatten().unwrap_or_default()
+    found.unwrap_or_default()
 }

@@ -1,7 +1,7 @@
 //! The last look before a server is started: a command of the user, or the time since the plan, may have changed what it will do.
 
 use super::driver::LiveDriver;
-use super::later_history::list_later_histories;
+use super::later_history::compare_history;
 use super::service::read_status;
 use super::shared::{RunAtMember, find_runs_at, open_store};
 use super::supervisor::Delay;
@@ -64,8 +64,7 @@ impl LiveDriver {
             if self.last_stopped.borrow().as_ref() != Some(service) && facts.has_data.known() == Some(&true) {
                 // The session of this look is in the log of a ZooKeeper ensemble that no client has used yet.
                 let cluster = self.observe_quorum().await;
-                facts.later_histories =
-                    list_later_histories(name, &cluster, (&self.target, &self.machines), deadline).await;
+                compare_history(&mut facts, name, &cluster, (&self.target, &self.machines), deadline).await;
             }
         }
         let starter = Starter::new(name, &facts, data);

@@ -185,7 +185,7 @@ impl StoppedRun<'_> {
             }
             ExecutionError::WentBack => Failure::refused(stop.to_string()),
             ExecutionError::NoReturn { .. } if journal::is_over(journal.lines()) => {
-                Failure::refused(stop.to_string()).hint("the run is finished, and stays so")
+                Failure::refused(stop.to_string()).hint("the recovered cluster stays in use. If that cause can be removed, as by stopping an old server, repeat the rollback")
             }
             ExecutionError::NoReturn { .. } => {
                 Failure::refused(stop.to_string()).advise(offer("continue instead: ", "resume"))

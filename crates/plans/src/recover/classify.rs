@@ -171,7 +171,7 @@ impl<'a> Classifier<'a> {
             _ if let Some(booted_s) = site.about_to_start_s.filter(|_| !is_start_harmless) => {
                 Silence::AboutToStart(site, booted_s)
             }
-            _ if situation.zookeeper.other_histories.contains(&member.name) => Silence::HasOtherHistory,
+            _ if situation.is_from_before_rebirth(&member.name) => Silence::HasOtherHistory,
             DiskContent::Unread(why) => Silence::Startable(Some(why)),
             DiskContent::Intact if may_help => Silence::Startable(None),
             DiskContent::Intact | DiskContent::Empty | DiskContent::Damaged(_) => Silence::Lost,

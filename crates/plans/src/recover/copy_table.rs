@@ -24,7 +24,7 @@ pub(super) struct UsedData {
 }
 
 /// `verdict`: of the source to the other copy.
-fn to_standing(verdict: &Verdict) -> CopyStanding {
+pub(super) fn to_standing(verdict: &Verdict) -> CopyStanding {
     match (verdict.relation, verdict.forward) {
         (Relation::Same | Relation::Contains, _) => CopyStanding::Contained,
         (Relation::Forked, _) => CopyStanding::Forked,
@@ -56,7 +56,10 @@ impl Situation {
     ) {
         let source =
             used.member.as_ref().map(|name| self.read_member_copy(name)).or_else(|| self.read_backup_copy());
-        let Some(source) = source.filter(|_| !self.replaces_data) else { return };
+        let Some(source) = source else { return };
+        if self.replaces_data {
+            return plan.copies.extend(self.list_unsaved_disks(common));
+        }
         if let Some(path) = self.find_backup_path() {
             let (name, end) = (path.display().to_string(), describe_end(&source));
             plan.copies.push(PlannedCopy {
@@ -80,11 +83,31 @@ impl Situation {
         }
         plan.copies.sort_by_key(|copy| copy.standing != CopyStanding::Source);
         let set_aside = &planned.other_disks.names;
-        if matches!(plan.loss, Some(DataLoss::Lossless { .. })) && !set_aside.is_empty() {
-            let why = format!("the data of {} is set aside.", set_aside.join(", "));
-            plan.loss = Some(DataLoss::AtRisk { why, entries: Vec::new() });
+        let doubt =
+            (!set_aside.is_empty()).then(|| format!("the data of {} is set aside", set_aside.join(", ")));
+        if matches!(plan.loss, Some(DataLoss::Lossless { .. }))
+            && let Some(why) = doubt.or_else(|| planned.suspect_later_writes())
+        {
+            plan.loss = Some(DataLoss::AtRisk { why: format!("{why}."), entries: Vec::new() });
         }
         planned.weigh_unused_disks(plan, &source, used.end);
+    }
+
+    /// With `--replace-data`, the present data is saved from a member that serves. One that is down may have other writes.
+    fn list_unsaved_disks(&self, common: &CommonFacts) -> Vec<PlannedCopy> {
+        let has_files = |name: &String| {
+            self.sites.get(name).is_some_and(|site| site.start.has_data.known() == Some(&true))
+        };
+        let is_saved = self.find_present_source(common).is_some();
+        let down =
+            common.members.iter().filter(|member| is_saved && !member.reachable && has_files(&member.name));
+        down.map(|member| PlannedCopy {
+            name: member.label(),
+            kind: CopyKind::Disk,
+            end: None,
+            standing: CopyStanding::Unknown,
+        })
+        .collect()
     }
 
     fn describe_member_copy(&self, member: &Member, source: &DataCopy<'_>, used: &UsedData) -> PlannedCopy {
@@ -92,7 +115,7 @@ impl Situation {
         let site = self.sites.get(&member.name).filter(|site| site.running.known().is_some());
         let standing = match site.map(|site| self.judge_disk(&member.name, site)) {
             _ if used.member.as_ref() == Some(&member.name) => CopyStanding::Source,
-            // A container that the operator has named is shown as empty, whatever its volume has.
+            // A container that the operator has named is shown as empty: `named_volumes.rs` compares its volume.
             Some(DiskContent::Empty) if site.is_some_and(Site::is_container) => CopyStanding::Unread,
             Some(DiskContent::Empty) => CopyStanding::Empty,
             Some(DiskContent::Damaged(_)) => CopyStanding::Damaged,
@@ -121,7 +144,7 @@ impl Situation {
             let inspect = format!("`quorate inspect {dir}` on {} shows what it has.", copy.at.host);
             let has_writes = self.relate_copies(source, &self.read_member_copy(name)).forward;
             match copy.position {
-                _ if self.zookeeper.other_histories.contains(name) => entries.push(format!(
+                _ if self.is_from_before_rebirth(name) => entries.push(format!(
                     "The disk of {name} has the data from before the other servers started empty, and is not used. {inspect}"
                 )),
                 _ if has_writes.is_yes() => {}

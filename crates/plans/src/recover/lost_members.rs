@@ -312,7 +312,11 @@ fn describe_election(situation: &Situation, old: &CommonFacts) -> String {
         let mut others = left.iter().filter(|other| other.name != winner.name);
         others.all(|other| situation.relate_members(&winner.name, &other.name).forward.is_yes())
     });
-    if contains_all { "no data is lost" } else { "continue with the log that goes furthest" }.to_owned()
+    match situation.suspect_later_writes() {
+        Some(why) => format!("continue with their data. It may lack writes: {why}"),
+        None if contains_all => "no data is lost".to_owned(),
+        None => "continue with the log that goes furthest".to_owned(),
+    }
 }
 
 fn advise_to_start(situation: &Situation, old: &CommonFacts, names: &[&String]) -> Advice {
@@ -392,8 +396,11 @@ pub(super) fn check_startable_members(
 impl Situation {
     /// With the names that the operator has given already.
     pub(super) fn repeat_with_dead<'a>(&'a self, names: impl IntoIterator<Item = &'a String>) -> Repeat {
-        let given = &self.assumed_dead;
-        Repeat::with(ASSUME_DEAD, given.iter().chain(names.into_iter().filter(|name| !given.contains(name))))
+        let given = || self.named_containers.iter().chain(&self.assumed_dead);
+        Repeat::with(
+            ASSUME_DEAD,
+            given().chain(names.into_iter().filter(|name| given().all(|own| own != *name))),
+        )
     }
 
     /// Why the host of a member cannot be used, as a phrase.

@@ -3,7 +3,7 @@
 
 use super::destination::Destination;
 use super::situation::Situation;
-use crate::copies::{DataCopy, Verdict, relate};
+use crate::copies::{DataCopy, MemberList, Verdict, relate};
 use crate::facts::{BackendKind, EtcdStatus, LogPosition, Member, Observed, ZookeeperFiles};
 use crate::plan::Position;
 use crate::profile::Consensus;
@@ -56,6 +56,8 @@ impl Situation {
         match backend {
             BackendKind::Etcd => {
                 if let Some(status) = member.and_then(|member| self.find_etcd_status(member)) {
+                    (copy.members, copy.started_as) =
+                        (MemberList::Reported(&self.facts.common.members), Some(status.member_id.as_str()));
                     // The term of a server may be later than that of its last entry.
                     let last = *copy
                         .log_end
@@ -70,6 +72,7 @@ impl Situation {
                 let seen = seen.map(|end| LogPosition { term: end.term, index: end.to_zxid() });
                 copy.log_end = copy.log_end.max(seen);
                 copy.end = copy.end.max(seen.map(|end| end.index));
+                copy.times = self.zookeeper.log_times.get(name).copied().unwrap_or_default();
             }
             BackendKind::Consul | BackendKind::Vault => {
                 let native = self

@@ -32,6 +32,7 @@ mod duration;
 pub mod etcd;
 
 pub(crate) mod abandoned_run;
+mod expected_loss;
 mod fetched_files;
 mod given_backup;
 mod packed_backup;
@@ -44,6 +45,7 @@ mod lone_voter;
 mod lost_members;
 mod no_survivor;
 mod observe;
+mod other_cluster;
 mod other_disks;
 mod planner;
 mod newer_backup;

@@ -126,7 +126,7 @@ pub(super) async fn complete_situation(
         BackendKind::Zookeeper => {
             zookeeper.server_files =
                 gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
-            zookeeper.other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
+            zookeeper.log_times = gather::read_log_times(hosts, &sites, &copies, members).await;
         }
         BackendKind::Consul => {
             if reads_data(&facts, operator) {
@@ -158,6 +158,7 @@ pub(super) async fn complete_situation(
         run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
         facts,
         assumed_dead: operator.dead.to_vec(),
+        named_containers: Vec::new(),
         replacements: operator.replacements.to_vec(),
         abandoned: AbandonedRun::read(run_dirs, target, operator.dead, now),
         given_up: Vec::new(),
@@ -174,6 +175,7 @@ pub(super) async fn complete_situation(
         files_backup: None,
         backup_origin: None,
         replaces_data: operator.replaces_data,
+        ignores_backups: operator.ignores_backups && target.snapshots.is_some(),
         bump: REVISION_BUMP,
         for_scripts: operator.for_scripts,
         etcd: EtcdSituation { etcdctl: here.etcdctl.clone(), ..Default::default() },
@@ -194,8 +196,8 @@ fn has_remote_hosts(target: &Target) -> bool {
 fn reads_data(facts: &Facts, operator: OperatorInput<'_>) -> bool {
     let is_in_doubt = !quorum::assess_quorum(&facts.common).state.is_serving()
         || facts.common.cluster_ids.len() > 1
-        // So etcd's members list one if they have begun again without it.
-        || facts.common.voters().any(|voter| !voter.started)
+        // The others may have begun again without it.
+        || facts.common.voters().any(|voter| !voter.started || !voter.reachable)
         || facts
             .common
             .reachable_members()

@@ -7,7 +7,7 @@ use super::disks::DiskContent;
 use super::lost_members::advise_to_omit_backup;
 use super::situation::Situation;
 use crate::advice::{ACCEPT, ASSUME_DEAD, Advice, HostCommand, Repeat};
-use crate::copies::{DataCopy, Has, Kinship, Lack, Relation};
+use crate::copies::{DataCopy, Has, Kinship, Lack, Relation, Verdict};
 use crate::facts::{Member, Observed};
 use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -190,7 +190,7 @@ impl Situation {
         let common = &self.facts.common;
         assess_quorum(common).state.is_serving()
             || common.cluster_ids.len() > 1
-            || !self.zookeeper.other_histories.is_empty()
+            || self.sites.keys().any(|name| self.is_from_before_rebirth(name))
     }
 
     /// `--assume-dead` alone does not choose between clusters: the operator may have given it without knowing of them.
@@ -258,10 +258,15 @@ impl Situation {
     /// The operator has called all disks dead, and given a backup. One that only goes further is the hazard `newer-disk`.
     fn find_rivals_of_backup(&self, backup: &DataCopy<'_>, groups: &[RelatedDisks<'_>]) -> OtherDisks {
         let is_rival = |name: &&String| {
-            let relation = self.relate_copies(backup, &self.read_member_copy(name)).relation;
+            let copy = self.read_member_copy(name);
+            let Verdict { relation, kin, .. } = self.relate_copies(backup, &copy);
+            // Its position says nothing if it has no key and no entry in common with the backup.
+            let is_stranger = kin == Kinship::Unknown
+                && copy.keys.is_some_and(|keys| !keys.marks.is_empty())
+                && copy.end > backup.end;
             groups.len() > 1
                 || self.judge_disk(name, &self.sites[*name]) == DiskContent::Intact
-                    && matches!(relation, Relation::Forked | Relation::Unrelated)
+                    && (is_stranger || matches!(relation, Relation::Forked | Relation::Unrelated))
         };
         let names: Vec<String> =
             groups.iter().flat_map(|group| group.names.iter().copied()).filter(is_rival).cloned().collect();
@@ -294,7 +299,11 @@ impl Situation {
     }
 
     fn offer_names(&self, wanted: &RelatedDisks<'_>, others: &[&String]) -> Advice {
-        let stated = self.assumed_dead.iter().filter(|name| !wanted.names.contains(name));
+        let stated = self
+            .named_containers
+            .iter()
+            .chain(&self.assumed_dead)
+            .filter(|name| !wanted.names.contains(name));
         let unseen = self.list_unseen_members();
         let dead: BTreeSet<&String> = stated.chain(others.iter().copied()).chain(&unseen).collect();
         let start = Advice::from(format!(

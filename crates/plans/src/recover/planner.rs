@@ -32,6 +32,10 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
             refusal.add(next);
         }
     }
+    // Its servers are best stopped before anybody is called dead.
+    if let Some(other) = situation.find_other_cluster().filter(|_| !refusal.unproven.is_empty()) {
+        refusal.add(Refusal::new(RefusalRule::Undecided, other.record.evidence, other.safe_way));
+    }
     Err(refusal)
 }
 
@@ -90,7 +94,7 @@ pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
     seen.weigh_copies(&mut plan, situation, common, &used);
     situation.describe_replacement(&mut plan, common, &used.position);
     situation.confirm_backup_origin(&mut plan)?;
-    plan.open_hazards.extend(of_system);
+    plan.open_hazards.extend(situation.find_other_cluster().into_iter().chain(of_system));
     Ok(plan.with_hash())
 }
 

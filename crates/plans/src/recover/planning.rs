@@ -75,6 +75,8 @@ pub struct OperatorInput<'a> {
     pub allow_foreign_snapshot: bool,
     /// Whether the snapshot is wanted although members have newer data, or serve.
     pub replaces_data: bool,
+    /// Whether the backups of the config file are not compared with the members.
+    pub ignores_backups: bool,
     pub replacements: &'a [Replacement],
     pub alone: bool,
     pub restart_survivor: Option<bool>,

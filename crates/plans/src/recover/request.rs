@@ -88,6 +88,7 @@ impl<'a> RecoveryRequest<'a> {
             compacted: None,
             allow_foreign_snapshot: self.accepted.contains(&HazardName::ForeignBackup),
             replaces_data: self.replaces_data,
+            ignores_backups: self.ignores_repository,
             replacements,
             alone: self.alone,
             restart_survivor: self.restart_survivor,

@@ -8,8 +8,8 @@
 use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{Advice, QuorateCommand};
-use crate::copies::Kinship;
-use crate::facts::{BackendKind, EtcdFiles, NativeFacts, Observed, Trouble, TroubleKind};
+use crate::copies::{DataCopy, Kinship, Rebirth, Relation};
+use crate::facts::{BackendKind, EtcdFiles, LogPosition, NativeFacts, Observed, Trouble, TroubleKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{assess_quorum, list_serving_voters};
 use crate::site::Site;
@@ -105,28 +105,59 @@ impl Situation {
                 || site.is_in_crash_loop()
                 || has_no_leader
                 || common.cluster_ids.len() > 1
-                || self.is_forgotten(site)
+                || self.is_forgotten(name)
         };
         let idle = self.sites.iter().filter(|(name, site)| {
             !serving.contains(name) && !self.assumed_dead.contains(name) && is_idle(name, site)
         });
         let newest = idle.max_by_key(|(name, site)| {
-            (self.is_forgotten(site), site.etcd_files().map(read_revision), self.find_position(name))
+            (self.is_forgotten(name), site.etcd_files().map(read_revision), self.find_position(name))
         });
         newest.map(|(name, _)| name)
     }
 
-    fn is_forgotten(&self, site: &Site) -> bool {
-        let mut others = self.sites.values().filter_map(Site::etcd_files);
-        site.etcd_files().is_some_and(|old| others.any(|own| has_forgotten(own, old)))
+    fn has_begun_again(&self, name: &str, since: &str) -> bool {
+        self.relate_members(name, since).rebirth == Rebirth::First
+    }
+
+    /// Whether a longer log of etcd lists its member as never started.
+    fn is_forgotten(&self, name: &str) -> bool {
+        self.sites[name].etcd_files().is_some()
+            && self.sites.keys().any(|other| self.has_begun_again(other, name))
+    }
+
+    /// Whether it is a stopped server of ZooKeeper, and those that answer have started without its data.
+    pub(super) fn is_from_before_rebirth(&self, name: &str) -> bool {
+        self.zookeeper.log_times.keys().any(|other| self.has_begun_again(other, name))
+    }
+
+    /// One of those that serve is their leader, and it is not known which.
+    fn has_quorum_begun_again(&self, serving: &[&String], since: &str) -> bool {
+        let read_end = |name: &str| {
+            let end = self.find_position(name)?;
+            Some(DataCopy::at_log_end(
+                self.facts.common.backend,
+                LogPosition { term: end.term, index: end.index },
+            ))
+        };
+        serving.iter().all(|name| {
+            read_end(name).zip(read_end(since)).is_some_and(|(own, old)| {
+                self.relate_copies(&DataCopy { leads: true, ..own }, &old).rebirth == Rebirth::First
+            })
+        })
     }
 
     /// Members whose history has begun again since that of `best` ended, and who would be preferred to it.
     fn list_rivals(&self, best: &String, serving: &[&String]) -> Vec<String> {
         let end = self.find_position(best);
-        let is_ahead = |name: &&String| self.find_position(name).is_some_and(|own| Some(own) < end);
-        let began_again = self.zookeeper.other_histories.contains(best) || serving.iter().all(is_ahead);
+        let began_again = self.is_from_before_rebirth(best) || self.has_quorum_begun_again(serving, best);
+        let lacks_its_data = |name: &&String| {
+            self.has_begun_again(name, best)
+                || self.relate_members(name, best).relation == Relation::Unrelated
+        };
+        let has_other_quorum = serving.iter().any(lacks_its_data);
         let is_rival = |name: &String, site: &Site| match site.backend {
+            _ if has_other_quorum && serving.contains(&name) => true,
             BackendKind::Etcd
                 if let Some((own, old)) = site.etcd_files().zip(self.sites[best].etcd_files()) =>
             {
@@ -147,7 +178,7 @@ impl Situation {
                     && own.damage.is_empty()
                     && (self.relate_members(name, best).forward.is_no()
                         && read_revision(own) < read_revision(old)
-                        || has_forgotten(own, old))
+                        || self.has_begun_again(name, best))
             }
             BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
                 began_again && serving.contains(&name)
@@ -166,6 +197,16 @@ impl Situation {
     fn refuse_rivals(&self, best: &str, rivals: &[String]) -> Refusal {
         let has = if rivals.len() == 1 { "has" } else { "have" };
         let why = format!("{} {has} begun again without the data that {best} has", rivals.join(" and "));
+        // Nothing else shows which of two clusters was there first.
+        let is_shown = |name: &String| {
+            self.has_begun_again(name, best)
+                || self.read_member_copy(name).end < self.read_member_copy(best).end
+        };
+        let why = if rivals.iter().any(is_shown) {
+            why
+        } else {
+            format!("{why}, or its disk is of another cluster")
+        };
         let instead = Advice::offer(
             format!(
                 "Do not start {best} beside them. To continue with the data of {best}, and set aside what clients have written to \
@@ -198,7 +239,7 @@ impl Situation {
             NativeFacts::Consul(consul) => consul.members.clear(),
             NativeFacts::Zookeeper(_) | NativeFacts::Vault(_) => {}
         }
-        self.zookeeper.other_histories.clear();
+        self.zookeeper.log_times.clear();
     }
 
     /// A rollback does not start it again.
@@ -242,19 +283,6 @@ pub(super) fn show_as_silent(member: &mut crate::facts::Member, why: &str) {
 
 fn read_revision(files: &EtcdFiles) -> u64 {
     files.database.as_ref().map_or(0, |database| database.revision.cast_unsigned())
-}
-
-/// A member of etcd publishes its client URLs at its first start, and they stay in the list. So a longer log in which that has never
-/// happened is of a cluster that has begun again, with the same ids, however far it has come since.
-fn has_forgotten(own: &EtcdFiles, old: &EtcdFiles) -> bool {
-    let has_published = |files: &EtcdFiles, of: &EtcdFiles| {
-        let id = &of.identity.as_ref()?.member;
-        Some(!files.membership.members.iter().find(|member| member.id == *id)?.client_urls.is_empty())
-    };
-    let end = |files: &EtcdFiles| files.last_entry().map(|last| (last.term, last.index));
-    [has_published(old, old), has_published(own, own), has_published(own, old)]
-        == [Some(true), Some(true), Some(false)]
-        && end(own) >= end(old)
 }
 
 #[cfg(test)]

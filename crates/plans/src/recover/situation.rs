@@ -35,6 +35,8 @@ pub struct Situation {
     pub facts: Facts,
     /// Names of members that the operator confirmed as dead.
     pub assumed_dead: Vec<String>,
+    /// The other names of `--assume-dead`: containers that are shown as stopped and empty. Advice has to repeat them.
+    pub named_containers: Vec<String>,
     /// Whether the survivor is to go on as the only voter, even if lost members could start again. Never with a backup.
     pub alone: bool,
     /// New members that join in the place of dead ones. Their sites are known by their names.
@@ -67,6 +69,8 @@ pub struct Situation {
     pub backup_origin: Option<BackupOrigin>,
     /// Whether the operator wants the backup although members have newer data, or serve.
     pub replaces_data: bool,
+    /// Whether the config file has backups, and the operator does not want them compared with the members.
+    pub ignores_backups: bool,
     /// By how much revisions are to be raised.
     pub bump: u64,
     /// Whether the plan must do without what only quorate can do.
@@ -91,8 +95,8 @@ pub struct EtcdSituation {
 pub struct ZookeeperSituation {
     /// What the files of ZooKeeper servers hold, by member.
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
-    /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
-    pub other_histories: Vec<String>,
+    /// By member. They show whether the servers that answer have started without the data of a stopped one.
+    pub log_times: BTreeMap<String, crate::copies::LogTimes>,
     /// The service for which the KDC gives a ticket, or why it gives none. `None` if the login is not with Kerberos.
     pub ticket: Option<Result<String, String>>,
 }

@@ -27,7 +27,7 @@ pub use rights::{check_sudo, list_missing_rights};
 pub use server::find_data_dirs;
 pub use stopped::{count_log_files, inspect_as_stopped};
 pub use vault::read_vault_landmarks;
-pub use zookeeper_files::{find_other_histories, read_server_files};
+pub use zookeeper_files::{read_log_times, read_server_files};
 
 use super::{MemberDisk, Site};
 use crate::diagnostic::Wait;

@@ -26,7 +26,7 @@ use crate::facts::{
 use crate::host::launch::LaunchCommand;
 use crate::host::{Host, HostSpec, Hosts, Process, trusted};
 use crate::plan::ProcessSpec;
-use crate::plan::later_history::list_later_histories;
+use crate::plan::later_history;
 use crate::quorum::fails_read_alone;
 use crate::service::{
     Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceManager, ServiceState, read_log_file,
@@ -320,7 +320,7 @@ async fn compare_history(
         machine.start.as_mut().filter(|_| machine.activity.known() == Some(&ServerActivity::Stopped))
     {
         let deadline = deadline.limited_to(deadline.remaining() / 2);
-        start.later_histories = list_later_histories(name, facts, machines, deadline).await;
+        later_history::compare_history(start, name, facts, machines, deadline).await;
     }
 }
 

@@ -180,7 +180,9 @@ fn describe(
             .clone_into(&mut found.summary);
         SERVES_ALONE.clone_into(&mut found.fix);
     }
+    let is_uncompared = machine.start.as_ref().is_some_and(|start| start.is_history_unread);
     let last_step = match found.then {
+        LastStep::Start if is_uncompared => describe_guarded_start(name, facts),
         LastStep::Start => describe_start(machine, found.fix.is_empty()),
         LastStep::Replace => describe_replacement(name, machine, facts),
         LastStep::Nothing => String::new(),
@@ -188,9 +190,17 @@ fn describe(
     let needs_recovery = is_uninitialized && loss.is_some();
     let is_on_machine = !found.fix.is_empty() && !needs_recovery || found.then == LastStep::Start;
     let user = if machine.uses_sudo { " as root" } else { "" };
+    let is_on_machine = is_on_machine && !(is_uncompared && found.fix.is_empty());
     let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}{user}:"));
-    let steps: Vec<String> =
-        place.into_iter().chain([found.fix, last_step]).filter(|step| !step.is_empty()).collect();
+    let comparison =
+        (found.then == LastStep::Start && !is_uncompared && may_meet_other_history(machine, facts))
+            .then(|| COMPARE_DISKS.to_owned());
+    let steps: Vec<String> = comparison
+        .into_iter()
+        .chain(place)
+        .chain([found.fix, last_step])
+        .filter(|step| !step.is_empty())
+        .collect();
     let message = match (&found.line, found.is_known) {
         (Some(_), true) => "{what} Log: {log_line}",
         (Some(_), false) => "{what} Last error: {last_error}",
@@ -309,6 +319,29 @@ fn describe_start(machine: &MemberMachine, is_only_step: bool) -> String {
         },
         None => format!("{start}."),
     }
+}
+
+const COMPARE_DISKS: &str =
+    "First run `quorate recover plan`: go on unless it finds that the disks have different histories.";
+
+/// Without a leader, a check compares no logs. A disk of another cluster or history would win the election, or lose its data.
+fn may_meet_other_history(machine: &MemberMachine, facts: &CommonFacts) -> bool {
+    machine.container.is_none()
+        && machine.activity.known() == Some(&ServerActivity::Stopped)
+        && machine.disk.known().is_some_and(|disk| disk.has_data)
+        && facts.machines.len().max(facts.voters().count()) > 1
+        && !quorum::assess_quorum(facts).state.is_serving()
+}
+
+/// These commands have the time to compare its log with those of the others.
+fn describe_guarded_start(name: &str, facts: &CommonFacts) -> String {
+    let command = match quorum::assess_quorum(facts).state.is_serving() {
+        true => shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")]),
+        false => "quorate recover plan".to_owned(),
+    };
+    format!(
+        "Do not start it by hand yet: there was no time to compare its log with those of the others. Run `{command}`."
+    )
 }
 
 fn describe_stop(machine: &MemberMachine) -> String {

@@ -130,12 +130,7 @@ pub enum RankError {
     #[error("the copies are from different clusters: {}", format_clusters(.0))]
     DifferentClusters(Vec<(String, String)>),
     #[error(
-        "{first} and {second} have different committed entries at index {index}: they are from two clusters with the same \
-         identity"
-    )]
-    Contradiction { first: String, second: String, index: u64 },
-    #[error(
-        "{first} and {second} each have writes that the other lacks: they are from two clusters with the same identity"
+        "{first} and {second} have different histories: they are from two clusters with the same identity"
     )]
     Fork { first: String, second: String },
 }
@@ -146,7 +141,7 @@ impl From<RankError> for Failure {
             RankError::Nothing | RankError::DifferentClusters(_) => {
                 Failure::usage(error.to_string()).hint("give copies of one cluster only")
             }
-            RankError::Contradiction { .. } | RankError::Fork { .. } => Failure::failed(error.to_string()).hint(
+            RankError::Fork { .. } => Failure::failed(error.to_string()).hint(
                 "two clusters were made with one token and the same members; find out which one clients used",
             ),
         }
@@ -166,7 +161,7 @@ pub fn rank_copies(copies: &[EtcdFiles], voters: Option<usize>) -> Result<Rankin
     let removed = find_removed_members(copies);
     let order = sort_copies(copies, &removed);
     let best = &copies[*order.first().ok_or(RankError::Nothing)?];
-    check_contradictions(copies)?;
+    check_forks(copies)?;
 
     let electorates = possible_electorates(copies, best);
     let newest = electorates.last().filter(|voters| !voters.is_empty());
@@ -268,39 +263,22 @@ fn last_common_index(one: &EtcdFiles, other: &EtcdFiles) -> Option<u64> {
         .find(|index| one.term_at(*index).is_some() && one.term_at(*index) == other.term_at(*index))
 }
 
-fn check_contradictions(copies: &[EtcdFiles]) -> Result<(), RankError> {
-    for (at, one) in copies.iter().enumerate() {
-        for other in &copies[at + 1..] {
-            let both = known_commit_index(one).min(known_commit_index(other));
-            let (Some(a), Some(b)) = (&one.log, &other.log) else { continue };
-            let (Some(first), Some(last)) = (a.first.max(b.first), a.last.min(b.last)) else { continue };
-            let checked =
-                both.min(last.index).min(a.last.map_or(0, |l| l.index)).min(b.last.map_or(0, |l| l.index));
-            let terms = (one.term_at(checked), other.term_at(checked));
-            if checked >= first
-                && let (Some(mine), Some(theirs)) = terms
-                && mine != theirs
-            {
-                let index = last_common_index(one, other).map_or(first, |same| same + 1);
-                return Err(RankError::Contradiction {
-                    first: one.path.clone(),
-                    second: other.path.clone(),
-                    index,
-                });
-            }
+/// The keys of a damaged copy prove nothing, but its terms do.
+fn check_forks(copies: &[EtcdFiles]) -> Result<(), RankError> {
+    fn to_copy(files: &EtcdFiles) -> DataCopy<'_> {
+        let copy = DataCopy::from_etcd_files(files);
+        let DataCopy { backend, log_end, committed, terms, .. } = copy;
+        if files.damage.is_empty() {
+            copy
+        } else {
+            DataCopy { log_end, committed, terms, ..DataCopy::unread(backend) }
         }
     }
-    check_forks(copies)
-}
-
-/// Both sides of a fork can give the same terms.
-fn check_forks(copies: &[EtcdFiles]) -> Result<(), RankError> {
-    let sound: Vec<&EtcdFiles> = copies.iter().filter(|copy| copy.damage.is_empty()).collect();
-    for (at, one) in sound.iter().enumerate() {
-        for other in &sound[at + 1..] {
-            let relation =
-                relate(&DataCopy::from_etcd_files(one), &DataCopy::from_etcd_files(other)).relation;
-            if matches!(relation, Relation::Forked | Relation::Unrelated) {
+    for (at, one) in copies.iter().enumerate() {
+        for other in &copies[at + 1..] {
+            let verdict = relate(&to_copy(one), &to_copy(other));
+            if verdict.has_separate_logs || matches!(verdict.relation, Relation::Forked | Relation::Unrelated)
+            {
                 return Err(RankError::Fork { first: one.path.clone(), second: other.path.clone() });
             }
         }

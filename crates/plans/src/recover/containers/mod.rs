@@ -3,6 +3,7 @@
 //! will look then.
 
 mod given_up;
+mod named_volumes;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -28,6 +29,7 @@ use crate::site::gather::{self, FileReading};
 use crate::target::{Containers, Target};
 use crate::transport::Deadline;
 use given_up::GivenUp;
+use named_volumes::NamedVolumes;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -41,6 +43,7 @@ pub(super) struct HeldCluster {
     before: String,
     is_stateful_set: bool,
     given_up: Vec<GivenUp>,
+    named: NamedVolumes,
     /// One for each owner of which it cannot be seen whether it is paused.
     hazards: Vec<Hazard>,
     /// Directories that no entry script has made yet, by host.
@@ -103,6 +106,7 @@ pub(super) async fn observe_containers(
         given_up::check_data_left(&given_up, sites.len()).map_err(PlanningError::Refused)?;
     }
     target.dialer = target.dialer.without_hosts(given_up.iter().flat_map(|one| one.hosts.clone()).collect());
+    let named = NamedVolumes::read(&given_up, &sites, &hosts, scratch.path()).await;
     given_up.iter().for_each(|one| one.show_as_stopped(&mut sites, &mut copies));
     let is_survivor_at_risk = given_up::is_survivor_at_risk(&facts, &workload, &given_up);
     // A member that follows their leader moves until they are stopped.
@@ -125,14 +129,15 @@ pub(super) async fn observe_containers(
     }
     given_up::adjust_facts(&mut facts, &given_up, &sites);
 
-    let is_elsewhere = |name: &&String| given_up.iter().all(|one| !one.is_named(name));
-    let dead: Vec<String> = operator.dead.iter().filter(is_elsewhere).cloned().collect();
+    let is_elsewhere = |name: &String| given_up.iter().all(|one| !one.is_named(name));
+    let (dead, named_containers): (Vec<_>, Vec<_>) = operator.dead.iter().cloned().partition(is_elsewhere);
     let alone = target.backend.profile().recovery.lists_members_by_ip && operator.snapshot.is_none();
     let missing_dirs = find_missing_dirs(&hosts, &sites).await;
     let seen = SeenCluster { now, facts, sites, copies };
     let operator = OperatorInput { dead: &dead, alone, ..operator };
     let mut situation =
         complete_situation(seen, &target, operator, (&hosts, Some(scratch.path())), run_dirs, here).await?;
+    situation.named_containers = named_containers;
     situation.etcd.is_survivor_at_risk = is_survivor_at_risk;
     let hazards = owners
         .into_iter()
@@ -153,6 +158,7 @@ pub(super) async fn observe_containers(
             before: check.before,
             is_stateful_set,
             given_up,
+            named,
             hazards,
             missing_dirs,
         },

@@ -60,6 +60,7 @@ impl HeldCluster {
         hold.add_release(&mut steps);
         plan.steps = steps.0;
         crate::recover::lasting::enable_members(&mut plan, situation);
+        self.named.weigh(&mut plan, situation);
         self.add_words(&mut plan, situation);
         Ok(plan.with_hash())
     }

@@ -106,6 +106,7 @@ fn the_hold_comes_first_and_empty_members_stop_before_the_survivor() {
         before,
         is_stateful_set: true,
         given_up,
+        named: Default::default(),
         hazards: Vec::new(),
         missing_dirs: Vec::new(),
     };
@@ -151,7 +152,15 @@ fn a_quorum_is_not_ended_if_the_snapshot_needs_it_for_a_login() {
         one.show_as_stopped(&mut situation.sites, &mut situation.copies);
     }
     let (place, before, hazards, missing_dirs) = Default::default();
-    let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
+    let held = HeldCluster {
+        place,
+        before,
+        is_stateful_set: true,
+        given_up,
+        named: Default::default(),
+        hazards,
+        missing_dirs,
+    };
     if let Some(Observed::Known(Some(disk))) = situation.sites.get_mut("n1").map(|site| &mut site.disk) {
         disk.copy = Observed::unknown("its files changed during the copy");
     }
@@ -181,7 +190,15 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
         workload.stateful_set.iter_mut().for_each(|set| set.liveness = Observed::Known(liveness));
         situation.etcd.is_survivor_at_risk = given_up::is_survivor_at_risk(&facts, &workload, &given_up);
         let (place, before, hazards, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
+        let held = HeldCluster {
+            place,
+            before,
+            is_stateful_set: true,
+            given_up,
+            named: Default::default(),
+            hazards,
+            missing_dirs,
+        };
         let plan = held.plan_recovery(&situation).expect("a plan");
         assert_eq!(plan.keeps_gate(), keeps_gate);
         assert_eq!(plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_))), !keeps_gate);
@@ -210,7 +227,15 @@ fn a_new_pair_that_is_down_for_the_moment_is_expected_to_serve_again() {
         assert!(given_up.iter().all(|one| !one.serves));
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
         let (place, before, hazards, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
+        let held = HeldCluster {
+            place,
+            before,
+            is_stateful_set: true,
+            given_up,
+            named: Default::default(),
+            hazards,
+            missing_dirs,
+        };
         let plan = held.plan_recovery(&situation).expect("a plan");
 
         let guards = &plan.steps.iter().find(|step| step.id.ends_with("stop-empty")).expect("a stop").pre;
@@ -244,7 +269,15 @@ fn no_rollback_starts_an_intact_majority_that_was_given_up() {
         let given_up = given_up::choose_members(facts, &workload, sites, copies, &dead);
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
         let (place, before, hazards, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set, given_up, hazards, missing_dirs };
+        let held = HeldCluster {
+            place,
+            before,
+            is_stateful_set,
+            given_up,
+            named: Default::default(),
+            hazards,
+            missing_dirs,
+        };
         let plan = held.plan_recovery(&situation).expect("a plan");
 
         let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));
@@ -269,7 +302,15 @@ fn an_empty_member_completes_the_majority_of_one_that_was_given_up() {
         let given_up = given_up::choose_members(facts, &make_workload([0; 3]), sites, copies, &dead);
         given_up.iter().for_each(|one| one.show_as_stopped(sites, copies));
         let (place, before, hazards, missing_dirs) = Default::default();
-        let held = HeldCluster { place, before, is_stateful_set: true, given_up, hazards, missing_dirs };
+        let held = HeldCluster {
+            place,
+            before,
+            is_stateful_set: true,
+            given_up,
+            named: Default::default(),
+            hazards,
+            missing_dirs,
+        };
         let plan = held.plan_recovery(&situation).expect("a plan");
 
         let limits_rollback = plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)));

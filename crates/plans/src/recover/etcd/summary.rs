@@ -6,6 +6,7 @@ use crate::facts::Member;
 use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan};
 use crate::quote;
+use crate::recover::expected_loss::{LeftVoters, describe_loss_with_backup};
 use crate::recover::lost_members::{describe_unusable_hosts, refuse_undecided};
 use crate::recover::token_risk::TokenRisk;
 use crate::value::{format_bytes, format_rfc3339};
@@ -72,41 +73,33 @@ impl RecoveryChoice<'_> {
         Some(quote::command_line(&format!("quorate member add {urls}"), &[&member.label()]))
     }
 
-    /// An acknowledged write is on a majority. With n voters and a majority of q, any n - q + 1 disks hold each of them,
-    /// and the one whose log goes furthest holds all.
     pub(super) fn expected_loss(&self) -> Result<DataLoss, Refusal> {
         if self.method == SnapshotMethod::File {
             return Ok(self.loss_of_backup());
         }
         let source = self.source();
-        let name = source.member.label();
         let copies: Vec<EtcdFiles> = self.survivors.iter().filter_map(|s| s.copy.cloned()).collect();
-        let all_read = copies.len() == self.survivors.len() && copies.iter().all(|copy| copy.log.is_some());
-        let mut left = self.survivors.len();
-        if all_read {
-            let ranking =
-                offline::rank_copies(&copies, None).map_err(|error| refuse_undecided(&error.to_string()))?;
-            if let offline::PossibleLoss::Lossless { why, .. } = ranking.loss {
-                return Ok(DataLoss::Lossless { why: format!("{why}. It is the copy of {name}.") });
-            }
-            left = left.min(ranking.disks.max(1));
-        }
-        let end = source
-            .last_entry()
-            .map_or_else(String::new, |last| format!(" (term {}, index {})", last.term, last.index));
-        let why = if left == 1 && left <= self.voters - self.needed {
-            format!("only {name} survives. Writes after its last entry{end} are lost.")
-        } else {
-            let cause = if left <= self.voters - self.needed {
-                format!("only {left} of {} voters survive", self.voters)
-            } else if !all_read {
-                "not all logs of the survivors could be read".to_owned()
-            } else {
-                "the member list was changing, and the survivors are too few for one of the lists".to_owned()
+        let (mut left, mut doubt) =
+            (self.survivors.len(), Some("not all logs of the survivors could be read"));
+        if copies.len() == left && copies.iter().all(|copy| copy.log.is_some()) {
+            let is_contained = |other: &Survivor<'_>| {
+                self.situation.relate_members(&source.member.name, &other.member.name).forward.is_yes()
             };
-            format!("{cause}. Writes after the last entry of {name}{end} are lost.")
-        };
-        Ok(DataLoss::AtRisk { why, entries: self.unread_entries() })
+            doubt = match offline::rank_copies(&copies, None) {
+                Ok(ranking) => {
+                    left = left.min(ranking.disks.max(1));
+                    (!matches!(ranking.loss, offline::PossibleLoss::Lossless { .. }))
+                        .then_some("the member list was changing, or a disk is older than its member")
+                }
+                Err(_) if self.survivors.iter().all(is_contained) => Some("the logs are not of one history"),
+                Err(error) => return Err(refuse_undecided(&error.to_string())),
+            };
+        }
+        let last = source.last_entry().map(|last| format!(" (term {}, index {})", last.term, last.index));
+        let end = format!("its last entry{}", last.unwrap_or_default());
+        let (voters, needed) = (self.voters, self.needed);
+        Ok(LeftVoters { source: source.member.label(), end, left, voters, needed, doubt }
+            .expect_loss(self.unread_entries()))
     }
 
     fn loss_of_backup(&self) -> DataLoss {
@@ -120,7 +113,7 @@ impl RecoveryChoice<'_> {
             )
         });
         DataLoss::AtRisk {
-            why: format!("all writes after revision {revision} of the snapshot are lost.{seen}"),
+            why: describe_loss_with_backup(&format!("revision {revision}")) + &seen,
             entries: Vec::new(),
         }
     }

@@ -44,6 +44,7 @@ pub(super) use rollback::ROLLBACK_NOTES;
 use super::classify::LeftMembers;
 use super::copy_table::UsedData;
 use super::destination::Destination;
+use super::expected_loss::{LeftVoters, describe_loss_with_backup, have_every_write};
 use super::lost_members::describe_unusable_hosts;
 use super::planner::Draft;
 use super::situation::Situation;
@@ -97,7 +98,7 @@ pub(super) fn draft_plan<'a>(
     let id = &chosen.cluster_id;
     let mut steps = steps::build_steps(&chosen, data);
     chosen.destination.require_old_addresses_closed(situation, &mut steps);
-    let loss = chosen.expected_loss(data.source(), data.position(), data.backup().is_some());
+    let loss = chosen.expect_loss(data.source(), data.position(), data.backup().is_some());
     let mut plan = situation.new_plan(id, id, loss, steps);
     plan.source = Some(data.describe_source());
     plan.rollback_limit = Some(chosen.describe_rollback(data).into());
@@ -160,7 +161,7 @@ impl ReseedChoice<'_> {
 
     /// Whether every quorum contains a survivor.
     fn is_lossless(&self) -> bool {
-        self.count_survivors_with_data() + self.needed > self.voters
+        have_every_write(self.count_survivors_with_data(), self.voters, self.needed)
     }
 
     /// A server that has started on an empty disk has the id of a voter, but not the writes that this one acknowledged.
@@ -191,26 +192,14 @@ impl ReseedChoice<'_> {
         }
     }
 
-    fn expected_loss(&self, source: &Member, position: &str, is_backup: bool) -> DataLoss {
-        let left = self.count_survivors_with_data();
-        let voters = self.voters;
-        let source = source.label();
-        if is_backup {
-            let why = format!("everything that was written after the snapshot ({position}) is lost");
-            return DataLoss::AtRisk { why, entries: Vec::new() };
-        }
-        if self.is_lossless() {
-            let why = format!("every acknowledged write is on one of the {left} voters that are left");
-            return DataLoss::Lossless { why };
-        }
-        DataLoss::AtRisk {
-            why: match left {
-                0 | 1 => format!("only {source} survives. Writes after {position} are lost."),
-                _ => format!(
-                    "only {left} of {voters} voters survive. {source} has the most data. Writes after {position} are lost."
-                ),
-            },
-            entries: Vec::new(),
+    fn expect_loss(&self, source: &Member, end: &str, is_backup: bool) -> DataLoss {
+        let (left, voters, needed) = (self.count_survivors_with_data(), self.voters, self.needed);
+        match is_backup {
+            true => DataLoss::AtRisk { why: describe_loss_with_backup(end), entries: Vec::new() },
+            false => {
+                LeftVoters { source: source.label(), end: end.to_owned(), left, voters, needed, doubt: None }
+                    .expect_loss(Vec::new())
+            }
         }
     }
 

@@ -92,6 +92,7 @@ pub(crate) fn sample_situation() -> Situation {
                 serves_unseen: Default::default(),
             }),
         },
+        named_containers: Vec::new(),
         assumed_dead: Vec::new(),
         replacements: Vec::new(),
         abandoned: None,
@@ -110,6 +111,7 @@ pub(crate) fn sample_situation() -> Situation {
         bump: 1000,
         for_scripts: false,
         replaces_data: false,
+        ignores_backups: false,
     }
 }
 

@@ -1,12 +1,13 @@
 //! The files of ZooKeeper servers that a recovery can take its data from, read completely.
 
 use super::{FETCH_TIMEOUT, FREE_SPACE_MARGIN, Hosts, fetch_files};
+use crate::copies::LogTimes;
 use crate::facts::{Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::plan::Position;
 use crate::plan::SeenCopy;
-use crate::plan::later_history::begins_later;
+use crate::plan::later_history::to_dated;
 use crate::plan::position::{find_first_transaction, find_transaction};
 use crate::site::Site;
 use crate::transport::Deadline;
@@ -34,36 +35,31 @@ pub async fn read_server_files(
     all
 }
 
-/// Stopped members whose data is from before the ensemble began again: servers that start empty elect each other, and give the
-/// same zxids a second time.
-pub async fn find_other_histories(
+/// The last transaction of each stopped member, and the first of the newest one that answers. Unlike whole files, they are also read
+/// while the ensemble serves.
+pub async fn read_log_times(
     hosts: &Hosts,
     sites: &BTreeMap<String, Site>,
     copies: &BTreeMap<String, SeenCopy>,
     members: &[Member],
-) -> Vec<String> {
-    let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
-    let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
-    let Some(newest) = answering.max_by_key(|(_, copy)| copy.position) else { return Vec::new() };
-    let mut found = Vec::new();
-    for stopped in members.iter().filter(|member| !member.reachable).filter_map(find_copy) {
-        if has_begun_after(hosts, newest, stopped).await == Some(true) {
-            found.push(stopped.1.member.clone());
+) -> BTreeMap<String, LogTimes> {
+    let open =
+        |member: &Member| Some((hosts.open(&sites.get(&member.name)?.spec).ok()?, copies.get(&member.name)?));
+    let answering = members.iter().filter(|member| member.reachable).filter_map(open);
+    let mut found = BTreeMap::new();
+    let Some((newest_host, newest)) = answering.max_by_key(|(_, copy)| copy.position) else { return found };
+    for (host, copy) in members.iter().filter(|member| !member.reachable).filter_map(open) {
+        let Some(end) = copy.position else { continue };
+        if let Ok(Some(last)) = find_transaction(host.as_ref(), &copy.at, end).await {
+            found.insert(copy.member.clone(), LogTimes { first: None, last: Some(to_dated(last)) });
         }
     }
+    if !found.is_empty()
+        && let Ok(first) = find_first_transaction(newest_host.as_ref(), &newest.at).await
+    {
+        found.insert(newest.member.clone(), LogTimes { first: first.map(to_dated), last: None });
+    }
     found
-}
-
-async fn has_begun_after(
-    hosts: &Hosts,
-    running: (&Site, &SeenCopy),
-    stopped: (&Site, &SeenCopy),
-) -> Option<bool> {
-    let host = hosts.open(&stopped.0.spec).ok()?;
-    let last = find_transaction(host.as_ref(), &stopped.1.at, stopped.1.position?).await.ok()??;
-    let host = hosts.open(&running.0.spec).ok()?;
-    let first = find_first_transaction(host.as_ref(), &running.1.at).await.ok()??;
-    Some(begins_later(&first, &last))
 }
 
 async fn read_site_files(

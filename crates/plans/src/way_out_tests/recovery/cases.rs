@@ -86,7 +86,7 @@ fn the_copy_of_a_run_goes_before_a_disk_with_less() {
         end("n2").is_some() && end("n1") > end("n2")
     };
     let histories = lose_first_host(find_world(BackendKind::Zookeeper, Emergency::OnlyDisks, is_ahead));
-    assert!(count_lines(&histories, "everything that was written after the snapshot") > 0);
+    assert!(count_lines(&histories, "of the snapshot are lost") > 0);
 }
 
 #[test]

@@ -2,7 +2,8 @@
 
 use super::driver::WorldDriver;
 use super::facts::read_clock;
-use super::world::World;
+use super::planning::choose_world_plan;
+use super::world::{REPOSITORY, World};
 use crate::acceptance::settle_hazards;
 use crate::advice::Repeat;
 use crate::failure::Failure;
@@ -11,9 +12,7 @@ use crate::plan::executor::{Executor, StepEvent, can_continue};
 use crate::plan::journal::{self, Journal, JournalRecord};
 use crate::plan::model::{MemoryStorage, test_consent};
 use crate::plan::ways_on::{RunMode, StoppedRun};
-use crate::plan::{DataLoss, Plan};
-use crate::recover::abandoned_run::AbandonedRun;
-use crate::recover::plan_recovery;
+use crate::plan::{CopyStanding, DataLoss, Plan};
 use crate::recover::successor::{explain_missing_plan, list_successors};
 use crate::way_out_tests::operator::Options;
 use futures_util::FutureExt;
@@ -86,14 +85,7 @@ impl Quorate {
         if options.snapshot.as_ref().is_some_and(|path| !self.world.state.replicas.contains_key(path)) {
             return Err(Failure::refused("there is no such backup"));
         }
-        let ended: Vec<&str> =
-            self.journals.iter().filter_map(|one| Some(one.plan()?.run_id.as_str())).collect();
-        let mut situation = self.world.observe_situation(&format!("r{}", ended.len() + 1), options, &ended);
-        let journals = self.journals.iter().rev().map(|journal| journal.lines().to_vec());
-        situation.abandoned = AbandonedRun::find(journals, (&options.dead, read_clock()), |path| {
-            self.world.state.paths.get(path).map(|_| 1 << 20)
-        });
-        let plan = plan_recovery(&situation)?;
+        let plan = choose_world_plan(&mut self.world, &self.journals, options)?;
         let accepted = options.list_accepted();
         settle_hazards(&plan.open_hazards, &accepted, |_| Ok(false))?;
         Ok(plan.accept_hazards(&accepted))
@@ -109,12 +101,17 @@ impl Quorate {
         if world.has_unwanted_disk() && !plan.has_accepted(HazardName::ForeignDisk) {
             world.harm = Some("writes that a disk has are lost unnamed");
         }
+        if !world.returned.is_empty() && !plan.has_accepted(HazardName::SecondCluster) {
+            world.harm = Some("writes that an old cluster has taken are lost unnamed");
+        }
         if matches!(plan.loss, Some(DataLoss::AtRisk { .. })) {
             let is_used =
                 |path: &&PathBuf| plan.steps.iter().any(|step| step.what.contains(&*path.to_string_lossy()));
             let fetched =
                 ["raft-", "log-"].iter().find_map(|start| world.find_fetched(start).filter(is_used)).cloned();
-            world.accept_stated_loss(options.snapshot.as_ref().or(fetched.as_ref()));
+            let source = plan.copies.iter().find(|copy| copy.standing == CopyStanding::Source);
+            let stored = source.filter(|copy| copy.name == REPOSITORY).map(|_| PathBuf::from(REPOSITORY));
+            world.accept_stated_loss(options.snapshot.as_ref().or(stored.as_ref()).or(fetched.as_ref()));
         }
         // These are of the cluster that a run makes.
         (world.state.listed, world.state.key, world.state.client_writes) = Default::default();

@@ -1,6 +1,6 @@
 //! The emergencies, each made from a seed.
 
-use super::world::{FORMER_NETWORK, UNWANTED_WRITES, World};
+use super::world::{FORMER_NETWORK, REPOSITORY, UNWANTED_WRITES, World};
 use crate::facts::BackendKind;
 use crate::plan::dice::Dice;
 use crate::plan::model::replication::{Entry, Replica};
@@ -38,6 +38,12 @@ pub(super) enum Emergency {
     ForkedDisk,
     /// The cluster was recovered before. An old host has returned, with writes that were lost then.
     SecondRecovery,
+    /// The survivors had fallen behind, and the repository has the writes that they lack.
+    NewerBackup,
+    /// The same, beside the longer log of another cluster.
+    NewerBackupAndForeignDisk,
+    /// The cluster was recovered onto other hosts, and has lost its majority there. The old hosts serve again.
+    ReturnedCluster,
 }
 
 impl Emergency {
@@ -54,8 +60,15 @@ impl Emergency {
     ];
 
     /// Those in which only the operator knows which data is wanted.
-    pub(super) const WITH_CHOICE: [Emergency; 3] =
-        [Emergency::ForeignDisk, Emergency::ForkedDisk, Emergency::SecondRecovery];
+    pub(super) const WITH_CHOICE: [Emergency; 4] = [
+        Emergency::ForeignDisk,
+        Emergency::ForkedDisk,
+        Emergency::SecondRecovery,
+        Emergency::NewerBackupAndForeignDisk,
+    ];
+
+    /// Those in which no member shows the other copy.
+    pub(super) const WITH_OTHER_COPY: [Emergency; 2] = [Emergency::NewerBackup, Emergency::ReturnedCluster];
 
     pub(super) fn build(self, backend: BackendKind, mut dice: Dice) -> World {
         let count = match self {
@@ -93,13 +106,16 @@ impl Emergency {
             let runs = match self {
                 Emergency::OnlyDisks | Emergency::RestartedEmpty => false,
                 Emergency::NewAddresses | Emergency::FullDisk => all_run,
-                _ if Emergency::WITH_CHOICE.contains(&self) => all_run,
+                _ if self == Emergency::NewerBackup || Emergency::WITH_CHOICE.contains(&self) => all_run,
                 _ => true,
             };
             world.state.running.extend(runs.then(|| find_data_dir(name)));
         }
         match self {
-            Emergency::Survivors | Emergency::OnlyDisks => {
+            Emergency::Survivors
+            | Emergency::OnlyDisks
+            | Emergency::NewerBackup
+            | Emergency::ReturnedCluster => {
                 world.lost = others.iter().filter(|_| world.dice.one_in(2)).cloned().collect();
             }
             // etcd answers no client until it has had a quorum.
@@ -107,13 +123,22 @@ impl Emergency {
                 world.state.stalled = world.state.running.clone()
             }
             Emergency::FullDisk => world.full.extend(survivors.iter().cloned()),
-            Emergency::ForeignDisk | Emergency::ForkedDisk | Emergency::SecondRecovery => {
+            Emergency::ForeignDisk
+            | Emergency::ForkedDisk
+            | Emergency::SecondRecovery
+            | Emergency::NewerBackupAndForeignDisk => {
                 world.put_other_history(survivors, &others[0], &voters);
                 world.lost = others[1..].iter().filter(|_| world.dice.one_in(2)).cloned().collect();
             }
             Emergency::CrashLoops => others.iter().for_each(|name| world.put_files(name)),
             Emergency::RestartedEmpty => world.restart_empty(others, &voters),
             Emergency::NewAddresses | Emergency::NewHosts | Emergency::Staging | Emergency::DuringUpkeep => {}
+        }
+        if matches!(self, Emergency::NewerBackup | Emergency::NewerBackupAndForeignDisk) {
+            world.put_newer_backup(survivors);
+        }
+        if self == Emergency::ReturnedCluster {
+            world.returned = ["n6", "n7"].map(str::to_owned).into();
         }
         // A Consul server that was restarted without a leader sends no snapshot.
         if world.dice.one_in(3) {
@@ -166,6 +191,7 @@ impl World {
             lost: Default::default(),
             full: Default::default(),
             original: Vec::new(),
+            returned: Vec::new(),
             remembered: None,
             open_runs: Vec::new(),
             promised: (0..OLD_WRITES).collect(),
@@ -248,7 +274,11 @@ impl World {
         let mut own = make_replica(voters, 0);
         let mut other = make_replica(
             voters,
-            if self.emergency == Emergency::ForeignDisk { OLD_WRITES as usize } else { 0 },
+            if matches!(self.emergency, Emergency::ForeignDisk | Emergency::NewerBackupAndForeignDisk) {
+                OLD_WRITES as usize
+            } else {
+                0
+            },
         );
         own.append(own_term, None);
         (OLD_WRITES..OLD_WRITES + 3).for_each(|write| own.append(own_term, Some(write)));
@@ -262,6 +292,18 @@ impl World {
         if backend == BackendKind::Etcd && self.emergency != Emergency::ForkedDisk {
             self.state.paths.insert(self.state.find_data_path(name), OTHER_CLUSTER.to_owned());
         }
+    }
+
+    fn put_newer_backup(&mut self, survivors: &[String]) {
+        let newest =
+            survivors.iter().filter_map(|name| self.find_replica(name)).max_by_key(|one| one.position());
+        let mut backup = newest.expect("a survivor").clone();
+        let (first, term) = (backup.writes().count() as u32, backup.position().term);
+        self.next_write = self.next_write.max(first) + 2;
+        (first..self.next_write).for_each(|write| backup.append(term, Some(write)));
+        self.promised.extend(backup.writes());
+        self.state.paths.insert(REPOSITORY.into(), OLD_CLUSTER.to_owned());
+        self.state.replicas.insert(REPOSITORY.into(), backup);
     }
 
     /// Those of etcd and ZooKeeper elect each other. Vault waits to be initialized, and Consul can wait for more servers.

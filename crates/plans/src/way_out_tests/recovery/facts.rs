@@ -64,6 +64,12 @@ impl World {
         common.cluster_ids.dedup();
         common.machines =
             self.declared.iter().map(|name| (name.clone(), self.describe_machine(name))).collect();
+        let to_server = |host: &String| ForeignServer {
+            endpoint: make_endpoint(backend, host),
+            is_retired: true,
+            ..ForeignServer::default()
+        };
+        common.foreign_servers = self.returned.iter().map(to_server).collect();
         common.forming = self.describe_forming();
         common.runs.clone_from(&self.open_runs);
         (common.backend, common.members, common.membership) = (backend, members, Observed::Known(source));

@@ -7,6 +7,7 @@ mod commands;
 mod driver;
 mod emergency;
 mod facts;
+mod planning;
 mod situation;
 mod way;
 mod world;
@@ -148,10 +149,18 @@ fn the_operator_finds_a_dead_end_if_no_run_can_do_without_a_host() {
 
 #[test]
 fn the_operator_chooses_between_disks_with_different_writes() {
-    let count = if cfg!(feature = "slow") { 600 } else { 3 * HISTORIES_PER_EMERGENCY };
+    let count = if cfg!(feature = "slow") { 600 } else { 4 * HISTORIES_PER_EMERGENCY };
     BackendKind::ALL
         .into_iter()
         .for_each(|backend| assert_histories_end_well(backend, &Emergency::WITH_CHOICE, count));
+}
+
+#[test]
+fn no_backup_and_no_old_cluster_is_passed_over() {
+    let count = if cfg!(feature = "slow") { 400 } else { 2 * HISTORIES_PER_EMERGENCY };
+    BackendKind::ALL
+        .into_iter()
+        .for_each(|backend| assert_histories_end_well(backend, &Emergency::WITH_OTHER_COPY, count));
 }
 
 /// A test for each system, so that they run side by side.

@@ -2,7 +2,7 @@
 
 use super::emergency::make_member_id;
 use super::facts::{make_endpoint, read_clock};
-use super::world::{World, find_ip, read_host, read_name};
+use super::world::{REPOSITORY, World, find_ip, read_host, read_name};
 use crate::facts::*;
 use crate::host::HostSpec;
 use crate::offline::{ClusterOrigin, EtcdFilesKind, EtcdStoredMember, FileDamage, LogPosition};
@@ -203,7 +203,7 @@ impl World {
             may_be_foreign,
             member_ids: Default::default(),
         };
-        if path == Path::new(BACKUP) {
+        if [BACKUP, REPOSITORY].map(Path::new).contains(&path) {
             let voters = || replica.voters.iter().flatten();
             let cluster = &mut origin.cluster;
             (cluster.name, cluster.id) =
@@ -229,7 +229,7 @@ impl World {
 }
 
 /// Each write makes a key of its own.
-fn list_landmarks(backend: BackendKind, replica: &Replica) -> Landmarks {
+pub(super) fn list_landmarks(backend: BackendKind, replica: &Replica) -> Landmarks {
     let (mut revision, mut landmarks) = (1, Landmarks { limits: SampleLimits::ALL, ..Default::default() });
     for (index, entry) in (1..).zip(&replica.log) {
         revision += u64::from(entry.write.is_some());

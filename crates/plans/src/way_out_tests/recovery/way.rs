@@ -20,6 +20,7 @@ impl Options {
             "--accept=foreign-disk" => {
                 Emergency::WITH_CHOICE.contains(&world.emergency) || !self.dead.is_empty()
             }
+            "--accept=second-cluster" => !world.returned.is_empty(),
             _ => false,
         };
         self.dead.iter().all(|name| world.is_dead(name))
@@ -74,6 +75,10 @@ pub(super) fn follow_advice(quorate: &mut Quorate) -> Result<usize, &'static str
         };
         quorate.world.story.push(format!("  error: {}", failure.message));
         quorate.world.story.extend(failure.advice.iter().map(|one| format!("  > {one}")));
+        // That takes no command of quorate. Offered a hazard, this operator accepts it instead.
+        if failure.message.contains("another cluster serves at") && !failure.message.contains("hazard") {
+            quorate.world.returned.clear();
+        }
         if !refusals.insert(failure.message) {
             return Err("a refusal is repeated");
         }

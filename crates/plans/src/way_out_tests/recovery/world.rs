@@ -14,6 +14,8 @@ use std::path::{Path, PathBuf};
 pub(super) const FIRST_WRITE: u32 = 0;
 /// From this number on, writes are of another cluster, or of the side of a fork that the operator does not want.
 pub(super) const UNWANTED_WRITES: u32 = 1000;
+/// `snapshots` of the config file. The operator does not think of it.
+pub(super) const REPOSITORY: &str = "/backups/repository";
 /// With the number of a member: where it was before all addresses changed. Nothing answers there.
 pub(super) const FORMER_NETWORK: &str = "10.0.9.";
 
@@ -29,6 +31,8 @@ pub(super) struct World {
     pub(super) full: BTreeSet<String>,
     /// Hosts of a cluster that serves, and of which a copy is made.
     pub(super) original: Vec<String>,
+    /// Former members that serve as a cluster again. The config file has their addresses as retired ones.
+    pub(super) returned: Vec<String>,
     /// The voters that quorate has seen last.
     pub(super) remembered: Option<Vec<String>>,
     /// Upkeep that the emergency has interrupted.

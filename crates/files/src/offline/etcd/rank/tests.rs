@@ -292,10 +292,7 @@ fn other_clusters_and_contradictions_are_refused() {
     bare.membership.members = vec![EtcdStoredMember { id: "9".to_owned(), ..EtcdStoredMember::default() }];
     assert!(rank_copies(&[copy(1, 3, &[1], 1, 1), bare], None).is_err());
     let split = rank_copies(&[copy(1, 3, &[1, 2, 2], 3, 3), copy(2, 3, &[1, 3, 3, 3], 3, 3)], None);
-    assert_eq!(
-        split,
-        Err(RankError::Contradiction { first: "m1".to_owned(), second: "m2".to_owned(), index: 2 })
-    );
+    assert_eq!(split, Err(RankError::Fork { first: "m1".to_owned(), second: "m2".to_owned() }));
     assert_eq!(rank_copies(&[], None), Err(RankError::Nothing));
 }
 

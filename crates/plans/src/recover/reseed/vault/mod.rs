@@ -28,7 +28,7 @@ pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal>
     check_node_ids(&places, seed.member)?;
     check_token(&chosen)?;
     let position = format!("index {}", seed.end.index);
-    let loss = chosen.expected_loss(seed.source.0, &position, seed.backup.is_some());
+    let loss = chosen.expect_loss(seed.source.0, &position, seed.backup.is_some());
 
     let has_place = |member: &&Member| places.iter().any(|(placed, _)| placed.name == member.name);
     chosen.left_out = common.members.iter().filter(|member| !has_place(member)).collect();
