@@ -66,6 +66,13 @@ pub struct ObserveOptions {
     pub now: jiff::Timestamp,
 }
 
+impl ObserveOptions {
+    /// For a command that only needs the members and their positions. Nothing is remembered.
+    pub fn for_one_look(timeout: Duration, now: jiff::Timestamp) -> ObserveOptions {
+        ObserveOptions { timeout, deep: false, for_checks: false, window: None, state_dir: None, now }
+    }
+}
+
 /// A future that an object-safe trait can return.
 pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 

@@ -246,14 +246,7 @@ impl Follower {
 
     /// Fails without a quorum: a member may then have what the cluster will drop. Fails in a split brain too.
     async fn observe(&self) -> Result<Facts, String> {
-        let options = ObserveOptions {
-            timeout: self.target.extend_timeout(ASK_TIMEOUT),
-            deep: false,
-            for_checks: false,
-            window: None,
-            state_dir: None,
-            now: (self.clock)(),
-        };
+        let options = ObserveOptions::for_one_look(self.target.extend_timeout(ASK_TIMEOUT), (self.clock)());
         let mut facts =
             open_backend(&self.target).map_err(|error| error.to_string())?.observe(&options).await;
         if facts.common.shows_several_clusters() {
