@@ -1,7 +1,7 @@
 //! Collects [`Landmarks`] from a stream of writes, in bounded memory: the oldest keys, which last longest, and those with the
 //! lowest hashes, which are spread over all times. Manifests contain these hashes, so they must never change.
 
-use crate::facts::{ApplicationKeys, Landmark, Landmarks, LogTrail, SampleLimits};
+use crate::facts::{ApplicationKeys, BackendKind, Landmark, Landmarks, LogTrail, SampleLimits};
 use std::collections::BTreeMap;
 
 /// How many keys a sample keeps.
@@ -17,6 +17,10 @@ const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
 /// One request reads so many keys from any system.
 const NAMED_KEYS: usize = 32;
 const MAX_NAME_BYTES: usize = 512;
+
+/// Of the named keys, so many are the oldest, and so many the last writes of the whole store.
+const OLDEST_KEYS: usize = 12;
+const NEWEST_WRITES: usize = 4;
 
 /// Locks and marks of quorate say nothing about the data, and a new cluster gets them too.
 const OWN_PREFIXES: [&[u8]; 4] = [b"quorate.", b"quorate/recover/", b"quorate-probe-", SHIPPER_LOCK_PREFIX];
@@ -80,6 +84,14 @@ pub fn mark_key(name: &[u8], state: &super::keys::KeyState) -> Option<Landmark> 
     })
 }
 
+/// Whether the id of a cluster is made once, and stays with its data. That of etcd returns after a wipe, and changes in a recovery.
+pub fn is_birth(backend: BackendKind, id: &str) -> bool {
+    match backend {
+        BackendKind::Consul | BackendKind::Vault => !id.is_empty(),
+        BackendKind::Etcd | BackendKind::Zookeeper => false,
+    }
+}
+
 /// An id that a cluster has made at random when it began.
 pub fn mark_birth(id: &str) -> Option<Landmark> {
     let key = KeyHash::new(id.as_bytes())?;
@@ -94,6 +106,8 @@ pub struct LandmarkSampler {
     marks: BTreeMap<(KeyHash, u64), Landmark>,
     /// Of the keys in `marks`.
     names: BTreeMap<KeyHash, Vec<u8>>,
+    /// The live keys that were written last, also outside of the limits: a large store has few of its last writes in the sample.
+    newest: Vec<(KeyHash, Vec<u8>, Landmark)>,
     last_write: u64,
     pub(super) applications: ApplicationKeys,
     pub(super) trail: LogTrail,
@@ -111,6 +125,7 @@ impl Default for LandmarkSampler {
             limits: SampleLimits::ALL,
             marks: BTreeMap::new(),
             names: BTreeMap::new(),
+            newest: Vec::new(),
             last_write: 0,
             applications: ApplicationKeys::default(),
             trail: LogTrail::default(),
@@ -153,7 +168,25 @@ impl LandmarkSampler {
         self.put(key, mark);
     }
 
-    /// The oldest, which last longest, and those that were written last, which an older state lacks.
+    /// For every write of a key whose name is unique in its store.
+    pub(super) fn note_newest(&mut self, key: KeyHash, name: &[u8], mark: Landmark) {
+        let own = self.newest.iter().position(|(other, ..)| *other == key);
+        let oldest = || (0..self.newest.len()).min_by_key(|at| self.newest[*at].2.modified);
+        let replaced = own.or_else(|| oldest().filter(|_| self.newest.len() == NEWEST_WRITES));
+        if mark.is_leased || name.len() > MAX_NAME_BYTES {
+            self.newest.retain(|(other, ..)| *other != key);
+        } else if let Some(slot) = replaced.map(|at| &mut self.newest[at]) {
+            if own.is_some() || slot.2.modified < mark.modified {
+                name.clone_into(&mut slot.1);
+                (slot.0, slot.2) = (key, mark);
+            }
+        } else {
+            self.newest.push((key, name.to_owned(), mark));
+        }
+    }
+
+    /// The oldest, which last longest, and late writes, which an older state lacks. Clients soon overwrite the very last ones, so the
+    /// others lie back by distances that double.
     fn list_named(&self) -> Vec<(Vec<u8>, Landmark)> {
         let mut named: Vec<(&Vec<u8>, &Landmark)> = (self.names.iter())
             .filter_map(|(key, name)| {
@@ -163,9 +196,14 @@ impl LandmarkSampler {
             })
             .collect();
         named.sort_by_key(|(_, mark)| mark.created);
-        let mut later = named.split_off(named.len().min(NAMED_KEYS / 2));
+        let mut later = named.split_off(named.len().min(OLDEST_KEYS));
         later.sort_by_key(|(_, mark)| std::cmp::Reverse(mark.modified));
-        named.into_iter().chain(later).take(NAMED_KEYS).map(|(name, mark)| (name.clone(), *mark)).collect()
+        let (spread, rest): (Vec<_>, Vec<_>) =
+            later.into_iter().enumerate().partition(|(at, _)| *at < 6 || at.is_power_of_two());
+        let unsampled = self.newest.iter().filter(|(key, ..)| !self.names.contains_key(key));
+        named.extend(unsampled.map(|(_, name, mark)| (name, mark)));
+        named.extend(spread.into_iter().chain(rest).map(|(_, key)| key));
+        named.into_iter().take(NAMED_KEYS).map(|(name, mark)| (name.clone(), *mark)).collect()
     }
 
     pub(super) fn find_mut(&mut self, key: KeyHash) -> Option<&mut Landmark> {
@@ -173,6 +211,7 @@ impl LandmarkSampler {
     }
 
     pub(super) fn delete(&mut self, key: KeyHash) {
+        self.newest.retain(|(other, ..)| *other != key);
         if let Some(created) = self.find_mut(key).map(|mark| mark.created) {
             self.marks.remove(&(key, created));
             self.names.remove(&key);
@@ -298,6 +337,25 @@ mod tests {
             live.filter(|mark| sample.limits.covers(mark)).map(|mark| mark.created).collect();
         assert_eq!(sample.marks.iter().map(|mark| mark.created).collect::<Vec<_>>(), covered);
         assert_eq!(covered[..4], [2, 3, 5, 6], "the oldest are in it");
+    }
+
+    #[test]
+    fn the_last_writes_of_a_large_store_are_named_while_their_keys_live() {
+        let mut sampler = LandmarkSampler::default();
+        let hash = |number: u64| KeyHash::new(number.to_string().as_bytes()).expect("a key");
+        for number in 1..=100_000 {
+            let (name, mark) = (number.to_string(), hash(number).to_landmark(number, number));
+            sampler.note_newest(hash(number), name.as_bytes(), mark);
+            sampler.put_named(hash(number), name.as_bytes(), mark);
+        }
+        sampler.delete(hash(99_999));
+        let leased = Landmark { is_leased: true, ..hash(99_998).to_landmark(99_998, 100_002) };
+        sampler.note_newest(hash(99_998), b"99998", leased);
+        let named: Vec<u64> = sampler.list_named().iter().map(|(_, mark)| mark.modified).collect();
+        let count =
+            |range: std::ops::RangeInclusive<u64>| named.iter().filter(|at| range.contains(at)).count();
+        assert_eq!((named.len(), count(1..=12), count(100_000..=100_000)), (NAMED_KEYS, 12, 1), "{named:?}");
+        assert!(count(99_998..=99_999) == 0 && count(1000..=99_000) >= 5, "{named:?}");
     }
 
     #[test]

@@ -17,9 +17,10 @@ pub fn sample_row(sampler: &mut LandmarkSampler, row: &Row<'_>) {
             let mut mark =
                 key.to_landmark(kv.create_revision.cast_unsigned(), kv.mod_revision.cast_unsigned());
             sampler.note_write(mark.modified);
+            mark.is_leased = kv.lease != 0;
+            sampler.note_newest(key, kv.key, mark);
             if sampler.covers(&mark) {
                 mark.value = checksum_row(&kv);
-                mark.is_leased = kv.lease != 0;
                 sampler.put_named(key, kv.key, mark);
             }
         }

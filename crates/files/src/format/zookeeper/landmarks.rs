@@ -30,7 +30,9 @@ pub(super) fn sample_node(sampler: &mut LandmarkSampler, node: &SnapshotNode<'_>
         let mark = key.to_landmark(node.created.0, node.modified.0.cast_unsigned());
         sampler.note_write(mark.modified);
         let tag = key.to_unique_tag(node.created_ms.cast_unsigned());
-        sampler.put_named(key, node.path, Landmark { tag, value: hash_time(node.modified_ms), ..mark });
+        let mark = Landmark { tag, value: hash_time(node.modified_ms), ..mark };
+        sampler.note_newest(key, node.path, mark);
+        sampler.put_named(key, node.path, mark);
     }
 }
 
@@ -118,11 +120,9 @@ fn sample_operation(sampler: &mut LandmarkSampler, operation: &TxnOperation, hea
             note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
             let tag = key.to_unique_tag(header.time_ms.cast_unsigned());
             sampler.delete(key);
-            sampler.put_named(
-                key,
-                &operation.path,
-                Landmark { tag, value: hash_time(header.time_ms), ..key.to_landmark(zxid, zxid) },
-            );
+            let mark = Landmark { tag, value: hash_time(header.time_ms), ..key.to_landmark(zxid, zxid) };
+            sampler.note_newest(key, &operation.path, mark);
+            sampler.put_named(key, &operation.path, mark);
         }
         TxnKind::SetData => {
             note_key(&mut sampler.applications, &operation.path, Some(operation.shape));

@@ -56,7 +56,7 @@ pub struct Landmarks {
     pub limits: SampleLimits,
     /// Sorted.
     pub marks: Vec<Landmark>,
-    /// A few of the marks with their names, by which a running cluster can be asked for them. No manifest has them.
+    /// A few live keys with their names, by which a running cluster can be asked for them. No manifest has them.
     pub named: Vec<(Vec<u8>, Landmark)>,
     /// Whether clients have stored something besides keys, such as users or services.
     pub has_other_data: bool,
