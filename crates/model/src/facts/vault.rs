@@ -23,6 +23,9 @@ pub struct VaultFacts {
     pub denied: BTreeMap<String, String>,
     /// Since each earlier run that is remembered.
     pub term_growth: Vec<TermGrowth>,
+    /// The raft index at an earlier check.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remembered: Option<super::RememberedPosition>,
 }
 
 /// What one server reports about itself. Only its metrics need a token.

@@ -84,8 +84,8 @@ impl LastRun {
     }
 }
 
-/// The part of a run that has the position of ZooKeeper or Consul. A position that has fallen does not replace the remembered one, so
-/// that every check reports the fall. `now` is that of the leader.
+/// The part of a run that has the position of ZooKeeper, Consul or Vault. A position that has fallen does not replace the remembered
+/// one, so that every check reports the fall. `now` is that of the leader.
 pub(crate) fn carry_position(
     backend: BackendKind,
     last: Option<&LastRun>,

@@ -1,7 +1,8 @@
 use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
 use crate::copies::lacks_remembered;
 use crate::facts::{
-    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RememberedPosition, ZookeeperFacts,
+    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RememberedPosition, VaultFacts,
+    ZookeeperFacts,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
@@ -31,6 +32,7 @@ pub(super) const CHECK: Check = Check {
         Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES },
         Rule::Zookeeper { judge: judge_zookeeper, remedy: RESTORE_LOST_DATA },
         Rule::Consul { judge: judge_consul, remedy: RESTORE_LOST_DATA },
+        Rule::Vault { judge: judge_vault, remedy: RESTORE_LOST_DATA },
     ],
 };
 
@@ -50,6 +52,12 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
     let raft = consul.leader(facts).and_then(|(_, leader)| leader.raft.known());
     let now = raft.map(|raft| raft.last_log_index.max(raft.applied_index));
     compare_positions(facts, "raft index", consul.remembered, now, |index| index.to_string())
+}
+
+/// A server becomes active only when it has applied all that is committed.
+fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let now = vault.find_active(facts).and_then(|(_, active)| active.applied_index);
+    compare_positions(facts, "raft index", vault.remembered, now, |index| index.to_string())
 }
 
 /// A loss that an operator has accepted with a backup is accepted on every machine.

@@ -8,7 +8,7 @@ use crate::backend::ObserveOptions;
 use crate::backend::connection::rank_cluster_ids;
 use crate::backend::hashicorp::last_run::{build_last_run, list_term_growth};
 use crate::backend::hashicorp::metrics::sync_latency;
-use crate::backend::last_run::LastRun;
+use crate::backend::last_run::{LastRun, carry_position};
 use crate::backend::membership::ListedMembers;
 use crate::facts::*;
 use crate::quorum::have_quorum;
@@ -38,8 +38,11 @@ pub(super) fn merge_facts(
     };
     if common.unconfirmed_membership_reason().is_none() {
         drop_outvoted_leader(&mut common);
+        native.remembered = last.as_ref().and_then(|last| last.remember_position(&common.members));
+        let applied = native.find_active(&common).and_then(|(_, active)| active.applied_index);
+        let add_position = carry_position(common.backend, last.as_ref(), &common.members, applied);
         let last = last.filter(|last| common.cluster_ids.first() == Some(&last.cluster_id));
-        let mut run = build_last_run(&common, None, options.now);
+        let mut run = add_position(build_last_run(&common, None, options.now));
         // The address at which the active server has answered can be a load balancer.
         run.members.values_mut().zip(list.values()).for_each(|(member, listed)| {
             member.client_urls = listed.client_urls.iter().take(1).cloned().collect()
@@ -66,6 +69,7 @@ fn to_vault_facts(vault: &Vault, answers: &[Answer]) -> VaultFacts {
         has_token: vault.connection.credentials.has_login(),
         denied: answers.iter().flat_map(|answer| answer.details.denied.clone()).collect(),
         term_growth: Vec::new(),
+        remembered: None,
     }
 }
 
