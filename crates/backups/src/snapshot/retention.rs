@@ -1,7 +1,8 @@
 //! Which snapshots of a directory may be deleted. One goes only if a newer one stays that is of the same cluster, is intact,
-//! does not have much less, and was not saved while the members had different data. A snapshot that is found damaged takes no place in any rule.
+//! is not proven to lack its writes, does not have much less, and was not saved while the members had different data. A snapshot that
+//! is found damaged takes no place in any rule.
 
-use super::copy::{Step, judge_step};
+use super::copy::{SavedCopy, Step, judge_step};
 use super::fall::{describe_fall, has_gone_back};
 use super::store::{SnapshotStore, StoredSnapshot, taken_at};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
@@ -250,17 +251,33 @@ fn reason_by_changes(
     })
 }
 
-/// Where the position went back, another history begins: it never has the old data, however far it gets. Its first snapshot
+/// Where the cluster went back, another history begins: it never has the old data, however far it gets. Its first snapshot
 /// stays too, because only that shows the step to the next run.
 fn reason_by_history(newest_first: &[Candidate<'_>], place: usize) -> Option<String> {
     let own = newest_first[place].manifest;
-    if let Some(newer) = newest_first[..place].last()
-        && has_gone_back(own, newer.manifest)
-    {
-        return describe_fall(own, newer.manifest).map(|fall| describe_last_before(&fall));
+    if let Some(step) = newest_first[..place].last().and_then(|newer| describe_break(own, newer.manifest)) {
+        return Some(describe_last_before(&step));
     }
-    let older = newest_first.get(place + 1).filter(|older| has_gone_back(older.manifest, own))?;
+    let older = newest_first.get(place + 1).filter(|older| describe_break(older.manifest, own).is_some())?;
     Some(format!("the first after the cluster went back: it stays as long as {}", older.file))
+}
+
+/// `None` if the newer snapshot can be of the same history. After a restore of older data, its position can be the higher one.
+fn describe_break(older: &SnapshotManifest, newer: &SnapshotManifest) -> Option<String> {
+    if has_gone_back(older, newer) {
+        return describe_fall(older, newer);
+    }
+    let verdict = SavedCopy::from_manifest(newer).relate_to(&SavedCopy::from_manifest(older));
+    verdict.forward.is_no().then(|| "the cluster went on from older data".to_owned())
+}
+
+/// Whether one file is proven to lack a write of another, whatever the other members had. Only the rollback of a recovery gives up
+/// positions without writes.
+fn lacks_writes(newer: &SnapshotManifest, older: &SnapshotManifest) -> bool {
+    let [new, old] = [newer, older].map(SavedCopy::from_manifest);
+    let last_write = old.last_write.filter(|_| judge_step(older, newer) == Step::RolledBack);
+    let new = new.extend_to(newer.content.revision.cast_unsigned(), new.last_write);
+    new.relate_to(&old.extend_to(older.content.revision.cast_unsigned(), last_write)).forward.is_no()
 }
 
 fn reason_by_loss(newest_first: &[Candidate<'_>], candidate: &Candidate<'_>) -> Option<String> {
@@ -277,7 +294,7 @@ fn reason_not_replaced(
 ) -> Option<String> {
     let own = candidate.manifest;
     let replaces = |newer: &&Candidate<'_>| {
-        (newer.manifest.content.revision >= own.content.revision || judge_step(own, newer.manifest) == Step::RolledBack)
+        !lacks_writes(newer.manifest, own)
             && describe_fall(own, newer.manifest).is_none()
             // Any member may have had the only right data, and so may the last snapshot from before.
             && (!newer.manifest.diverged || own.diverged && own.member_id == newer.manifest.member_id)

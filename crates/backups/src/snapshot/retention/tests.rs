@@ -1,7 +1,8 @@
 use super::super::store::testing::{sample_manifest, stored_snapshot};
 use super::*;
 use crate::facts::BackendKind;
-use crate::offline::{ClusterTraits, Lineage};
+use crate::format::landmarks::testing::ModelStore;
+use crate::offline::{ClusterTraits, Lineage, StoredLandmarks};
 
 const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None, periods: [0; 4] };
 
@@ -268,4 +269,26 @@ fn a_snapshot_of_members_that_differ_replaces_no_sound_one() {
     };
     assert_eq!(deleted(&[("a", true), ("a", true), ("b", true), ("a", false), ("a", false)]), ["1", "4"]);
     assert_eq!(deleted(&[("b", false), ("a", true), ("a", false)]), ["1", "2"]);
+}
+
+#[test]
+fn a_fork_does_not_displace_the_last_snapshot_before_it_although_its_position_is_higher() {
+    let early = ModelStore::default().with_keys("k", 20, "v");
+    let late = early.clone().with_keys("k", 10, "w");
+    let forked = early.clone().with_keys("other", 15, "v");
+    // All keys that showed the fork are overwritten or deleted.
+    let mut faded = forked.clone().with_keys("k", 20, "x");
+    (0..15).for_each(|number| faded.delete(&format!("other{number}")));
+    let deleted = |newest_first: &[&ModelStore]| {
+        let saved = |store: &&ModelStore| {
+            let landmarks = Some(StoredLandmarks::new(&store.to_landmarks()));
+            let lineage = Some(Lineage { id: "one".into(), first: false, landmarks });
+            let manifest = SnapshotManifest { lineage, ..sample_manifest(store.position.cast_signed(), 20) };
+            with_manifest(&store.position.to_string(), manifest)
+        };
+        deleted_files(newest_first.iter().map(saved).collect(), ONE, |_| true)
+    };
+    assert_eq!(deleted(&[&forked, &late, &early]), ["20"]);
+    assert!(deleted(&[&faded, &forked, &late]).is_empty());
+    assert_eq!(deleted(&[&faded, &forked, &early]), ["35", "20"]);
 }
