@@ -98,7 +98,7 @@ fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Lan
             Descent::Unrelated
         }
         Kinship::Likely => Descent::Continued,
-        Kinship::Unknown if has_begun_again || has_other_servers(old, new) => Descent::Unrelated,
+        Kinship::Unknown if has_begun_again => Descent::Unrelated,
         Kinship::Unknown => Descent::Undecided,
     }
 }
@@ -133,12 +133,6 @@ fn has_other_log(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
     // Early versions of 3.5 can store the index of an entry apart from its effect.
     let has_fewer = now.saturating_add(1) < before;
     is_later && has_fewer && old.content.revision >= RESTORE_SHOWS_FROM && !was_restored(old, new)
-}
-
-/// A recovery of Consul keeps the node ids.
-fn has_other_servers(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
-    let [before, now] = [old, new].map(|manifest| ClusterOrigin::from_manifest(manifest).traits.node_ids);
-    !before.is_empty() && !now.is_empty() && before.is_disjoint(&now)
 }
 
 fn derive_id(parts: &[String]) -> String {
