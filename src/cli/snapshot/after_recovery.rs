@@ -1,13 +1,14 @@
 //! The backup with which a recovery ends, and what its rollback does with it.
 
 use super::save::{SaveRequest, locate_backups, save_cluster};
-use crate::advice::{Advice, QuorateCommand};
+use crate::advice::{Advice, HostCommand, QuorateCommand};
 use crate::cli::Context;
 use crate::consent::Consent;
 use crate::failure::Failure;
 use crate::plan::Plan;
 use crate::plan::journal::{JournalLine, JournalRecord};
-use crate::repository::{Access, Repository};
+use crate::quote::command_line;
+use crate::repository::{Access, Repository, is_bucket};
 use crate::snapshot::sanitise_name;
 use crate::target::Target;
 use std::path::Path;
@@ -43,11 +44,23 @@ pub(in crate::cli) fn settle_backup(
             ))
         }),
         false => Some(save_backup(place, &stem, target, context).unwrap_or_else(|failure| {
-            let words = format!("The recovered cluster has no backup yet: {}. Save one: ", failure.message);
-            context.phrase_advice(&Advice::offer(words, QuorateCommand::new("backup")), target)
+            let words = format!("The recovered cluster has no backup yet: {}. ", failure.message);
+            let advice = match is_bucket(place) || place.exists() {
+                true => Advice::offer(words + "Save one: ", QuorateCommand::new("backup")),
+                false => Advice::offer(words + "Mount it, or create it: ", create_directory(place, context))
+                    .say(". Then save one: ")
+                    .then(QuorateCommand::new("backup")),
+            };
+            context.phrase_advice(&advice, target)
         })),
     };
     line.map(|line| line + "\n").unwrap_or_default()
+}
+
+/// quorate does not create it: a missing directory is often a volume that is not mounted, with the earlier backups on it.
+fn create_directory(place: &Path, context: &Context) -> HostCommand {
+    let line = command_line("mkdir -p -m 700", &[&place.display().to_string()]);
+    HostCommand { host: context.host_name(), as_root: false, line }
 }
 
 /// By this start of its name, a rollback finds the file from any machine. In capitals, the id sorts like the time in other names.
@@ -73,7 +86,7 @@ fn set_backups_aside(
     consent: &Consent,
     context: &Context,
 ) -> Result<Option<String>, Failure> {
-    if !crate::repository::is_bucket(place) && !place.exists() {
+    if !is_bucket(place) && !place.exists() {
         return Ok(None);
     }
     let repository = Repository::open(place, access)?;

@@ -52,10 +52,34 @@ pub(super) fn choose_side(
         };
         let refusal = Failure::refused(format!("{what}; nothing was saved"));
         let sides = list_side_addresses(common);
-        return Err(sides.iter().map(save).fold(refusal, Failure::advise).hint(check_hint(target)));
+        let advice = sides.iter().map(save).chain(advise_on_retired(common, target, context));
+        return Err(advice.fold(refusal, Failure::advise).hint(check_hint(target)));
     }
     context.notify(&escape(&format!("warning: the snapshot has only one side of a {what}")));
     address.map(|url| narrow_target(target, url, common, context)).transpose()
+}
+
+/// For each retired address that serves a cluster, the edit after which it is no longer asked.
+fn advise_on_retired(common: &CommonFacts, target: &Target, context: &Context) -> Vec<Advice> {
+    let Ok(config) = load_config(context) else { return Vec::new() };
+    let Some((path, cluster)) = config.path.as_ref().zip(config.clusters.get(&target.name)) else {
+        return Vec::new();
+    };
+    let advise = |url: &String| {
+        let members = cluster.retired.iter().filter(|(_, old)| old.member.endpoint.as_ref() == Some(url));
+        let lists = cluster.retired_endpoints.iter().filter(|(_, urls)| urls.contains(url));
+        let entries: Vec<String> = (members.map(|(name, _)| format!("the member {name}")))
+            .chain(lists.map(|(run, _)| format!("the address in retired_endpoints.{run}")))
+            .collect();
+        Advice::by_hand(format!(
+            "if {url} has the old data, stop its server; if it belongs to another cluster by now, delete {} from the cluster {} in {}",
+            entries.join(" and "),
+            target.name,
+            path.display()
+        ))
+    };
+    let retired = common.foreign_servers.iter().filter(|server| server.is_retired);
+    retired.map(|server| advise(&server.endpoint)).collect()
 }
 
 /// The config file and the facts spell the address of a ZooKeeper server differently.

@@ -129,7 +129,48 @@ fn a_rollback_takes_the_backup_of_its_run_out_of_the_way() {
     // Without a place for it, the recovery has still succeeded.
     std::fs::rename(&dir, cluster.home.path("unmounted")).expect("renamed");
     let again = with(&cluster, &config, &["recover", "run", "--yes", "--ignore-repository"]).exits(0);
-    again.prints(&["is recovered", "has no backup yet", "quorate backup"]);
+    let again = again.prints(&["is recovered", "has no backup yet", "quorate backup"]);
+    let advice = again.stdout.lines().find(|line| line.contains("has no backup yet")).expect("a line");
+    let [create, save] = advice.split('`').skip(1).step_by(2).collect::<Vec<_>>()[..] else {
+        unreachable!("two commands: {advice}")
+    };
+    crate::packed_backups::shell(&cluster.home, create);
+    cluster.home.run(&save.split(' ').skip(1).collect::<Vec<_>>()).exits(0);
+    assert_eq!(count_backups(&cluster, &dir), 1);
+}
+
+/// The config file of a cluster with a retired address, at which another cluster serves, and that cluster.
+fn reuse_retired_address(cluster: &Cluster, backend: &str, version: &str) -> (String, Cluster) {
+    let other = Cluster::of(backend, version, 1, &[]);
+    super::lineage::put_keys(&other, "other", 1);
+    cluster.wait_until_warm();
+    other.wait_until_warm();
+    let (config, _) = declare_backups(cluster);
+    let entry = format!("\nretired_endpoints.moved = [{:?}]\nbackend =", other.endpoints()[0]);
+    let text = read_to_string(&config).expect("a config file").replacen("\nbackend =", &entry, 1);
+    std::fs::write(&config, text).expect("written");
+    (config, other)
+}
+
+#[test]
+fn an_unrelated_consul_at_a_retired_address_stops_no_backup() {
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[]);
+    let (config, _other) = reuse_retired_address(&cluster, "consul", versions::consul());
+    assert_eq!(judge_split_brain(&cluster, &config).len(), 0);
+    with(&cluster, &config, &["backup"]).exits(0);
+}
+
+#[test]
+fn a_backup_that_a_retired_address_stops_names_the_edit() {
+    let cluster = Cluster::etcd(versions::etcd(), 1);
+    let (config, _other) = reuse_retired_address(&cluster, "etcd", versions::etcd());
+    with(&cluster, &config, &["backup"])
+        .exits(4)
+        .says(&["delete the address in retired_endpoints.moved", &config]);
+    let text = read_to_string(&config).expect("a config file");
+    let kept: Vec<&str> = text.lines().filter(|line| !line.starts_with("retired_endpoints.moved")).collect();
+    std::fs::write(&config, kept.join("\n")).expect("written");
+    with(&cluster, &config, &["backup"]).exits(0);
 }
 
 #[test]

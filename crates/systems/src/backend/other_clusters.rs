@@ -1,11 +1,14 @@
 //! Asks the addresses of the config file that belong to no member of the observed cluster whether they serve another one.
 //!
 //! Their answers stay out of the observation. A host that is not added yet, or was removed, has no leader or has ours, and so changes
-//! nothing. Only a leader that the member list does not have is a second cluster.
+//! nothing. Only a leader that the member list does not have is a second cluster. At a retired address, unrelated data is no second
+//! cluster either: the host has a new use.
 
 use super::ObserveOptions;
 use super::connection::Connection;
-use crate::facts::{CommonFacts, Facts, ForeignServer, Member};
+use crate::copies::{DataCopy, Kinship, relate};
+use crate::facts::{CommonFacts, Facts, ForeignServer, Landmarks, Member, SampleLimits};
+use crate::format::landmarks::{is_birth, mark_birth};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::connect_probe;
@@ -132,10 +135,27 @@ async fn ask_servers(
 }
 
 fn select_foreign(seen: &[Sighting], common: &CommonFacts) -> Vec<ForeignServer> {
-    let foreign = seen.iter().filter(|sighting| is_foreign(sighting, seen, common));
+    let foreign =
+        seen.iter().filter(|sighting| is_foreign(sighting, seen, common) && !is_reused(sighting, common));
     foreign
         .map(|(server, leader)| ForeignServer { cluster_id: leader.cluster_id.clone(), ..server.clone() })
         .collect()
+}
+
+/// Whether a retired address serves data that is proven unrelated, and this cluster sends no client there. Without a login, only the
+/// birth of Consul or Vault proves that.
+fn is_reused((server, leader): &Sighting, common: &CommonFacts) -> bool {
+    let sample = |id: &String| {
+        let marks = vec![mark_birth(id).filter(|_| is_birth(common.backend, id))?];
+        Some(Landmarks { limits: SampleLimits::ALL, marks, has_other_data: true, ..Landmarks::default() })
+    };
+    let births = common.cluster_ids.first().and_then(sample).zip(leader.cluster_id.as_ref().and_then(sample));
+    let is_unrelated = births.is_some_and(|(own, theirs)| {
+        let [own, theirs] = [&own, &theirs].map(|keys| DataCopy::from_keys(common.backend, keys));
+        relate(&own, &theirs).kin == Kinship::Foreign
+    });
+    let is_advertised = common.members.iter().any(|member| member.client_urls.contains(&server.endpoint));
+    server.is_retired && is_unrelated && !is_advertised
 }
 
 fn is_foreign((server, leader): &Sighting, seen: &[Sighting], common: &CommonFacts) -> bool {
@@ -235,6 +255,20 @@ mod tests {
                 "{leader:?}"
             );
         }
+    }
+
+    #[test]
+    fn unrelated_data_at_a_retired_address_is_no_second_cluster() {
+        let count = |backend, is_retired, id: Option<&str>| {
+            let server = ForeignServer { is_retired, ..ForeignServer::default() };
+            let leader = ReportedLeader { cluster_id: id.map(str::to_owned), ..follow(&["b1:8300"]) };
+            select_foreign(&[(server, leader)], &CommonFacts { backend, ..build_cluster() }).len()
+        };
+        for backend in [BackendKind::Consul, BackendKind::Vault] {
+            assert_eq!([Some("other"), Some("ours"), None].map(|id| count(backend, true, id)), [0, 1, 1]);
+            assert_eq!(count(backend, false, Some("other")), 1);
+        }
+        assert_eq!(count(BackendKind::Etcd, true, Some("other")), 1, "a recovery changes its id");
     }
 
     #[test]

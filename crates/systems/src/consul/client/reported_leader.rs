@@ -1,6 +1,7 @@
 //! The leader of a server that is no member of the observed cluster.
 
 use super::connect::ServerApi;
+use super::parse::CaRoots;
 use super::{Consul, parse_address};
 use crate::backend::connection::Connection;
 use crate::backend::other_clusters::{LeaderSource, ReportedLeader};
@@ -16,11 +17,16 @@ impl LeaderSource for Consul {
         parse_address(endpoint).ok()
     }
 
-    /// `status/leader` needs no token, and is empty without a leader.
+    /// Neither request needs a token. `status/leader` is empty without a leader, and there are no roots without the service mesh.
     async fn ask_for_leader(&self, address: &Address, deadline: Deadline) -> Option<ReportedLeader> {
         let http = self.connection.open_http().ok()?;
         let api = ServerApi::new(&http, address, &self.connection.credentials).without_token();
         let leader: String = api.get_json("status/leader", deadline).await.ok()?;
-        (!leader.is_empty()).then(|| ReportedLeader { candidates: vec![leader], ..ReportedLeader::default() })
+        if leader.is_empty() {
+            return None;
+        }
+        let roots: Option<CaRoots> = api.get_json("connect/ca/roots?stale", deadline).await.ok();
+        let cluster_id = roots.and_then(|roots| roots.cluster_id());
+        Some(ReportedLeader { candidates: vec![leader], cluster_id, ..ReportedLeader::default() })
     }
 }
