@@ -47,7 +47,7 @@ const DAMAGE_TIMEOUT: Duration = Duration::from_millis(500);
 const CALLER_WAIT: Duration = Duration::from_millis(500);
 
 /// For one request to a bucket.
-const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads the files of one cluster: it can wait for a disk or a bucket.
 #[derive(Clone)]

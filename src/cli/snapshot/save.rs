@@ -2,6 +2,7 @@
 
 use super::encryption::EncryptionArgs;
 use super::progress::SaveDisplay;
+use super::remember::{find_lost_backup, remember_saved};
 use super::sealed::SealedOutput;
 use super::split::choose_side;
 use crate::backend::{self, ObserveOptions};
@@ -261,6 +262,7 @@ pub(super) fn save_cluster(
 ) -> Result<(SaveReport, Result<(), Failure>), Failure> {
     let backend = backend::open_backend(target)?;
     let output = choose_output(place, target, request, context)?;
+    let is_declared = target.snapshots.as_deref() == Some(place);
     let (place, swept, earlier) = match &output {
         Output::Plain(place) => {
             let swept = remove_abandoned_files(place.directory());
@@ -274,14 +276,7 @@ pub(super) fn save_cluster(
             (sealed.to_scratch(request.stem), swept, earlier)
         }
     };
-    let look = ObserveOptions {
-        timeout: request.options.timeout,
-        deep: false,
-        for_checks: false,
-        window: None,
-        state_dir: None,
-        now: context.now(),
-    };
+    let look = ObserveOptions::for_one_look(request.options.timeout, context.now());
     let mut report = SaveReport { schema: "quorate.snapshot-save/v1", snapshots: Vec::new(), swept };
     let saved: Result<(), Failure> = block_on(async {
         let (mut backend, mut options) = (backend, SaveOptions { ..request.options });
@@ -302,6 +297,9 @@ pub(super) fn save_cluster(
         };
         let mut reported = facts.clone();
         quorum::mark_vouched_members(&mut reported);
+        let origin = ClusterOrigin::from_facts(&facts, &context.host_name());
+        let seeks_loss = is_declared && side.is_none() && !options.accepts_loss && !request.is_quiet;
+        let lost = seeks_loss.then(|| find_lost_backup(target, &reported, &origin, context)).flatten();
         let display = SaveDisplay::new(context);
         let run = SaveRun {
             options,
@@ -312,8 +310,9 @@ pub(super) fn save_cluster(
             facts: &facts,
             quorum: quorum::assess_quorum(&reported.common),
             is_diverged: crate::checks::has_diverged(&facts),
-            origin: ClusterOrigin::from_facts(&facts, &context.host_name()),
+            origin,
             earlier: &earlier,
+            lost_backup: lost.as_deref(),
         };
         tokio::select! {
             saved = run.save_snapshots(&place, &mut report.snapshots) => saved,
@@ -326,7 +325,7 @@ pub(super) fn save_cluster(
             saved.and(sealed.deliver(&mut report.snapshots, target, request.is_quiet, context))
         }
     };
-    super::remember::remember_saved(&report.snapshots, target, context);
+    remember_saved(&report.snapshots, target, context);
     Ok((report, saved))
 }
 

@@ -27,7 +27,7 @@ pub(super) enum Logs {
 
 /// A data directory or a backup to return to.
 pub(super) struct Saved {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     record: Record,
 }
 
@@ -332,6 +332,17 @@ impl History {
             std::fs::write(&path, answer.bytes().await.expect("all of it")).expect("written");
             path
         })
+    }
+
+    /// In the vendor's way, and outside of `snapshots`.
+    pub(super) fn save_backup(&mut self) -> Saved {
+        let path = self.back_up();
+        self.note("backup".to_owned(), Files::read_backup(&path));
+        Saved { path, record: self.record.clone() }
+    }
+
+    pub(super) fn compact(&self) {
+        self.runtime.block_on(self.client().compact());
     }
 
     pub(super) fn back_up_with_quorate(&mut self, name: &str) -> Saved {

@@ -4,7 +4,9 @@
 //! - `history.rs`: a lab, its record, and forks and restores of it
 //! - `files.rs`: a disk or a backup as a copy
 //! - `judge.rs`: the verdicts against the record
+//! - `behind_backup.rs`: the same histories as `check` sees them, in a cluster that serves
 
+mod behind_backup;
 mod client;
 mod files;
 mod history;

@@ -6,7 +6,8 @@ use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::snapshot::backups::{FoundBackup, list_backups, sort_into};
 use crate::snapshot::{
-    BackupPlace, BackupSummary, NotRead, Reading, ServingCluster, StoredSnapshot, strip_packing_suffixes,
+    BackupPlace, BackupSummary, NotRead, Reading, RememberedLoss, ServingCluster, StoredSnapshot,
+    strip_packing_suffixes,
 };
 use crate::target::Target;
 use jiff::{SignedDuration, Timestamp};
@@ -65,6 +66,11 @@ struct SeenPositions {
     positions: Vec<(Timestamp, u64)>,
 }
 
+#[derive(Default, Serialize, Deserialize)]
+struct SeenLoss {
+    loss: Option<RememberedLoss>,
+}
+
 /// Looks through the place that the config file names; `None` where it names none.
 pub fn observe_backups(inventory: BackupInventory<'_>) -> Option<Observed<Backups>> {
     let place = inventory.target.snapshots.as_deref()?;
@@ -92,13 +98,18 @@ impl BackupInventory<'_> {
             }
         }
         if let Some(serving) = &mut self.serving {
-            let here = found.iter().find(|one| one.locate(cluster, Some(serving)).is_here());
-            if here.and_then(|newest| newest.find_position()) > serving.position {
-                serving.ask_position_again();
+            let here =
+                found.iter().find(|one| one.is_unplaced() || one.locate(cluster, Some(serving)).is_here());
+            if let Some(newest) = here.filter(|newest| newest.find_position() > serving.position) {
+                serving.ask_position_again(newest.backup.taken_at);
             }
+            let seen: Option<SeenLoss> =
+                repository.records.load(&name_loss_group(&repository), &cluster.name);
+            serving.remembered_loss = seen.and_then(|seen| seen.loss);
         }
         self.date_backups(&repository, &mut found);
         let newest = sort_into(&mut backups, found, cluster, self.serving.as_ref());
+        self.remember_loss(&repository, &backups);
         if let Some(newest) = newest {
             let path = repository.name_file(&newest.backup.file);
             let stored = newest.manifest.and_then(|manifest| manifest.stored);
@@ -179,12 +190,35 @@ impl BackupInventory<'_> {
             // A cluster that has gone back counts again.
             moments.retain(|(_, seen)| *seen <= position);
         }
-        for one in found.iter_mut().filter(|one| one.manifest.is_none()) {
-            let Some(summary) = one.find_summary() else { continue };
-            let further = moments.iter().filter(|(_, seen)| *seen > summary.landmarks.position);
-            let limits =
-                further.map(|(time, _)| *time - SignedDuration::from_nanos(1)).chain(summary.taken_at);
-            one.backup.taken_at = limits.fold(one.backup.taken_at, Timestamp::min);
+        let position = self.serving.as_ref().and_then(|serving| serving.position);
+        let find_time = |one: &FoundBackup| {
+            let summary = one.find_summary().filter(|_| one.manifest.is_none())?;
+            let own = summary.landmarks.position;
+            let further = moments.iter().filter(|(_, seen)| *seen > own).map(|(time, _)| *time);
+            // Servers of ZooKeeper write their snapshots at different moments, so a later copy can have older data.
+            let is_ahead = |other: &&FoundBackup| {
+                other.is_unplaced()
+                    && other.backup.taken_at <= one.backup.taken_at
+                    && other.find_position().is_some_and(|at| own < at && Some(at) <= position)
+            };
+            let kin =
+                found.iter().rev().filter(is_ahead).find(|other| other.is_kin_of(one, self.cluster.backend));
+            let further = further.chain(kin.map(|other| other.backup.taken_at));
+            further.map(|time| time - SignedDuration::from_nanos(1)).chain(summary.taken_at).min()
+        };
+        let limits: Vec<Option<Timestamp>> = found.iter().map(find_time).collect();
+        for (one, limit) in found.iter_mut().zip(limits) {
+            one.backup.taken_at = limit.into_iter().fold(one.backup.taken_at, Timestamp::min);
+        }
+    }
+
+    /// Only a cluster that serves can show a loss or its repair.
+    fn remember_loss(&self, repository: &Repository, backups: &Backups) {
+        let Some(serving) = &self.serving else { return };
+        let file = backups.loss.as_ref().map(|lost| &lost.file);
+        if file != serving.remembered_loss.as_ref().map(|seen| &seen.file) {
+            let loss = file.map(|file| RememberedLoss { file: file.clone(), seen_at: self.now });
+            repository.records.save(&name_loss_group(repository), &self.cluster.name, &SeenLoss { loss });
         }
     }
 
@@ -234,6 +268,10 @@ impl Repository {
         };
         unlisted.into_iter().filter_map(summarise).collect()
     }
+}
+
+fn name_loss_group(repository: &Repository) -> String {
+    format!("{} losses", repository.place)
 }
 
 /// A checksum is all that can be read of an encrypted backup.

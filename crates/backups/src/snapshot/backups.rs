@@ -10,6 +10,7 @@ use super::packed::{OpenedBackup, find_saved_name, strip_packing_suffixes};
 use super::reading::{BackupSummary, NotRead, Reading};
 use super::scan::{FoundEntry, scan_directory};
 use super::store::count_bytes;
+use super::unplaced::select_predecessors;
 use crate::copies::{Verdict, is_recovery_jump};
 use crate::facts::{BackendKind, Backup, Backups, OtherBackup};
 use crate::offline::{
@@ -30,6 +31,8 @@ pub(crate) struct FoundBackup {
     pub(crate) backup: Backup,
     pub(crate) manifest: Option<SnapshotManifest>,
     pub(crate) reading: Result<Reading, NotRead>,
+    /// By its manifest or its file. `backup.taken_at` can be earlier, on the assumption that it is of this cluster.
+    pub(super) written_at: Timestamp,
     /// Of the cluster to it, once the cluster has been asked.
     verdict: OnceCell<Verdict>,
 }
@@ -42,7 +45,13 @@ impl FoundBackup {
         manifest: Option<SnapshotManifest>,
     ) -> Self {
         let backup = Backup { file, taken_at, bytes, bytes_before: None, fall: None };
-        FoundBackup { backup, manifest, reading: Err(NotRead::NotYet), verdict: OnceCell::new() }
+        FoundBackup {
+            backup,
+            manifest,
+            reading: Err(NotRead::NotYet),
+            written_at: taken_at,
+            verdict: OnceCell::new(),
+        }
     }
 
     pub(crate) fn find_summary(&self) -> Option<&BackupSummary> {
@@ -71,7 +80,7 @@ impl FoundBackup {
         }
     }
 
-    fn to_copy(&self, backend: BackendKind) -> Option<SavedCopy<'_>> {
+    pub(super) fn to_copy(&self, backend: BackendKind) -> Option<SavedCopy<'_>> {
         let saved = self.manifest.as_ref().map(SavedCopy::from_manifest);
         saved.or_else(|| Some(SavedCopy::from_summary(backend, self.find_summary()?)))
     }
@@ -230,7 +239,14 @@ pub(crate) fn sort_into(
             && (one.manifest.is_some() || one.locate(cluster, serving).is_here())
     };
     backups.last_sound_at = own.iter().find(is_read).map(|one| one.backup.taken_at);
-    compare_with_cluster(backups, &here, cluster.backend, serving);
+    let mut series = here.clone();
+    if let Some(serving) = serving {
+        let mut unplaced = select_predecessors(&found, own.first().copied(), cluster.backend, serving);
+        unplaced.retain(|one| !here.iter().any(|known| std::ptr::eq(*known, *one)));
+        series.extend(unplaced);
+        series.sort_by_key(|one| std::cmp::Reverse(one.to_sort_key()));
+    }
+    compare_with_cluster(backups, &series, cluster.backend, serving);
     let newest = *own.first()?;
     describe_newest(backups, newest, own.get(1).copied(), &here);
     Some(newest.clone())
@@ -249,11 +265,21 @@ fn compare_with_cluster(
         backups.loss = series.find_lost().map(|lost| lost.describe_loss());
         return;
     };
-    let relate_to = |copy: &DatedCopy<'_>| match here.iter().find(|one| one.backup.file == copy.file) {
+    let find = |copy: &DatedCopy<'_>| here.iter().find(|one| one.backup.file == copy.file);
+    let relate_to = |copy: &DatedCopy<'_>| match find(copy) {
         Some(one) => one.ask_cluster(serving, &copy.saved),
         None => serving.relate_to(&copy.saved, copy.manifest, None),
     };
-    backups.loss = series.find_lost_in_cluster(serving.position, &relate_to).map(|lost| lost.describe_loss());
+    let is_restored = |lost: &DatedCopy<'_>| {
+        let summary =
+            find(lost).and_then(|one| one.find_summary()).filter(|_| !relate_to(lost).forward.is_no());
+        summary.is_some_and(|summary| serving.has_newest_write(&lost.saved, summary))
+    };
+    let lost = series.find_lost_in_cluster(serving.position, &relate_to).or_else(|| {
+        let lost = series.follow_remembered(serving.remembered_loss.as_ref()?, serving.position, &relate_to);
+        lost.filter(|lost| !is_restored(lost))
+    });
+    backups.loss = lost.map(|lost| lost.describe_loss());
     // The cluster has all its writes then, but a restore takes the newest backup for that of a cluster which was given up.
     let ahead = here.first().and_then(|newest| newest.find_position()).zip(serving.position);
     backups.is_of_other_history = backups.loss.is_none()

@@ -1,16 +1,21 @@
 //! A cluster that serves as a copy of the data. It reports its position, and is asked for a few keys of a backup.
 
 use super::copy::SavedCopy;
-use super::reading::{BackupSummary, NamedKey};
-use crate::backend::key_store::LiveKey;
+use super::live_keys::{KeyPair, is_sample_dense, read_pairs, relate_listed, relate_pairs};
+use super::loss::RememberedLoss;
+use super::reading::BackupSummary;
+use crate::backend::key_store::KeyStore;
 use crate::backend::{ObserveOptions, choose_voter, open_backend};
-use crate::copies::{DataCopy, Kinship, Verdict, relate};
-use crate::facts::{BackendKind, Facts, Landmark, Landmarks, Member, SampleLimits};
-use crate::format::landmarks::{mark_birth, mark_key};
+use crate::copies::{Kinship, Verdict};
+use crate::facts::{BackendKind, Facts, Member, Trouble};
+use crate::format::keys::KeyState;
+use crate::format::landmarks::is_birth;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
 use crate::quorum::assess_quorum;
 use crate::target::Target;
 use crate::transport::{Deadline, block_on};
+use jiff::Timestamp;
+use std::cell::OnceCell;
 use std::time::Duration;
 
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -23,6 +28,10 @@ pub struct ServingCluster<'a> {
     facts: &'a Facts,
     /// That of its leader; `None` if the leader has not answered.
     pub(crate) position: Option<u64>,
+    pub(crate) remembered_loss: Option<RememberedLoss>,
+    /// These two are the same for all backups, and are asked for only where the keys of a backup leave a doubt.
+    last_write: OnceCell<Option<u64>>,
+    listed: OnceCell<Option<Vec<(Vec<u8>, KeyState)>>>,
 }
 
 impl<'a> ServingCluster<'a> {
@@ -30,39 +39,62 @@ impl<'a> ServingCluster<'a> {
     pub fn new(target: &'a Target, facts: &'a Facts) -> Option<ServingCluster<'a>> {
         let is_serving =
             assess_quorum(&facts.common).state.is_serving() && facts.common.cluster_ids.len() < 2;
-        is_serving.then(|| ServingCluster { target, facts, position: facts.find_leader_position() })
+        is_serving.then(|| ServingCluster {
+            target,
+            facts,
+            position: facts.find_leader_position(),
+            remembered_loss: None,
+            last_write: OnceCell::new(),
+            listed: OnceCell::new(),
+        })
     }
 
-    /// A backup can have been saved since the cluster was asked.
-    pub(crate) fn ask_position_again(&mut self) {
-        let options = ObserveOptions {
-            timeout: self.target.extend_timeout(ASK_TIMEOUT),
-            deep: false,
-            for_checks: false,
-            window: None,
-            state_dir: None,
-            now: self.facts.taken_at,
-        };
+    /// A backup can have been saved since the cluster was asked. Without an answer, the first position then says nothing about it.
+    pub(crate) fn ask_position_again(&mut self, saved_at: Timestamp) {
+        let asked_at = self.facts.taken_at;
+        let options = ObserveOptions::for_one_look(self.target.extend_timeout(ASK_TIMEOUT), asked_at);
         let Ok(mut backend) = open_backend(self.target) else { return };
         backend.limit_to_quorum();
         let again = block_on(backend.observe(&options)).ok().and_then(|facts| facts.find_leader_position());
-        self.position = self.position.max(again);
+        let is_outdated = again.is_none() && saved_at.as_second() >= asked_at.as_second();
+        self.position = self.position.max(again).filter(|_| !is_outdated);
     }
 
-    /// Of the cluster to a backup. Without its summary, or without the right to read keys, only births and positions count.
+    /// Of the cluster to a backup. Without the right to read keys, only births and positions count.
     pub(crate) fn relate_to(
         &self,
         saved: &SavedCopy<'_>,
         manifest: Option<&SnapshotManifest>,
         summary: Option<&BackupSummary>,
     ) -> Verdict {
-        let named = summary.map_or(&[][..], |summary| &summary.keys);
-        let live = self.read_keys(named).unwrap_or_default();
-        let mut pairs = pair_keys(named, &live);
+        let mut pairs = summary.map(|summary| self.read_pairs(summary, saved)).unwrap_or_default();
+        let has_keys = saved.last_write.is_some_and(|write| write > 0);
+        let is_open = has_keys && (pairs.is_empty() || pairs.iter().any(KeyPair::is_unexplained));
         if let Some((own, theirs)) = self.find_birth().zip(manifest.and_then(find_birth)) {
-            pairs.push((mark_birth(theirs), mark_birth(own)));
+            pairs.push(KeyPair::from_births(theirs, own));
         }
-        relate_pairs(saved, self.position, pairs)
+        let verdict = relate_pairs(saved, self.position, &pairs);
+        if verdict.forward.is_no() || !is_open {
+            return verdict;
+        }
+        // A restore of Consul raises its index, but not that of its last write.
+        let verdict = relate_pairs(saved, self.read_last_write().or(self.position), &pairs);
+        let listed = (!verdict.forward.is_no() && is_sample_dense(saved)).then(|| self.list_keys()).flatten();
+        // These keys need not include any that both have, so they say nothing about kinship.
+        let lack = listed.and_then(|listed| relate_listed(saved, listed)).filter(|has| has.is_no());
+        lack.map_or(verdict, |forward| Verdict { forward, order: None, ..verdict })
+    }
+
+    /// Whether the cluster shows that it has, or had, the last write of a backup.
+    pub(crate) fn has_newest_write(&self, saved: &SavedCopy<'_>, summary: &BackupSummary) -> bool {
+        let pairs = self.read_pairs(summary, saved);
+        pairs.iter().filter_map(KeyPair::find_shared_write).any(|write| Some(write) == saved.last_write)
+    }
+
+    /// A time by which the present data of ZooKeeper had begun, or was still empty. `None` if it cannot be read.
+    pub(crate) fn find_first_creation(&self) -> Option<Timestamp> {
+        let times = self.list_keys()?.iter().filter_map(|(_, state)| state.created_ms);
+        times.min().map_or(Some(self.facts.taken_at), |first| Timestamp::from_millisecond(first).ok())
     }
 
     /// Whether a backup is of this cluster. `place` is what its names and addresses say, and `verdict` that of
@@ -128,19 +160,41 @@ impl<'a> ServingCluster<'a> {
             .filter(|id| is_birth(self.target.backend, id))
     }
 
-    fn read_keys(&self, named: &[NamedKey]) -> Option<Vec<LiveKey>> {
-        if named.is_empty() {
-            return None;
+    fn read_pairs(&self, summary: &BackupSummary, saved: &SavedCopy<'_>) -> Vec<KeyPair> {
+        if summary.keys.is_empty() {
+            return Vec::new();
         }
+        self.ask_store(async |store, deadline| read_pairs(store, summary, saved, deadline).await)
+            .unwrap_or_default()
+    }
+
+    fn read_last_write(&self) -> Option<u64> {
+        let read = || match self.target.backend {
+            BackendKind::Consul => {
+                self.ask_store(async |store, deadline| store.read_last_write(deadline).await)?
+            }
+            BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => None,
+        };
+        *self.last_write.get_or_init(|| read().map(i64::cast_unsigned))
+    }
+
+    fn list_keys(&self) -> Option<&[(Vec<u8>, KeyState)]> {
+        let list = || self.ask_store(async |store, deadline| store.list_some(deadline).await);
+        self.listed.get_or_init(list).as_deref()
+    }
+
+    fn ask_store<T>(
+        &self,
+        ask: impl AsyncFnOnce(&dyn KeyStore, Deadline) -> Result<T, Trouble>,
+    ) -> Option<T> {
         let backend = open_backend(self.target).ok()?;
         let endpoint = choose_voter(backend.as_ref(), self.facts, false)?.endpoint.as_ref()?;
         let deadline = Deadline::after(self.target.extend_timeout(ASK_TIMEOUT));
-        let names: Vec<&[u8]> = named.iter().map(|key| key.name.as_slice()).collect();
         let read = async {
             let store = backend.open_key_store(endpoint, deadline).await.ok()?;
-            let read = store.read(&names[..names.len().min(store.max_keys())], deadline).await;
+            let answer = ask(store.as_ref(), deadline).await;
             store.close(deadline).await;
-            read.ok()
+            answer.ok()
         };
         block_on(read).ok()?
     }
@@ -187,57 +241,6 @@ fn strip_scheme(url: &str) -> &str {
     url.split_once("://").map_or(url, |(_, rest)| rest)
 }
 
-/// Whether the id of a cluster is made once, and stays with its data. That of etcd returns after a wipe, and changes in a recovery.
-fn is_birth(backend: BackendKind, id: &str) -> bool {
-    match backend {
-        BackendKind::Consul | BackendKind::Vault => !id.is_empty(),
-        BackendKind::Etcd | BackendKind::Zookeeper => false,
-    }
-}
-
 fn find_birth(manifest: &SnapshotManifest) -> Option<&str> {
     Some(manifest.cluster_id.as_str()).filter(|id| is_birth(manifest.content.backend, id))
-}
-
-/// A key as a backup has it, and as the cluster has it, if at all.
-type KeyPair = (Option<Landmark>, Option<Landmark>);
-
-fn pair_keys(named: &[NamedKey], live: &[LiveKey]) -> Vec<KeyPair> {
-    let visible = named.iter().zip(live).filter(|(_, live)| **live != LiveKey::Hidden);
-    let pair = |(key, live): (&NamedKey, &LiveKey)| {
-        let now = live.state().and_then(|state| mark_key(&key.name, state));
-        (Some(key.to_landmark()), now.map(|mark| NamedKey::new(&key.name, &mark).to_landmark()))
-    };
-    visible.map(pair).collect()
-}
-
-/// Both samples are whole among the keys that were asked for, so they can prove a common past or a lack, and no containment.
-fn relate_pairs(saved: &SavedCopy<'_>, position: Option<u64>, pairs: Vec<KeyPair>) -> Verdict {
-    let collect = |marks: Vec<Option<Landmark>>, position, last_write| {
-        let mut marks: Vec<Landmark> = marks.into_iter().flatten().collect();
-        marks.sort_unstable();
-        let limits = SampleLimits::ALL;
-        Landmarks { position, limits, marks, has_other_data: true, last_write, ..Landmarks::default() }
-    };
-    let (then, now) = pairs.into_iter().unzip();
-    let then =
-        collect(then, saved.landmarks.map_or(saved.least_end, |sample| sample.position), saved.last_write);
-    // The keys were read after the position, so any of them may have been deleted meanwhile.
-    let now = collect(now, u64::MAX, None);
-    let cluster = DataCopy { end: position, keys: Some(&now), ..DataCopy::unread(saved.backend) };
-    relate(&cluster, &saved.to_earlier(Some(&then)))
-}
-
-/// Of a cluster to a backup, by keys that were read in both. Each has its name, and its state in the backup and in the cluster.
-pub fn relate_keys<'k>(
-    backend: BackendKind,
-    position: u64,
-    keys: impl Iterator<Item = (&'k [u8], &'k crate::format::keys::KeyState, &'k LiveKey)>,
-) -> Verdict {
-    let visible = keys.filter(|(.., live)| **live != LiveKey::Hidden);
-    let pairs = visible
-        .map(|(name, saved, live)| (mark_key(name, saved), live.state().and_then(|now| mark_key(name, now))));
-    let saved =
-        SavedCopy { backend, least_end: position, cluster_end: position, last_write: None, landmarks: None };
-    relate_pairs(&saved, None, pairs.collect())
 }

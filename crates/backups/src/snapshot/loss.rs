@@ -10,6 +10,14 @@ use crate::facts::LostBackup;
 use crate::offline::{ClusterOrigin, SnapshotManifest, Standing};
 use crate::profile::SnapshotFormat;
 use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// A loss that this machine has seen. Its proof can fade: the position catches up, and etcd is compacted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RememberedLoss {
+    pub(crate) file: String,
+    pub(crate) seen_at: Timestamp,
+}
 
 /// A backup from the place of a cluster.
 #[derive(Clone, Copy)]
@@ -131,11 +139,26 @@ impl<'a> BackupSeries<'a> {
         position: Option<u64>,
         relate_to: &dyn Fn(&DatedCopy<'_>) -> Verdict,
     ) -> Option<DatedCopy<'a>> {
-        follow_loss(self.find_lost(), &self.copies, &|older| {
-            let verdict = relate_to(older);
-            Successor { end: position, verdict, is_unrelated: verdict.kin == Kinship::Foreign }
-        })
+        follow_loss(self.find_lost(), &self.copies, &|older| succeed_by_cluster(position, relate_to(older)))
     }
+
+    /// The backup of a loss that was seen earlier, unless that is accepted, or a later backup or the cluster shows its repair.
+    pub(crate) fn follow_remembered(
+        &self,
+        seen: &RememberedLoss,
+        position: Option<u64>,
+        relate_to: &dyn Fn(&DatedCopy<'_>) -> Verdict,
+    ) -> Option<DatedCopy<'a>> {
+        let mut lost = *self.copies.iter().find(|copy| copy.file == seen.file)?;
+        for (at, next) in self.copies.iter().enumerate().filter(|(_, next)| next.taken_at > seen.seen_at) {
+            lost = follow_loss(Some(lost), &self.copies[..at], &|older| next.succeed(older))?;
+        }
+        follow_loss(Some(lost), &self.copies, &|older| succeed_by_cluster(position, relate_to(older)))
+    }
+}
+
+fn succeed_by_cluster(position: Option<u64>, verdict: Verdict) -> Successor {
+    Successor { end: position, verdict, is_unrelated: verdict.kin == Kinship::Foreign }
 }
 
 /// The backup that is lost after one more step. `succeed` compares the end of that step with an earlier backup.
@@ -154,10 +177,12 @@ fn follow_loss<'a>(
 }
 
 /// For a new snapshot, whose manifest is complete but for this. `None` if no earlier one can be seen, as by a writer that may not read.
+/// `lost_backup` is what the cluster itself has shown, which can be more than the samples of two manifests do.
 pub(super) fn choose_standing(
     new: &SnapshotManifest,
     newest_first: &[StoredSnapshot],
     accepts_loss: bool,
+    lost_backup: Option<&str>,
 ) -> Option<Standing> {
     if accepts_loss {
         return Some(Standing { behind: None, accepted_at: taken_at(new) });
@@ -169,10 +194,12 @@ pub(super) fn choose_standing(
         DatedCopy::from_manifest(&kept.file, manifest)
     });
     let mut series = BackupSeries::new(earlier.collect());
-    series.copies.first()?;
+    if series.copies.is_empty() && lost_backup.is_none() {
+        return None;
+    }
     series.copies.extend(DatedCopy::from_manifest(&new.file, new));
     Some(Standing {
-        behind: series.find_lost().map(|lost| lost.file.to_owned()),
+        behind: series.find_lost().map(|lost| lost.file).or(lost_backup).map(str::to_owned),
         accepted_at: series.accepted_at,
     })
 }

@@ -26,7 +26,7 @@ impl ModelPlace {
         manifest.content.raft_index = Some(store.position % 1_000_000_000 + 5);
         change(&mut manifest);
         manifest.lineage = Some(choose_lineage(&manifest, &store.to_landmarks(), &self.0));
-        manifest.standing = choose_standing(&manifest, &self.0, accepts);
+        manifest.standing = choose_standing(&manifest, &self.0, accepts, None);
         let stored =
             StoredSnapshot::new(&manifest.file, 10, Ok(Some(manifest.clone())), Timestamp::UNIX_EPOCH);
         self.0.insert(0, stored.expect("a snapshot"));

@@ -2,8 +2,9 @@
 //!
 //! - `descent.rs`: the lineage of a snapshot, which is the data that its cluster has had since it was last set up empty. `fall.rs`:
 //!   signs that data was lost since the previous snapshot.
-//! - `copy.rs` and `live.rs`: a backup and a cluster that serves, as copies for `copies::relate`. `loss.rs`: whether the cluster is
-//!   behind a backup. `backups.rs`: which backups are its own. `reading.rs`: what is remembered of one that was read.
+//! - `copy.rs`, `live.rs` and `live_keys.rs`: a backup and a cluster that serves, as copies for `copies::relate`. `loss.rs`: whether
+//!   the cluster is behind a backup. `backups.rs` and `unplaced.rs`: which backups are its own. `reading.rs`: what is remembered of
+//!   one that was read.
 //! - `identify.rs`: whether a file is a backup. `packed/`: `OpenedBackup`, through which commands read one.
 //! - `salvage/`: a snapshot from damaged files, with one file for each system, and `report.rs` for the statement of loss.
 
@@ -18,6 +19,7 @@ mod fall;
 mod growing_file;
 mod identify;
 mod live;
+mod live_keys;
 mod loss;
 #[cfg(test)]
 mod loss_tests;
@@ -38,6 +40,7 @@ pub mod store;
 mod stream;
 mod temporary;
 mod trim_log;
+mod unplaced;
 
 pub use clear_text::ClearTextDir;
 pub use compact::{compact_in_place, write_compacted_snapshot};
@@ -51,8 +54,10 @@ pub use error::SaveError;
 pub(crate) use fall::has_gone_back;
 pub use fall::{describe_fall, find_previous};
 pub use identify::identify_backend;
+pub use live::ServingCluster;
 pub(crate) use live::{BUILT_IN_ZNODES, BackupPlace};
-pub use live::{ServingCluster, relate_keys};
+pub use live_keys::relate_keys;
+pub(crate) use loss::RememberedLoss;
 pub(crate) use owner::Owner;
 pub(crate) use packed::strip_packing_suffixes;
 pub use packed::{OpenError, OpenedBackup, find_saved_name};

@@ -128,6 +128,8 @@ pub struct SaveRun<'r> {
     pub origin: ClusterOrigin,
     /// The snapshots that were in the directory before this run, the newest first.
     pub earlier: &'r [StoredSnapshot],
+    /// The backup that the cluster was found to be behind.
+    pub lost_backup: Option<&'r str>,
 }
 
 impl SaveRun<'_> {
@@ -281,7 +283,7 @@ impl SaveRun<'_> {
         let stored = received.save_with_manifest(place, taken_at, self.options.force, |content, name| {
             let mut made = self.build_manifest(choice, content, name, taken_at, began.elapsed_ms() as u64);
             made.lineage = Some(choose_lineage(&made, &landmarks, self.earlier));
-            made.standing = choose_standing(&made, self.earlier, self.options.accepts_loss);
+            made.standing = choose_standing(&made, self.earlier, self.options.accepts_loss, self.lost_backup);
             manifest = Some(made.clone());
             made
         })?;

@@ -105,6 +105,25 @@ pub trait KeyStore {
         Ok(vec![None; keys.len()])
     }
 
+    /// What the cluster had of these keys at `position`; `None` for a key of which it proves nothing. Each comes with the position
+    /// of its last write in a state at `position`, which may be of another history.
+    async fn read_past(
+        &self,
+        keys: &[(&[u8], i64)],
+        _position: i64,
+        _: Deadline,
+    ) -> Result<Vec<Option<LiveKey>>, Trouble> {
+        Ok(vec![None; keys.len()])
+    }
+
+    /// The position of the last write or deletion of any key, where the system records it.
+    async fn read_last_write(&self, _: Deadline) -> Result<Option<i64>, Trouble> {
+        Ok(None)
+    }
+
+    /// As many keys as a few small requests give, perhaps without their values. Of ZooKeeper, children of the root.
+    async fn list_some(&self, deadline: Deadline) -> Result<Vec<(Vec<u8>, KeyState)>, Trouble>;
+
     /// All or none. After an error it is unknown which.
     async fn write(
         &self,

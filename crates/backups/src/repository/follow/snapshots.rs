@@ -266,6 +266,7 @@ impl Follower {
             is_diverged: (self.has_diverged)(facts),
             origin: ClusterOrigin::from_facts(facts, &self.machine),
             earlier: &self.repository.read_recent(self.now())?,
+            lost_backup: None,
         };
         let mut saved = Vec::new();
         let place =

@@ -21,6 +21,10 @@ const MAX_OPERATIONS: usize = 64;
 const VALUES_AT_A_TIME: usize = 16;
 /// The default of `txn_max_req_len`.
 const MAX_TRANSACTION_BYTES: usize = 512 << 10;
+/// Directories that one listing opens.
+const LISTED_DIRECTORIES: usize = 4;
+/// No client is expected to write it.
+const UNUSED_KEY: &[u8] = b"quorate.unused";
 const CONFLICT: u16 = 409;
 const TOO_LARGE: u16 = 413;
 
@@ -175,6 +179,38 @@ impl KeyStore for ConsulKeyStore {
             }
         }
         Ok(found)
+    }
+
+    /// The answer about a missing key has the index of the whole table.
+    async fn read_last_write(&self, deadline: Deadline) -> Result<Option<i64>, Trouble> {
+        let answer = self.0.api().get(&format!("{}?consistent", name_endpoint(UNUSED_KEY)), deadline).await?;
+        let index = answer.header("x-consul-index").filter(|_| is_missing_key(&answer));
+        Ok(index.and_then(|index| index.parse().ok()))
+    }
+
+    /// Consul has no limit for a listing, so this goes down one directory at a time.
+    async fn list_some(&self, deadline: Deadline) -> Result<Vec<(Vec<u8>, KeyState)>, Trouble> {
+        let (mut names, mut directories) = (Vec::new(), vec![String::new()]);
+        for _ in 0..LISTED_DIRECTORIES {
+            let Some(directory) = directories.pop().filter(|_| names.len() < self.max_keys()) else { break };
+            let path = format!("{}?keys&separator=/", name_endpoint(directory.as_bytes()));
+            let answer = self.0.api().get(&path, deadline).await?;
+            if is_missing_key(&answer) {
+                continue;
+            }
+            for name in parse_json::<Vec<String>>(&require_success(answer)?.body, "the keys")? {
+                match name.ends_with('/') && name != directory {
+                    true => directories.push(name),
+                    false => names.push(name),
+                }
+            }
+        }
+        let names: Vec<&[u8]> = names.iter().take(self.max_keys()).map(String::as_bytes).collect();
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let found = names.iter().zip(self.read(&names, deadline).await?);
+        Ok(found.filter_map(|(name, live)| Some((name.to_vec(), live.state()?.clone()))).collect())
     }
 
     async fn write(

@@ -15,6 +15,8 @@ use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnOpRes
 const MAX_OPERATIONS: usize = 128;
 /// So many values of 2 MiB.
 const MAX_ANSWER_BYTES: usize = MAX_OPERATIONS << 21;
+/// The server loads their values, although it does not send them.
+const LISTED_KEYS: i64 = 512;
 
 pub(super) struct EtcdKeyStore(KvClient);
 
@@ -102,6 +104,28 @@ impl KeyStore for EtcdKeyStore {
     async fn read_positions(&self, keys: &[&[u8]], deadline: Deadline) -> Result<Vec<Option<i64>>, Trouble> {
         let found = self.read_with(keys, GetOptions::new().with_keys_only(), deadline).await?;
         Ok(found.iter().map(|live| Some(live.state()?.modified)).collect())
+    }
+
+    async fn read_past(
+        &self,
+        keys: &[(&[u8], i64)],
+        position: i64,
+        deadline: Deadline,
+    ) -> Result<Vec<Option<LiveKey>>, Trouble> {
+        let names: Vec<&[u8]> = keys.iter().map(|(name, _)| *name).collect();
+        let causes = [EtcdError::Compacted, EtcdError::FutureRevision];
+        match self.read_with(&names, GetOptions::new().with_revision(position), deadline).await {
+            Err(trouble) if causes.iter().any(|cause| cause.is_cause_of(&trouble)) => {
+                Ok(vec![None; keys.len()])
+            }
+            found => Ok(found?.into_iter().map(Some).collect()),
+        }
+    }
+
+    async fn list_some(&self, deadline: Deadline) -> Result<Vec<(Vec<u8>, KeyState)>, Trouble> {
+        let options = GetOptions::new().with_all_keys().with_keys_only().with_limit(LISTED_KEYS);
+        let page = await_response(deadline, self.0.clone().get("", Some(options))).await?;
+        Ok(page.kvs().iter().map(|kv| (kv.key().to_owned(), describe_key(kv))).collect())
     }
 
     async fn write(

@@ -10,6 +10,7 @@ use crate::format::zookeeper::decode_lifetime;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use futures_util::future::try_join_all;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use zookeeper_client::{
     Acl, Acls, AuthId, CreateMode, CreateOptions, Error, MultiWriteError, MultiWriteResult, Permission, Stat,
@@ -19,6 +20,8 @@ const MAX_OPERATIONS: usize = 128;
 const SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 /// The default of `jute.maxbuffer`. A server closes the connection on a longer request.
 const MAX_REQUEST_BYTES: usize = 0xf_ffff;
+/// The names of so many children fit into one answer.
+const MOST_LISTED_CHILDREN: i32 = 2048;
 /// In the order of their bits.
 const RIGHTS: [Permission; 5] =
     [Permission::READ, Permission::WRITE, Permission::CREATE, Permission::DELETE, Permission::ADMIN];
@@ -67,6 +70,56 @@ fn count_children_made(stat: &Stat) -> i64 {
     (i64::from(stat.cversion) + i64::from(stat.num_children)) / 2
 }
 
+/// `None` after an overflow of `cversion`. The built-in nodes were never created.
+fn count_children_deleted(path: &str, stat: &Stat) -> Option<usize> {
+    let built_in = match path {
+        "/" => 1,
+        "/zookeeper" => 2,
+        _ => 0,
+    };
+    usize::try_from(count_children_made(stat) + built_in - i64::from(stat.num_children)).ok()
+}
+
+/// From the root down to the node itself.
+fn list_ancestors(path: &str) -> Vec<&str> {
+    let parents = path.match_indices('/').map(|(at, _)| &path[..at.max(1)]);
+    parents.chain([path]).collect()
+}
+
+/// For each node, whether the tree proves that it did not have it at that zxid. A node that has gone since was deleted from a
+/// parent, which dates its last deletion (`pzxid`) and counts them all. `stats` has the ancestors; `None` for one that is absent.
+fn find_never_created(nodes: &[(&str, i64)], stats: &BTreeMap<&str, Option<Stat>>) -> Vec<bool> {
+    let find_gap = |&(path, zxid): &(&'_ str, i64)| {
+        let ancestors = list_ancestors(path);
+        for pair in ancestors.windows(2) {
+            if stats.get(pair[1])?.is_none_or(|child| child.czxid > zxid) {
+                return Some((pair[0].to_owned(), pair[1].to_owned()));
+            }
+        }
+        None
+    };
+    let gaps: Vec<Option<(String, String)>> = nodes.iter().map(find_gap).collect();
+    let distinct: BTreeSet<&(String, String)> = gaps.iter().flatten().collect();
+    let judge = |(gap, (_, zxid)): (&Option<(String, String)>, &(&str, i64))| {
+        let Some((parent, _)) = gap else { return false };
+        let Some(Some(stat)) = stats.get(parent.as_str()) else { return false };
+        let missing = distinct.iter().filter(|(other, _)| other == parent).count();
+        stat.pzxid < *zxid || count_children_deleted(parent, stat).is_some_and(|deleted| deleted < missing)
+    };
+    gaps.iter().zip(nodes).map(judge).collect()
+}
+
+fn describe_node(content: KeyContent, stat: &Stat) -> KeyState {
+    let content = KeyContent { lifetime: decode_lifetime(stat.ephemeral_owner), ..content };
+    KeyState {
+        version: Some(stat.version.into()),
+        children_made: count_children_made(stat),
+        created_ms: Some(stat.ctime),
+        modified_ms: Some(stat.mtime),
+        ..KeyState::new(content, stat.czxid, stat.mzxid)
+    }
+}
+
 /// Some versions give no stat for a node that a multi has created.
 fn find_zxid(stat: &Stat) -> Option<i64> {
     Some(stat.mzxid).filter(|zxid| *zxid > 0)
@@ -91,19 +144,20 @@ impl ZookeeperKeyStore {
             Err(Error::NoAuth) => return Ok(LiveKey::Hidden),
             read => read?,
         };
-        let content = KeyContent {
-            value,
-            flags: 0,
-            acl: decode_acl(&acl),
-            lifetime: decode_lifetime(stat.ephemeral_owner),
+        let content = KeyContent { value, acl: decode_acl(&acl), ..KeyContent::default() };
+        Ok(LiveKey::Present(describe_node(content, &stat)))
+    }
+
+    /// Without the nodes that this login may not see.
+    async fn read_stats<'p>(
+        &self,
+        paths: impl Iterator<Item = &'p str>,
+    ) -> Result<BTreeMap<&'p str, Option<Stat>>, Error> {
+        let read = async |path: &'p str| match self.0.client.check_stat(path).await {
+            Err(Error::NoAuth) => Ok(None),
+            stat => stat.map(|stat| Some((path, stat))),
         };
-        Ok(LiveKey::Present(KeyState {
-            version: Some(stat.version.into()),
-            children_made: count_children_made(&stat),
-            created_ms: Some(stat.ctime),
-            modified_ms: Some(stat.mtime),
-            ..KeyState::new(content, stat.czxid, stat.mzxid)
-        }))
+        Ok(try_join_all(paths.map(|path| read(path))).await?.into_iter().flatten().collect())
     }
 
     /// A condition can only name the version, which begins at 0 again when a node is created again. So the zxid is compared first.
@@ -191,6 +245,44 @@ impl KeyStore for ZookeeperKeyStore {
             try_join_all(keys.iter().map(|key| self.read_node(key))).await
         };
         self.0.await_response(deadline, read).await
+    }
+
+    async fn read_past(
+        &self,
+        keys: &[(&[u8], i64)],
+        _: i64,
+        deadline: Deadline,
+    ) -> Result<Vec<Option<LiveKey>>, Trouble> {
+        let read = async {
+            let nodes = keys.iter().map(|(key, zxid)| Ok((parse_path(key)?, *zxid)));
+            let nodes = nodes.collect::<Result<Vec<_>, Error>>()?;
+            let paths: BTreeSet<&str> = nodes.iter().flat_map(|(path, _)| list_ancestors(path)).collect();
+            // Children first: a parent that is read later has counted the deletions that they show.
+            let stats = self.read_stats(paths.into_iter().rev()).await?;
+            let lacking = find_never_created(&nodes, &stats).into_iter();
+            Ok::<_, Error>(lacking.map(|lacks| lacks.then_some(LiveKey::Absent)).collect())
+        };
+        self.0.await_response(deadline, read).await
+    }
+
+    async fn list_some(&self, deadline: Deadline) -> Result<Vec<(Vec<u8>, KeyState)>, Trouble> {
+        let client = &self.0.client;
+        let list = async {
+            if client.check_stat("/").await?.is_none_or(|root| root.num_children > MOST_LISTED_CHILDREN) {
+                return Err(Error::BadArguments(&"the root has too many children to list"));
+            }
+            let children = client.list_children("/").await?;
+            let paths: Vec<String> =
+                children.iter().take(MAX_OPERATIONS).map(|name| format!("/{name}")).collect();
+            let stats = self.read_stats(paths.iter().map(String::as_str)).await?;
+            let created = stats
+                .into_iter()
+                .filter_map(|(path, stat)| Some((path, stat.filter(|stat| stat.czxid > 0)?)));
+            Ok(created
+                .map(|(path, stat)| (path.as_bytes().to_vec(), describe_node(KeyContent::default(), &stat)))
+                .collect())
+        };
+        self.0.await_response(deadline, list).await
     }
 
     async fn write(
