@@ -213,7 +213,8 @@ fn an_older_disk_stays_reported_when_it_has_caught_up(backend: BackendKind) {
     watched.history.start();
     watched.run(&position).exits(1).prints(&["with older data"]);
     watched.run(&CHECK).exits(2).prints(&[BEHIND]);
-    watched.history.change(Create, name_keys("app/new", 0..1));
+    // The sample of the backup covers about half of all names.
+    watched.history.change(Create, name_keys("app/new", 0..10));
     watched.overtake();
     watched.run(&CHECK).exits(2).prints(&[BEHIND]);
     // The keys of Vault have no positions.

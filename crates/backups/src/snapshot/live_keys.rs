@@ -130,6 +130,8 @@ pub(super) fn relate_listed(saved: &SavedCopy<'_>, listed: &[(Vec<u8>, KeyState)
     };
     let lasting = listed.iter().filter(|(_, state)| !state.content.lifetime.has_owner());
     let marks = lasting.filter_map(|(name, state)| mark_key(name, state));
+    // A recovery skips the positions after the last write, and its rollback uses them.
+    let marks = marks.filter(|mark| Some(mark.created) <= saved.last_write);
     let marks = marks.filter(|mark| sample.limits.covers(mark) && !is_ambiguous(mark));
     let now = collect_live_marks(marks.collect(), SampleLimits::default());
     let cluster = DataCopy { keys: Some(&now), ..DataCopy::unread(saved.backend) };

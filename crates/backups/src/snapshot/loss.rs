@@ -12,6 +12,9 @@ use crate::profile::SnapshotFormat;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+/// The cluster is asked about so many backups before the newest, each with a request for its keys.
+const MOST_EARLIER_ASKED: usize = 3;
+
 /// A loss that this machine has seen. Its proof can fade: the position catches up, and etcd is compacted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RememberedLoss {
@@ -50,6 +53,12 @@ impl<'a> DatedCopy<'a> {
 
     fn find_standing(&self) -> Option<&'a Standing> {
         self.manifest?.standing.as_ref()
+    }
+
+    /// Whether its writer has compared the cluster with the backup before. `backup` does; a shipper only within one history.
+    fn vouches_for(&self, older: &DatedCopy<'_>) -> bool {
+        let before = older.manifest.and_then(|manifest| manifest.history.as_ref());
+        self.manifest.is_some_and(|own| own.history.is_none() || own.history.as_ref() == before)
     }
 
     fn succeed(&self, older: &DatedCopy<'_>) -> Successor {
@@ -139,7 +148,16 @@ impl<'a> BackupSeries<'a> {
         position: Option<u64>,
         relate_to: &dyn Fn(&DatedCopy<'_>) -> Verdict,
     ) -> Option<DatedCopy<'a>> {
-        follow_loss(self.find_lost(), &self.copies, &|older| succeed_by_cluster(position, relate_to(older)))
+        let succeed = |older: &DatedCopy<'_>| succeed_by_cluster(position, relate_to(older));
+        follow_loss(self.find_lost(), &self.copies, &succeed).or_else(|| {
+            // Two backups cannot tell a lost key from a deleted one, but the cluster may.
+            let steps = self.copies.array_windows().rev().take(MOST_EARLIER_ASKED);
+            let mut doubted = steps.filter(|[older, next]| !next.vouches_for(older)).map(|[older, _]| *older);
+            doubted.find(|older| {
+                let next = succeed(older);
+                !next.is_unrelated && !older.may_be_rolled_back(&next) && older.is_lost_in(&next)
+            })
+        })
     }
 
     /// The backup of a loss that was seen earlier, unless that is accepted, or a later backup or the cluster shows its repair.
