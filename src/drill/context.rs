@@ -10,7 +10,7 @@ use super::timeline::Timeline;
 use super::{DrillEnvironment, DrillRequest};
 use crate::backend::{Backend, ObserveOptions};
 use crate::facts::{Facts, Role};
-use crate::lab::state::{Lab, LabMember};
+use crate::lab::state::Lab;
 use crate::lab::{self, LabControl, LabEntry, LabError};
 use crate::plan::Plan;
 use crate::plan::executor::{Driver, StepEvent};
@@ -32,9 +32,6 @@ const WINDOW_QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Timeout for any expected event on a slow machine. Whether it was fast enough is a separate expectation.
 pub(super) const EVENT_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// A server reads all its data before it serves.
-const START_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// An event while the drill runs.
 pub enum ProgressMessage<'a> {
@@ -80,6 +77,7 @@ pub(super) struct ScenarioResults {
     pub(super) times: RecoveryTimes,
     pub(super) writes: Option<WriteComparison>,
     pub(super) backup: Option<RestoredBackup>,
+    pub(super) notes: Vec<String>,
     /// Critical findings of `check` before the fault.
     pub(super) critical_before: BTreeSet<String>,
 }
@@ -205,22 +203,6 @@ impl DrillContext<'_> {
             let dir = &control.lab().find_member(name)?.data_dir;
             std::fs::rename(dir, lost_data_dir(dir))?;
         }
-        Ok(())
-    }
-
-    /// Stops a member, renames the directory at `path`, runs `make` to create a new one, and starts the member.
-    pub(super) async fn replace_data(
-        &self,
-        member: &LabMember,
-        path: &Path,
-        make: impl Future<Output = Result<(), ScenarioError>>,
-    ) -> Result<(), ScenarioError> {
-        let one = std::slice::from_ref(&member.name);
-        let mut control = self.lock_lab()?;
-        control.kill(one, lab::KILL)?;
-        std::fs::rename(path, path.with_extension("empty"))?;
-        make.await?;
-        control.start(one, Some(START_TIMEOUT), &mut |_| {}).await?;
         Ok(())
     }
 

@@ -1,27 +1,22 @@
 //! Drills of etcd 3.4 to 3.7.
 
-use super::context::{DrillContext, ScenarioError};
 use super::oracle::WriteOperation;
-use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys};
+use super::system::{DrillSystem, KeyValueClient, LockTiming};
 use crate::backend::etcd::{Etcd, await_response};
 use crate::consent::Consent;
-use crate::facts::{EtcdFiles, FileFacts, StoredDigest, Trouble};
+use crate::facts::Trouble;
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
 use crate::format::source::Damage;
 use crate::lab::state::LabMember;
-use crate::plan::{RestoredMember, restore_command};
-use crate::site::gather::restore_tool_names;
-use crate::snapshot::EtcdKeys;
 use crate::target::Target;
 use crate::transport::Deadline;
-use crate::trust;
 use async_trait::async_trait;
 use etcd_client::{Client, GetOptions, ResponseHeader};
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 /// The database in a data directory.
@@ -43,37 +38,9 @@ impl DrillSystem for EtcdSystem {
         Ok(Box::new(EtcdClient(client)) as Box<dyn KeyValueClient>)
     }
 
-    async fn restore(
-        &self,
-        drill: &DrillContext<'_>,
-        member: &LabMember,
-        snapshot: &FileFacts,
-    ) -> Result<(), ScenarioError> {
-        let tool = find_restore_tool(member.spec.server_program(), &drill.read_lab()?.version)?;
-        let flag = "--initial-advertise-peer-urls=";
-        let peer_url = member.spec.arguments.iter().find_map(|argument| argument.strip_prefix(flag));
-        let peer_url = peer_url.ok_or_else(|| ScenarioError(format!("{} has no peer URL", member.name)))?;
-        let restored = RestoredMember { name: &member.name, peer_url, token: &drill.request.id };
-        let mut argv = restore_command(&tool, Path::new(snapshot.path()), restored, &member.data_dir);
-        // A copied database has no digest.
-        if !matches!(snapshot, FileFacts::Etcd(files) if has_digest(files)) {
-            argv.push("--skip-hash-check=true".into());
-        }
-        drill.replace_data(member, &member.data_dir, run_command(&argv)).await
-    }
-
     /// Expired leases are looked for twice in a second.
     fn lock_timing(&self) -> LockTiming {
         LockTiming { ttl: Duration::from_secs(4), takeover: Duration::from_millis(4500), arguments: &[] }
-    }
-
-    async fn read_member_keys(
-        &self,
-        _: &DrillContext<'_>,
-        member: &LabMember,
-    ) -> Result<SnapshotKeys, ScenarioError> {
-        let source = FileSource::open(&member.data_dir.join(DATABASE))?;
-        Ok(Box::new(EtcdKeys(source)) as SnapshotKeys)
     }
 
     fn corrupt_data(&self, member: &LabMember) -> Result<String, String> {
@@ -85,27 +52,6 @@ impl DrillSystem for EtcdSystem {
         written.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
         Ok(format!("page {page} of its database was overwritten with zeros"))
     }
-}
-
-fn has_digest(files: &EtcdFiles) -> bool {
-    let digest = files.database.as_ref().and_then(|database| database.digest.as_ref());
-    !matches!(digest, None | Some(StoredDigest::Absent))
-}
-
-/// The tool of the server's own version.
-fn find_restore_tool(server: &Path, version: &str) -> Result<PathBuf, ScenarioError> {
-    let names = restore_tool_names(version);
-    let found = names.iter().map(|name| server.with_file_name(name)).find(|tool| tool.is_file());
-    found.ok_or_else(|| ScenarioError(format!("{} is not next to {}", names[0], server.display())))
-}
-
-async fn run_command(argv: &[String]) -> Result<(), ScenarioError> {
-    let output = trust::async_command(&argv[0]).args(&argv[1..]).kill_on_drop(true).output().await?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let messages = crate::quote::secrets::hide_secrets(&String::from_utf8_lossy(&output.stderr));
-    Err(ScenarioError(format!("{}: {}", argv[0], messages.trim().lines().last().unwrap_or("no message"))))
 }
 
 /// Has a copy of a member use its own data directory and ports. Name, peer URL and token stay as they are in its log: only

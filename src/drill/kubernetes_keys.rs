@@ -1,7 +1,8 @@
-//! Whether the API servers beside the members have the keys that encrypt the objects of a backup. `check` asks that too.
+//! Whether the API servers beside the members have the keys that encrypt the objects of a backup. For `check`.
 
 use crate::facts::{EtcdDatabase, MissingKey, Observed};
 use crate::host::Hosts;
+use crate::recover::trial::list_live_objects;
 use crate::service::{EncryptionConfig, EncryptionConfigError, ServiceManager, read_encryption_config};
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
@@ -20,13 +21,8 @@ pub fn list_nodes(target: &Target) -> Vec<(String, DeclaredMember)> {
     target.members.clone().into_iter().filter(|(_, member)| is_node(member)).collect()
 }
 
-/// An API server does not read old revisions, which are known only of Secrets.
 pub fn list_needed_keys(database: &EtcdDatabase) -> BTreeSet<String> {
-    let resources = database.kubernetes.iter().map(|(name, all)| match &database.current_secrets {
-        Some(current) if name == "secrets" => current,
-        _ => all,
-    });
-    resources.flat_map(|storage| storage.encrypted.keys().cloned()).collect()
+    list_live_objects(database).into_values().flat_map(|storage| storage.encrypted.into_keys()).collect()
 }
 
 impl ApiServerKeys {
@@ -54,9 +50,5 @@ impl ApiServerKeys {
         });
         let unread = self.0.iter().find_map(|(_, config)| config.as_ref().err());
         missing.map(Observed::Known).or(unread.map(|error| Observed::unknown(error.to_string())))
-    }
-
-    pub fn has_api_server(&self) -> bool {
-        self.0.iter().any(|(_, config)| !matches!(config, Ok(None)))
     }
 }

@@ -50,8 +50,10 @@ pub struct DrillRequest {
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
     pub cluster: Option<DrilledCluster>,
-    /// Its members beside which an API server of Kubernetes may run.
-    pub kubernetes_nodes: Vec<(String, crate::target::DeclaredMember)>,
+    /// That cluster, for the trial of its snapshot.
+    pub target: Option<crate::target::Target>,
+    /// `None` if that cluster was not asked.
+    pub facts: Option<crate::facts::Facts>,
     pub operator: String,
     pub note: Option<String>,
     /// Whether a person recovers the cluster.
@@ -209,11 +211,7 @@ async fn start_lab(
     (environment.notify)(ProgressMessage::Line(&line));
     let needs = request.scenario.needs;
     let system = system::find_system(request.backend);
-    let arguments = match () {
-        () if needs.contains(&Requirement::Snapshot) => system.closing_arguments(),
-        () if needs.contains(&Requirement::Postgres) => system.lock_timing().arguments,
-        () => &[],
-    };
+    let arguments = if needs.contains(&Requirement::Postgres) { system.lock_timing().arguments } else { &[] };
     let up = UpRequest {
         name: Some(request.lab.clone()),
         dir: None,
@@ -273,7 +271,7 @@ fn build_report(
         note: request.note.clone(),
         by_hand: request.by_hand,
         backup: results.backup,
-        notes: Vec::new(),
+        notes: results.notes,
         verdict: DrillVerdict::from_expectations(&results.expectations),
         began_at: format_rfc3339(began_at),
         duration_ms: timeline.clock().elapsed_ms(),

@@ -2,23 +2,18 @@
 //! [`find_system`].
 
 use super::consul::ConsulSystem;
-use super::context::{DrillContext, ScenarioError};
 use super::etcd::EtcdSystem;
 use super::oracle::WriteOperation;
 use super::vault::VaultSystem;
 use super::zookeeper::ZookeeperSystem;
 use crate::consent::Consent;
-use crate::facts::{BackendKind, FileFacts, Trouble};
+use crate::facts::{BackendKind, Trouble};
 use crate::lab::state::LabMember;
-use crate::snapshot::KeySource;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::time::Duration;
-
-/// The keys of a snapshot, for another thread.
-pub(super) type SnapshotKeys = Box<dyn KeySource + Send>;
 
 /// A system that can be drilled.
 #[async_trait(?Send)]
@@ -41,26 +36,6 @@ pub(super) trait DrillSystem: Sync {
     fn list_client_variables(&self, _: &Target) -> Vec<(&'static str, String)> {
         Vec::new()
     }
-
-    /// Arguments for servers that get a user's data: what listens must ask for a login.
-    fn closing_arguments(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    /// Replaces the data of the lab's only member by those of a snapshot. The member runs before and after.
-    async fn restore(
-        &self,
-        drill: &DrillContext<'_>,
-        member: &LabMember,
-        snapshot: &FileFacts,
-    ) -> Result<(), ScenarioError>;
-
-    /// The keys that a member has now.
-    async fn read_member_keys(
-        &self,
-        drill: &DrillContext<'_>,
-        member: &LabMember,
-    ) -> Result<SnapshotKeys, ScenarioError>;
 
     /// How locks are used in drills.
     fn lock_timing(&self) -> LockTiming;

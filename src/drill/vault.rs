@@ -3,25 +3,20 @@ use super::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
 use super::oracle::WriteOperation;
 use super::report::ExpectationResult;
 use super::seal_service::explain_seal_failure;
-use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys};
+use super::system::{DrillSystem, KeyValueClient, LockTiming};
 use crate::backend::vault::{SecretClient, Vault};
 use crate::consent::Consent;
-use crate::facts::{
-    ConsulLogStore, ConsulStoredServer, FileFacts, Trouble, TroubleKind, VaultData, VaultServer, VaultState,
-};
+use crate::facts::{FileFacts, Trouble, TroubleKind, VaultData, VaultServer, VaultState};
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
-use crate::format::consul::build_empty_log;
-use crate::format::vault::{AUDIT_TABLES, AppliedPosition, DATABASE_FILE, build_database, read_database};
+use crate::format::vault::DATABASE_FILE;
 use crate::lab::state::{LabMember, MemberState};
-use crate::offline::vault::NO_SINGLE_KEYS;
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::value::format_hex;
-use crate::{lab, private, quote, trust};
+use crate::{quote, trust};
 use async_trait::async_trait;
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -77,63 +72,6 @@ impl DrillSystem for VaultSystem {
             ("BAO_CACERT", ca),
         ];
         set.into_iter().chain(unset).collect()
-    }
-
-    /// As a recovery does, but without audit devices: they would write to the logs of the real cluster, or keep the server from serving.
-    async fn restore(
-        &self,
-        drill: &DrillContext<'_>,
-        member: &LabMember,
-        snapshot: &FileFacts,
-    ) -> Result<(), ScenarioError> {
-        let data =
-            find_data(snapshot).ok_or_else(|| ScenarioError("it is not a snapshot of Vault".into()))?;
-        let own =
-            await_status(drill, member, Deadline::after(EVENT_TIMEOUT), |server| server.leader.is_some())
-                .await?;
-        let address = own.leader.unwrap_or_default().cluster_address;
-        let (one, dir) = (std::slice::from_ref(&member.name), &member.data_dir);
-        drill.lock_lab()?.kill(one, lab::KILL)?;
-        std::fs::rename(dir, dir.with_extension("empty"))?;
-        private::create_private_dir(&dir.join("raft"))?;
-        let peers = serde_json::json!([{ "id": member.name, "address": address }]);
-        private::write_private_file(&dir.join("raft/peers.json"), peers.to_string().as_bytes())?;
-        private::write_private_file(
-            &dir.join("raft/raft.db"),
-            &build_empty_log(ConsulLogStore::BoltDb, data.term),
-        )?;
-        let servers = vec![ConsulStoredServer { id: member.name.clone(), name: None, address, voter: true }];
-        let (position, path) =
-            (AppliedPosition { term: data.term, index: data.index, servers }, dir.join(DATABASE_FILE));
-        private::write_private_file(&path, b"")?;
-        let mut output = std::io::BufWriter::new(File::options().write(true).open(&path)?);
-        let archive = FileSource::open(Path::new(snapshot.path()))?;
-        let fingerprint = build_database(&archive, &data.sha256, &position, &AUDIT_TABLES, &mut output)?;
-        let (restored, damages) = read_database(&Database::open(&FileSource::open(&path)?)?);
-        drill.expect(
-            "the restored database has exactly the entries of the backup",
-            damages.is_empty() && restored.fingerprint == fingerprint,
-            format!("{} compared; its audit devices are left out", restored.entries.total.count),
-        );
-        drill.request.seal_service.iter().try_for_each(|service| service.install(member))?;
-        drill.start_members(one).await?;
-        // With a seal service, a server that does not start says nothing about the backup.
-        if drill.request.seal_service.is_some() {
-            return Ok(());
-        }
-        await_status(drill, member, Deadline::after(EVENT_TIMEOUT), |server| {
-            server.state == VaultState::Sealed
-        })
-        .await
-        .map(drop)
-    }
-
-    async fn read_member_keys(
-        &self,
-        _: &DrillContext<'_>,
-        _: &LabMember,
-    ) -> Result<SnapshotKeys, ScenarioError> {
-        Err(ScenarioError(NO_SINGLE_KEYS.into()))
     }
 
     fn lock_timing(&self) -> LockTiming {

@@ -1,25 +1,18 @@
 //! Drills of ZooKeeper 3.5 to 3.9. A key is the path of a znode without its first slash.
 
-use super::context::{DrillContext, ScenarioError};
 use super::oracle::WriteOperation;
-use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys, decode_values};
+use super::system::{DrillSystem, KeyValueClient, LockTiming, decode_values};
 use crate::backend::zookeeper::{ZnodeClient, Zookeeper};
 use crate::consent::Consent;
-use crate::facts::{FileFacts, Trouble, TroubleKind};
-use crate::format::zookeeper::FileName;
+use crate::facts::{Trouble, TroubleKind};
 use crate::lab::state::LabMember;
 use crate::offline::zookeeper::read_zookeeper_files;
-use crate::private;
-use crate::snapshot::ZookeeperNodes;
 use crate::target::Target;
 use crate::transport::Deadline;
-use crate::trust;
 use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io;
 use std::os::unix::fs::FileExt;
-use std::path::Path;
 use std::time::Duration;
 
 /// The directory with snapshots and logs in a data directory.
@@ -44,34 +37,9 @@ impl DrillSystem for ZookeeperSystem {
         Ok(Box::new(client) as Box<dyn KeyValueClient>)
     }
 
-    /// The AdminServer sends all data to every client on this machine.
-    fn closing_arguments(&self) -> &'static [&'static str] {
-        &["-Dzookeeper.admin.enableServer=false"]
-    }
-
-    async fn restore(
-        &self,
-        drill: &DrillContext<'_>,
-        member: &LabMember,
-        snapshot: &FileFacts,
-    ) -> Result<(), ScenarioError> {
-        let from = Path::new(snapshot.path()).join(VERSION_DIR);
-        let to = member.data_dir.join(VERSION_DIR);
-        let copied = async { copy_data_files(&from, &to).map_err(ScenarioError::from) };
-        drill.replace_data(member, &to, copied).await
-    }
-
     /// A session expires at the end of a tick of 2 s. A follower reports up to 1 s late that it has heard from a client.
     fn lock_timing(&self) -> LockTiming {
         LockTiming { ttl: Duration::from_secs(6), takeover: Duration::from_secs(9), arguments: &[] }
-    }
-
-    async fn read_member_keys(
-        &self,
-        _: &DrillContext<'_>,
-        member: &LabMember,
-    ) -> Result<SnapshotKeys, ScenarioError> {
-        Ok(Box::new(ZookeeperNodes { dir: member.data_dir.clone() }) as SnapshotKeys)
     }
 
     fn corrupt_data(&self, member: &LabMember) -> Result<String, String> {
@@ -84,19 +52,6 @@ impl DrillSystem for ZookeeperSystem {
         written.and_then(|()| file.sync_all()).map_err(|error| format!("{}: {error}", path.display()))?;
         Ok(format!("page {page} of its log was overwritten with zeros"))
     }
-}
-
-/// Copies snapshots and logs. The epochs are those of the old ensemble, which a single server does not need.
-fn copy_data_files(from: &Path, to: &Path) -> io::Result<()> {
-    private::create_private_dir(to)?;
-    for entry in std::fs::read_dir(from)? {
-        let name = entry?.file_name();
-        if name.to_str().and_then(FileName::parse).is_some() {
-            let mut file = File::create_new(to.join(&name))?;
-            io::copy(&mut trust::open_regular(&from.join(&name))?, &mut file)?;
-        }
-    }
-    Ok(())
 }
 
 fn znode_path(key: &str) -> String {

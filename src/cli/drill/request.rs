@@ -7,7 +7,6 @@ use crate::cli::Context;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster};
 use crate::cli::settings::{find_config_file, load_config, parse_backend, read_target};
 use crate::drill::DrillRequest;
-use crate::drill::kubernetes_keys::list_nodes;
 use crate::drill::newest_backup::{BackupSearch, NewestBackup};
 use crate::drill::report::DrilledCluster;
 use crate::drill::scenarios::{Requirement, Scenario};
@@ -223,17 +222,18 @@ pub(super) fn prepare_drill(
         .clone()
         .or(args.cluster.clone())
         .map(|name| DrilledCluster { name, ..DrilledCluster::default() });
-    let cluster = target.map(|target| target.cluster).or(named);
+    let cluster = target.as_ref().map(|target| target.cluster.clone()).or(named);
     if nodes < scenario.nodes {
         return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));
     }
-    let kubernetes_nodes = match (&cluster, find_config_file(context)) {
-        (Some(own), Some(file))
+    let (target, facts) = match (target, &cluster, find_config_file(context)) {
+        (Some(asked), ..) => (Some(asked.target), Some(asked.facts)),
+        (None, Some(own), Some(file))
             if snapshot.is_some() && load_config(context)?.clusters.contains_key(&own.name) =>
         {
-            list_nodes(&read_target(&file, &own.name, context)?)
+            (Some(read_target(&file, &own.name, context)?), None)
         }
-        _ => Vec::new(),
+        _ => (None, None),
     };
     let (id, hex) = name_drill(context)?;
     Ok(DrillRequest {
@@ -246,7 +246,8 @@ pub(super) fn prepare_drill(
         // Other users of this machine must not read the restored data.
         tls: args.tls || snapshot.is_some() || cluster.as_ref().is_some_and(|cluster| cluster.tls),
         cluster,
-        kubernetes_nodes,
+        target,
+        facts,
         operator: context.name_operator(),
         note: args.note.clone(),
         by_hand: args.by_hand,

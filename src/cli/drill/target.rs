@@ -21,8 +21,8 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) struct DrillTarget {
     pub(super) backend: BackendKind,
     pub(super) cluster: DrilledCluster,
-    /// The state of its quorum, as a phrase.
-    state: String,
+    pub(super) target: Target,
+    pub(super) facts: Facts,
 }
 
 impl DrillTarget {
@@ -32,18 +32,17 @@ impl DrillTarget {
         context: &Context,
     ) -> Result<DrillTarget, Failure> {
         let target = load_target(Some(name), token_file, context)?;
-        let facts = observe_cluster(&target, context)?.common;
-        let quorum = assess_quorum(&facts);
-        Ok(DrillTarget {
-            backend: target.backend,
-            cluster: describe_cluster(&target, &facts),
-            state: quorum.why,
-        })
+        let facts = observe_cluster(&target, context)?;
+        let cluster = describe_cluster(&target, &facts.common);
+        Ok(DrillTarget { backend: target.backend, cluster, target, facts })
     }
 
     pub(super) fn explain_unknown(&self) -> Failure {
-        let message =
-            format!("the version and the size of {} are not known: {}", self.cluster.name, self.state);
+        let message = format!(
+            "the version and the size of {} are not known: {}",
+            self.cluster.name,
+            assess_quorum(&self.facts.common).why
+        );
         Failure { kind: FailureKind::Undecided, ..Failure::failed(message) }
     }
 

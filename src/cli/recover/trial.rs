@@ -88,6 +88,7 @@ pub(super) fn try_backup(
         quorate: &std::env::current_exe()?,
         scratch: &create_trial_dir(target, context)?,
         consent: &consent,
+        lab: None,
     };
     let mut report = block_on(trial.run())??;
     let config = load_config(context)?;

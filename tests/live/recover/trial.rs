@@ -11,6 +11,7 @@ use etcd_client::{Client, CompactionOptions, ConnectOptions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
+use zookeeper_client::{Acls, CreateMode};
 
 const QUOTA: &str = "--server-arg=--quota-backend-bytes=4194304";
 
@@ -303,4 +304,95 @@ fn a_newer_token_of_consul_needs_one_of_the_backup() {
     );
     go_back(&cluster, &backup, &both).exits(0);
     save(&cluster, "after.snap", &["--token-file", &old]);
+}
+
+/// `taken`: whether both take the backup. Returns the record of the drill, as text.
+#[track_caller]
+fn assert_drill_agrees(cluster: &Cluster, backup: &str, options: &[&str], taken: bool) -> String {
+    let plan = ["recover", "plan", "--replace-data", "--snapshot", backup];
+    cluster.run(&[&plan, options].concat()).exits(if taken { 0 } else { 4 });
+    let name = cluster.lab["name"].as_str().expect("a name");
+    let drill = ["drill", "run", "restore", name, "--snapshot", backup, "-o", "json"];
+    cluster.run(&[&drill, options].concat()).exits(if taken { 0 } else { 2 }).stdout
+}
+
+#[test]
+fn the_drill_takes_a_backup_with_the_alarm_nospace() {
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &[QUOTA]);
+    runtime().block_on(async {
+        let mut client = cluster.client().await;
+        while client.put("status", vec![7; 100_000], None).await.is_ok() {}
+    });
+    let record = assert_drill_agrees(&cluster, &save(&cluster, "full.db", &[]), &[], true);
+    assert_has(&record, &["compacted copy", "the quota of 4 MiB", "1 key compared"]);
+}
+
+#[test]
+fn the_drill_fails_a_backup_whose_keys_exceed_the_quota() {
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &[&format!("{QUOTA}0")]);
+    write_megabytes(&cluster, 60, 6);
+    let backup = save(&cluster, "large.db", &[]);
+    cluster.lab("kill", &["n1"]);
+    let lab = Path::new(cluster.config()).with_file_name("lab.json");
+    let settings = std::fs::read_to_string(&lab).expect("readable");
+    std::fs::write(&lab, settings.replace("=41943040", "=4194304")).expect("written");
+    cluster.lab("start", &["n1"]);
+    cluster.wait_for_quorum_state("healthy");
+    let record = assert_drill_agrees(&cluster, &backup, &[], false);
+    assert_has(&record, &["a recovery would take this backup", "the quota is 4 MiB"]);
+}
+
+#[test]
+fn the_drill_tries_only_a_token_that_may_recover() {
+    let cluster = Cluster::of("consul", versions::consul(), 1, &["--tls", "--no-client-cert-auth"]);
+    let backup = save(&cluster, "old.snap", &[]);
+    let new = write_secret(&cluster, "new", &create_token(&cluster, "-policy-name=global-management"));
+    let record = assert_drill_agrees(&cluster, &backup, &["--token-file", &new], false);
+    assert_has(&record, &["does not contain your ACL token"]);
+    let weak = write_secret(&cluster, "weak", &create_token(&cluster, "-service-identity=web"));
+    cluster
+        .run(&["drill", "run", "restore", "consul", "--snapshot", &backup, "--token-file", &weak])
+        .exits(0)
+        .prints_phrase("No login was tried");
+}
+
+#[test]
+fn the_drill_writes_to_a_backup_with_authentication_without_a_password() {
+    let cluster = Cluster::etcd(versions::etcd(), 1);
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.does(&["user", "add", "root:pw"]);
+    ctl.does(&["user", "grant-role", "root", "root"]);
+    ctl.does(&["auth", "enable"]);
+    let login = ["--user=root", "--password-file", &write_secret(&cluster, "pw", "pw")];
+    let backup = save(&cluster, "closed.db", &login);
+    let drill = ["drill", "run", "restore", "--snapshot", &backup, "--server-version", versions::etcd()];
+    cluster.home.run(&drill).exits(0).says(&["accepts a write of root", "ok: new writes have higher"]);
+}
+
+#[test]
+fn the_drill_takes_a_large_node_that_the_zookeeper_allows() {
+    let cluster = Cluster::zookeeper(versions::zookeeper(), 1, &["--server-arg=-Djute.maxbuffer=8000000"]);
+    if let Store::Zookeeper(runtime, client) = Store::open(cluster.endpoints()[0]) {
+        let options = CreateMode::Persistent.with_acls(Acls::anyone_all());
+        runtime.block_on(client.create("/large", &vec![7; 3_000_000], &options)).expect("created");
+    }
+    assert_has(
+        &assert_drill_agrees(&cluster, &save(&cluster, "large", &[]), &[], true),
+        &["2 keys compared"],
+    );
+}
+
+/// The restored server does not find the node of the session, and releases its locks.
+#[test]
+fn a_held_lock_of_consul_is_no_difference_from_the_backup() {
+    let cluster = Cluster::of("consul", versions::consul(), 1, &[]);
+    let store = Store::open(cluster.endpoints()[0]);
+    store.fill("w");
+    let session = store.ask_consul("session/create", Some(br#"{"Behavior": "delete"}"#));
+    let session: serde_json::Value = serde_json::from_str(&session).expect("a session");
+    let acquire = format!("kv/lock?acquire={}", session["ID"].as_str().expect("an id"));
+    assert_eq!(store.ask_consul(&acquire, Some(b"v")).trim(), "true");
+    let backup = save(&cluster, "locked.snap", &[]);
+    assert_has(&plan(&cluster, &backup, &["--accept=repeated-tokens"]), &["Tried in a sandbox"]);
+    cluster.run(&["drill", "run", "restore", "consul", "--snapshot", &backup]).exits(0);
 }

@@ -107,7 +107,7 @@ fn the_restore_drill_fails_if_the_api_server_lacks_a_key_of_the_backup() {
     with(&cluster, &config, &["backup"]).exits(0);
     let drill = || with(&cluster, &config, &["drill", "run", "restore", "prod"]);
     drill().exits(3).says(&["NOT CHECKED: the API servers"]);
-    for (key, code, words) in [("new", 2, "lacks aescbc:v1:old"), ("old", 0, "ok: the API servers")] {
+    for (key, code, words) in [("new", 2, "need the key aescbc:v1:old"), ("old", 0, "ok: the API servers")] {
         let keys = format!(
             "resources: [{{resources: [secrets], providers: [{{aescbc: {{keys: [{{name: {key}}}]}}}}]}}]"
         );

@@ -104,6 +104,13 @@ impl ReadBackup {
         })
     }
 
+    /// `None` without a backup. The planner refuses the same snapshots of etcd.
+    pub(super) fn describe_whole(&self) -> Result<Option<FileFacts>, Failure> {
+        let Some(given) = &self.etcd else { return Ok(self.files.as_ref().map(|given| given.files.clone())) };
+        given.check_whole()?;
+        Ok(Some(FileFacts::Etcd(Box::new(given.copy.clone()))))
+    }
+
     pub(super) fn is_packed(&self) -> bool {
         self.etcd.as_ref().is_some_and(|given| given.packed.is_some())
             || self.files.as_ref().is_some_and(|given| given.packed.is_some())

@@ -50,8 +50,8 @@ pub enum ActionEffect {
 /// A locked lab.
 #[derive(Debug)]
 pub struct LabControl<'a> {
-    lab: Lab,
-    home: &'a LabHome<'a>,
+    pub(super) lab: Lab,
+    pub(super) home: &'a LabHome<'a>,
     _lock: LabLock,
 }
 

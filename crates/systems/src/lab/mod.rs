@@ -3,7 +3,7 @@
 //! The lab handles processes, ports, files, network namespaces and readiness. Each system has one file that describes
 //! its members ([`member::LabServer`]). The description is stored in `lab.json`, which is all that later commands need.
 //!
-//! `sandbox/` leaves no way out to a server with a user's data, and `trial.rs` is one such server that ends with this process.
+//! `sandbox/` leaves no way out to a server with a user's data, and `trial.rs` controls one such server.
 
 mod api_server;
 mod certificates;

@@ -11,7 +11,7 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
 /// Variable in a server's environment that identifies the member.
@@ -25,7 +25,7 @@ pub(super) fn spawn_member(
     member: &LabMember,
     path: Option<&str>,
     home: Option<&str>,
-) -> Result<u32, LabError> {
+) -> Result<Child, LabError> {
     let log = OpenOptions::new()
         .create(true)
         .append(true)
@@ -52,7 +52,7 @@ pub(super) fn spawn_member(
         .stdout(log)
         .stderr(errors)
         .process_group(0);
-    command.spawn().map(|child| child.id()).map_err(io_error("cannot start", &member.spec.program))
+    command.spawn().map_err(io_error("cannot start", &member.spec.program))
 }
 
 fn member_mark(lab: &Lab, member: &str) -> String {

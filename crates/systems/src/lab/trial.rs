@@ -1,17 +1,19 @@
-//! One server in a sandbox, which gets a user's data for a moment. Unlike a lab, it ends with this process, and only a client with
-//! the certificate in its private directory can connect.
+//! One server in a sandbox, which gets a user's data. Only a client with the certificate in its private directory can connect. It
+//! ends with this process, unless it is the member of a drill's lab.
 
 use super::member::{ClusterSetup, MemberLocation, MemberSpec};
 use super::sandbox::{OWNER_VARIABLE, Sandbox};
 use super::servers::ServerSearch;
 use super::state::TlsPaths;
-use super::{LabError, certificates, find_server, io_error, ports, process, random_bytes};
+use super::up::start_members;
+use super::{KILL, LabControl, LabError, certificates, find_server, io_error, ports, process, random_bytes};
 use crate::diagnostic;
 use crate::facts::{BackendKind, Trouble};
 use crate::target::{Auth, Secret, Target, TlsFiles};
 use crate::transport::Deadline;
 use crate::{private, trust};
 use jiff::Timestamp;
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
@@ -19,6 +21,9 @@ use std::time::Duration;
 
 /// A restored catalog of Consul reserves the names of its own nodes.
 pub const MEMBER_NAME: &str = "quorate-trial";
+
+/// A lab can be kept.
+const CERTIFICATE_DAYS: u32 = 30;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -47,12 +52,13 @@ pub struct TrialRequest<'a> {
     pub now: Timestamp,
 }
 
-pub struct TrialServer {
+pub struct TrialServer<'a> {
     location: MemberLocation,
     spec: MemberSpec,
     /// With the token of the server, if it has one.
     pub target: Target,
     child: Option<Child>,
+    lab: Option<LabControl<'a>>,
 }
 
 /// Why a request to the server has not succeeded.
@@ -80,9 +86,31 @@ impl From<std::io::Error> for TrialEnd {
     }
 }
 
-impl TrialServer {
+impl TrialRequest<'_> {
+    fn write_certificates(&self, tls: &TlsPaths, location: &MemberLocation) -> Result<(), LabError> {
+        let members = [(location.name.clone(), location.address.clone())];
+        let names = [find_server(self.backend).certificate_names(), self.server_names].concat();
+        certificates::write_all(
+            tls,
+            (MEMBER_NAME, self.client_name),
+            &members,
+            &names,
+            self.now,
+            CERTIFICATE_DAYS,
+        )
+    }
+}
+
+/// The heap of a lab is too small for a user's data. Java takes its options before the class path.
+fn configure_server(spec: &mut MemberSpec, arguments: &[String]) {
+    spec.arguments.retain(|argument| !argument.starts_with("-Xm"));
+    let end = spec.arguments.iter().position(|argument| argument == "-cp").unwrap_or(spec.arguments.len());
+    spec.arguments.splice(end..end, arguments.iter().cloned());
+}
+
+impl<'a> TrialServer<'a> {
     /// Writes its settings and certificates. It is not started.
-    pub fn prepare(request: &TrialRequest<'_>) -> Result<TrialServer, TrialEnd> {
+    pub fn prepare(request: &TrialRequest<'_>) -> Result<TrialServer<'a>, TrialEnd> {
         let sandbox = Sandbox::find_working(request.quorate)
             .map_err(|why| TrialEnd::Undecided(format!("no sandbox can be created: {why}")))?;
         let server = find_server(request.backend);
@@ -102,9 +130,7 @@ impl TrialServer {
         let tls = TlsPaths::in_dir(request.dir.join("tls"));
         private::create_private_dir(&tls.dir)?;
         private::create_private_dir(&location.data_dir)?;
-        let members = [(location.name.clone(), location.address.clone())];
-        let names = [server.certificate_names(), request.server_names].concat();
-        certificates::write_all(&tls, (MEMBER_NAME, request.client_name), &members, &names, request.now, 1)?;
+        request.write_certificates(&tls, &location)?;
         let secret = random_bytes::<32>()?;
         let setup = ClusterSetup {
             program: request.program.to_owned(),
@@ -114,13 +140,12 @@ impl TrialServer {
             locations: std::slice::from_ref(&location),
             tls: Some(&tls),
             client_cert_auth: true,
-            extra_arguments: request.arguments,
+            extra_arguments: &[],
         };
         let endpoint = server.endpoint(&location, true);
         let mut spec =
             sandbox.wrap_server(server.member_spec(&location, &setup), &location, &endpoint, request.quorate);
-        // The heap of a lab is too small for a user's data.
-        spec.arguments.retain(|argument| !argument.starts_with("-Xm"));
+        configure_server(&mut spec, request.arguments);
         spec.environment.extend(request.search.env.get("PATH").map(|path| ("PATH".to_owned(), path.clone())));
         spec.environment.insert(OWNER_VARIABLE.to_owned(), std::process::id().to_string());
         for (name, text) in &spec.files {
@@ -129,7 +154,40 @@ impl TrialServer {
         let auth =
             server.client_token(&setup).map(|token| Auth::Token { token: Secret::new(token), file: None });
         let target = build_target(request.backend, endpoint, tls, auth);
-        Ok(TrialServer { location, spec, target, child: None })
+        Ok(TrialServer { location, spec, target, child: None, lab: None })
+    }
+
+    /// Stops the only member of a lab with TLS, empties it, and gives it the settings of the request. The lab keeps its program and
+    /// its directory, and ends the server.
+    pub fn take_from_lab(
+        mut control: LabControl<'a>,
+        target: Target,
+        request: &TrialRequest<'_>,
+    ) -> Result<TrialServer<'a>, TrialEnd> {
+        let names: Vec<String> = control.lab.members.iter().map(|member| member.name.clone()).collect();
+        control.kill(&names, KILL)?;
+        let lab = &mut control.lab;
+        let ([member], Some(tls)) = (lab.members.as_mut_slice(), &lab.tls) else {
+            return Err(TrialEnd::Undecided("the lab must have one member, and TLS".to_owned()));
+        };
+        let location = MemberLocation {
+            name: member.name.clone(),
+            address: member.address.clone(),
+            ports: member.ports.clone(),
+            data_dir: member.data_dir.clone(),
+        };
+        std::fs::remove_dir_all(&location.data_dir)?;
+        private::create_private_dir(&location.data_dir)?;
+        // The reason for an exit is the first error in the log.
+        std::fs::remove_file(&member.log)?;
+        request.write_certificates(tls, &location)?;
+        configure_server(&mut member.spec, request.arguments);
+        let spec = member.spec.clone();
+        Ok(TrialServer { location, spec, target, child: None, lab: Some(control) })
+    }
+
+    pub fn location(&self) -> &MemberLocation {
+        &self.location
     }
 
     pub fn data_dir(&self) -> &Path {
@@ -151,6 +209,11 @@ impl TrialServer {
 
     pub fn start(&mut self) -> Result<(), TrialEnd> {
         self.stop();
+        if let Some(control) = &mut self.lab {
+            let name = std::slice::from_ref(&self.location.name);
+            self.child = start_members(&mut control.lab, name, control.home)?.pop();
+            return Ok(());
+        }
         let log = std::fs::File::create(self.log_path())?;
         let mut command = trust::command(&self.spec.program);
         command.args(&self.spec.arguments).env_clear().envs(&self.spec.environment);
@@ -168,6 +231,16 @@ impl TrialServer {
             // It has ended if that fails.
             let _ = child.kill().and_then(|()| child.wait());
         }
+    }
+
+    /// Its files do not change during `read`.
+    pub fn while_paused<T>(&self, read: impl FnOnce() -> T) -> Result<T, TrialEnd> {
+        let Some(child) = &self.child else { return Ok(read()) };
+        process::send_signal(child.id(), Signal::STOP)?;
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        let read = waitid(WaitId::Pid(Pid::from_child(child)), options).map(|_| read());
+        process::send_signal(child.id(), Signal::CONT)?;
+        Ok(read.map_err(std::io::Error::from)?)
     }
 
     /// Repeats the request until it succeeds, or fails with a trouble that `is_final`.
@@ -218,9 +291,11 @@ impl TrialServer {
     }
 }
 
-impl Drop for TrialServer {
+impl Drop for TrialServer<'_> {
     fn drop(&mut self) {
-        self.stop();
+        if self.lab.is_none() {
+            self.stop();
+        }
     }
 }
 

@@ -16,6 +16,7 @@ use crate::value::format_hex;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::process::Child;
 use std::time::Duration;
 
 #[derive(Debug)]
@@ -330,18 +331,25 @@ fn describe_members(
 }
 
 /// Starts these members. The state is saved before and after each start.
-pub(super) fn start_members(lab: &mut Lab, names: &[String], home: &LabHome<'_>) -> Result<(), LabError> {
+pub(super) fn start_members(
+    lab: &mut Lab,
+    names: &[String],
+    home: &LabHome<'_>,
+) -> Result<Vec<Child>, LabError> {
     for member in lab.members.iter_mut().filter(|m| names.contains(&m.name)) {
         (member.state, member.pid, member.started_ticks) = (MemberState::Starting, None, None);
     }
     lab.write()?;
     let path = home.env.get("PATH").map(String::as_str);
     let user_home = home.env.get("HOME").map(String::as_str);
+    let mut children = Vec::new();
     for position in 0..lab.members.len() {
         if !names.contains(&lab.members[position].name) {
             continue;
         }
-        let pid = process::spawn_member(lab, &lab.members[position], path, user_home)?;
+        let child = process::spawn_member(lab, &lab.members[position], path, user_home)?;
+        let pid = child.id();
+        children.push(child);
         let started_ticks = process::started_ticks(pid);
         let member = &mut lab.members[position];
         // A process that has already exited has no start time: mark it as dead, because its pid can be reused.
@@ -349,5 +357,5 @@ pub(super) fn start_members(lab: &mut Lab, names: &[String], home: &LabHome<'_>)
         member.state = if started_ticks.is_some() { MemberState::Running } else { MemberState::Dead };
         lab.write()?;
     }
-    Ok(())
+    Ok(children)
 }

@@ -156,7 +156,7 @@ impl GivenSnapshot {
     }
 
     /// Whether it is a snapshot that can be used at all.
-    pub(super) fn check_whole(&self) -> Result<(), Refusal> {
+    pub(in crate::recover) fn check_whole(&self) -> Result<(), Refusal> {
         let unfit = |why: String| {
             Err(Refusal::new(
                 RefusalRule::UnfitSnapshot,

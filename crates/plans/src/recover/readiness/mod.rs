@@ -17,7 +17,7 @@ use super::trial::Trial;
 use crate::consent::Consent;
 use crate::facts::Member;
 use crate::failure::Failure;
-use crate::hazard::HazardRecord;
+use crate::hazard::{Hazard, HazardRecord};
 use crate::host::HostSpec;
 use crate::lab::servers::ServerSearch;
 use crate::plan::driver::free_space_near;
@@ -46,6 +46,19 @@ impl Obstacle {
     fn of_backup(self) -> Obstacle {
         let fix = format!("{} Save a new backup: `quorate backup`.", self.fix);
         Obstacle { fix: fix.trim_start().to_owned(), ..self }
+    }
+
+    /// The refusal of a trial, for a drill.
+    pub fn from_trial(failure: Failure) -> Obstacle {
+        let Obstacle { why, fix } = failure.into();
+        let why = why.trim_end_matches(". Nothing was stopped").to_owned();
+        let fix = format!("For this backup, `quorate recover` would advise: {fix}");
+        Obstacle { why, fix }.of_backup()
+    }
+
+    pub(super) fn from_defect(hazard: &Hazard) -> Obstacle {
+        let HazardRecord { harm, evidence, .. } = &hazard.record;
+        Obstacle { why: format!("{harm}, because {evidence}"), fix: String::new() }.of_backup()
     }
 
     fn list(refusal: &Refusal) -> Vec<Obstacle> {
@@ -213,14 +226,12 @@ impl Survey {
             quorate: request.quorate,
             scratch: request.scratch,
             consent: request.consent,
+            lab: None,
         };
         let report = match trial.run().await {
             Ok(report) => report,
             Err(failure) => {
-                let Obstacle { why, fix } = failure.into();
-                let why = why.trim_end_matches(". Nothing was stopped").to_owned();
-                let fix = format!("For this backup, `quorate recover` would advise: {fix}");
-                obstacles.push(Obstacle { why, fix }.of_backup());
+                obstacles.push(Obstacle::from_trial(failure));
                 return Precondition::new(what, String::new(), obstacles);
             }
         };
@@ -248,10 +259,7 @@ impl Survey {
         notes.extend(report.hazards.iter().map(|hazard| {
             format!("A recovery from the backup will ask about the hazard {}.", hazard.record)
         }));
-        obstacles.extend(report.defects.iter().map(|hazard| {
-            let HazardRecord { harm, evidence, .. } = &hazard.record;
-            Obstacle { why: format!("{harm}, because {evidence}"), fix: String::new() }.of_backup()
-        }));
+        obstacles.extend(report.defects.iter().map(Obstacle::from_defect));
         describe_recovery(what, plan.as_ref(), "loses every write after the recovery point", obstacles)
     }
 

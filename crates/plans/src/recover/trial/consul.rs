@@ -1,28 +1,29 @@
 //! The trial of a Consul snapshot.
 
 use super::changes::{describe_counts, judge_revoked_access};
+use super::present::IDLE_TIMEOUT;
 use super::server::{
     REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, describe_unusable, limit_for, undecided,
 };
-use super::{Trial, TrialFiles, TrialReport};
+use super::{RestoredKeys, ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::consul::Consul;
 use crate::backend::snapshots::{SnapshotSource, Snapshots};
 use crate::discovery::ConsulSetup;
-use crate::facts::{ConsulSettings, ConsulSnapshot, FileFacts, Trouble, TroubleKind};
+use crate::facts::{BackendKind, ConsulSettings, ConsulSnapshot, FileFacts, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::consul::{StoredTokens, read_archive_tokens};
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd};
-use crate::snapshot::ConsulKeys;
+use crate::snapshot::{ConsulKeys, receive_archive};
 use crate::target::{Auth, Secret, Target};
 use crate::transport::Deadline;
 use crate::trust;
 use crate::value::format_count;
 use std::collections::BTreeSet;
 use std::error::Error;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Whether the servers will know the token of the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,7 +76,10 @@ impl Trial<'_> {
         let setups: Vec<_> = self.list_setups().collect();
         let reported = self.list_settings().filter_map(|settings| settings.acls_enabled);
         let has_acls = reported.chain(setups.iter().map(|setup| setup.has_acls)).max();
-        let verdict = judge_token(has_acls, &setups, token, &stored);
+        let verdict = match self.tries_login() {
+            true => judge_token(has_acls, &setups, token, &stored),
+            false => TokenVerdict::NotNeeded,
+        };
         let from_file = match verdict {
             TokenVerdict::Missing => {
                 return Err(self
@@ -96,14 +100,9 @@ impl Trial<'_> {
             }
         };
         let tries_token = verdict == TokenVerdict::InBackup && has_acls == Some(true);
-        let ended = match self.find_program(files, snapshot.state_bytes) {
-            Ok(program) => {
-                let ended = self.serve_consul(files, &program, snapshot, tries_token).await;
-                Ok((program, ended))
-            }
-            Err(end) => Err(end),
-        };
-        self.conclude(ended, from_file, report)?;
+        let serve =
+            async |program: &TrialProgram| self.serve_consul(files, program, snapshot, tries_token).await;
+        self.try_server(files, snapshot.state_bytes, from_file, report, serve).await?;
         let compared = self.compare_consul(files, snapshot, &stored, report).await;
         let contents = format!(
             "{} and {}",
@@ -135,7 +134,7 @@ impl Trial<'_> {
         program: &TrialProgram,
         snapshot: &ConsulSnapshot,
         tries_token: bool,
-    ) -> Result<String, TrialEnd> {
+    ) -> Result<ServedBackup, TrialEnd> {
         let datacenter = self.find_datacenter();
         let (arguments, name) =
             ([format!("-datacenter={datacenter}")], format!("server.{datacenter}.consul"));
@@ -162,11 +161,18 @@ impl Trial<'_> {
             Ok(consul.restore_snapshot(self.consent, &endpoint, file, deadline).await)
         };
         let restored = server.repeat(deadline, |_| false, &restore).await?;
+        self.end_phase(TrialPhase::Restore)?;
         server.repeat(deadline, |_| false, &write).await?;
         restored
             .map_err(|trouble| TrialEnd::Failed(format!("the restore failed in the sandbox: {trouble}")))?;
+        self.end_phase(TrialPhase::Serve)?;
+        let saved = save_restored(&consul, &endpoint, files.dir.path(), deadline).await;
+        let keys = match saved {
+            Ok(path) => self.compare_restored_keys(files.backup.path(), &path),
+            Err(error) => RestoredKeys::Unread(error.to_string()),
+        };
         if !tries_token {
-            return Ok("accepts a write".to_owned());
+            return Ok(ServedBackup { done: "accepts a write".to_owned(), keys });
         }
         let operator = Consul::open(Target { auth: self.login().cloned(), ..server.target.clone() })
             .map_err(undecided)?;
@@ -180,7 +186,7 @@ impl Trial<'_> {
             matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)
         };
         server.repeat(deadline, is_refusal, &save).await?;
-        Ok("accepts a write, and your token for a snapshot".to_owned())
+        Ok(ServedBackup { done: "accepts a write, and your token for a snapshot".to_owned(), keys })
     }
 
     async fn compare_consul(
@@ -219,6 +225,19 @@ impl Trial<'_> {
     ) -> Result<Option<Hazard>, Box<dyn Error>> {
         Ok(judge_tokens(&read_tokens(backup, self.find_token())?, &read_tokens(present, None)?))
     }
+}
+
+/// Consul keeps its state in memory, so only a new snapshot shows it.
+async fn save_restored(
+    consul: &Consul,
+    endpoint: &str,
+    dir: &Path,
+    deadline: Deadline,
+) -> Result<PathBuf, Box<dyn Error>> {
+    let mut stream = consul.open_stream(endpoint, SnapshotSource::Cluster, deadline, IDLE_TIMEOUT).await?;
+    let path = dir.join("restored");
+    receive_archive(BackendKind::Consul, stream.as_mut(), dir, &mut |_, _| {}).await?.save_at(&path)?;
+    Ok(path)
 }
 
 fn judge_tokens(backup: &StoredTokens, present: &StoredTokens) -> Option<Hazard> {

@@ -5,10 +5,8 @@ use super::etcd_accounts::{
     logs_in_without_root,
 };
 use super::etcd_quota::{find_quota, fits};
-use super::server::{
-    REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, confirm_exit, limit_for, undecided,
-};
-use super::{Trial, TrialFiles, TrialReport};
+use super::server::{REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, limit_for, undecided};
+use super::{ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::backend::etcd::{Etcd, EtcdError};
 use crate::facts::{EtcdDatabase, Quota, Trouble, TroubleKind};
 use crate::failure::Failure;
@@ -29,6 +27,9 @@ use std::error::Error;
 use std::path::Path;
 use std::process::Stdio;
 
+/// etcd turns authentication on only if this user has the role root. The server of a trial accepts a certificate with its name.
+const ROOT_USER: &str = "root";
+
 impl Trial<'_> {
     pub(super) async fn try_etcd(&self, files: &TrialFiles, report: &mut TrialReport) -> Result<(), Failure> {
         let database = self.situation.etcd.backup.as_ref().and_then(|given| given.copy.database.as_ref());
@@ -38,12 +39,13 @@ impl Trial<'_> {
         self.check_usual_login(&accounts)?;
         let client_name = self.read_client_name();
         let login = match (self.login(), &client_name) {
+            _ if !self.tries_login() => EtcdLogin::Certificate(ROOT_USER),
             (Some(Auth::Password { user, password, .. }), _) => EtcdLogin::Password(user, password),
             (_, Some(name)) => EtcdLogin::Certificate(name),
             (_, None) => EtcdLogin::Missing,
         };
         let logs_in = judge_login(&accounts, login).map_err(|why| self.refuse_login(&why))?;
-        if accounts.is_enabled && matches!(login, EtcdLogin::Certificate(_)) {
+        if self.tries_login() && accounts.is_enabled && matches!(login, EtcdLogin::Certificate(_)) {
             self.check_certificate_login(report)?;
         }
         let has_room = self.check_quota(path, database, report)?;
@@ -51,14 +53,12 @@ impl Trial<'_> {
             Some(compacted) => (compacted.copy.path(), compacted.files.size_bytes),
             None => (path, database.file_bytes),
         };
-        let ended = match self.find_program(files, tried.1) {
-            Ok(program) => {
-                let ended = self.serve_etcd(files, &program, tried, client_name.as_deref()).await;
-                Ok((program, ended))
-            }
-            Err(end) => Err(end),
+        let (path, bytes) = (tried.0.to_owned(), tried.1);
+        let client_name = client_name.as_deref().filter(|name| self.tries_login() && !name.is_empty());
+        let serve = async |program: &TrialProgram| {
+            self.serve_etcd(files, program, (&path, bytes), client_name.unwrap_or(ROOT_USER)).await
         };
-        self.conclude(ended, &format!("{has_room}, and {logs_in}"), report)?;
+        self.try_server(files, bytes, &format!("{has_room}, and {logs_in}"), report, serve).await?;
         self.describe_etcd_changes(files, database, &accounts, report).await;
         Ok(())
     }
@@ -120,8 +120,8 @@ impl Trial<'_> {
         files: &TrialFiles,
         program: &TrialProgram,
         (path, bytes): (&Path, u64),
-        client_name: Option<&str>,
-    ) -> Result<String, TrialEnd> {
+        client_name: &str,
+    ) -> Result<ServedBackup, TrialEnd> {
         // Above it, the plan makes room before it writes.
         let quota = match find_quota(self.situation) {
             Some(Quota::Bytes(quota)) if fits(bytes, quota) => Some(quota),
@@ -132,26 +132,27 @@ impl Trial<'_> {
             "--heartbeat-interval=10".to_owned(),
             "--election-timeout=100".to_owned(),
         ];
-        let client_name = client_name.filter(|name| !name.is_empty()).unwrap_or(MEMBER_NAME);
         let settings = ServerSettings { arguments: &arguments, client_name, ..ServerSettings::default() };
         let mut server = self.prepare_server(files, "server", program, &settings)?;
         let deadline = limit_for(bytes);
         restore_snapshot(program, path, &server, deadline).await?;
-        let written = self.write_to_etcd(&mut server, deadline).await.map(|()| match quota {
-            Some(quota) => {
-                format!("accepts a write with your login and the quota of {}", format_bytes(quota))
-            }
-            None => "accepts a write with your login".to_owned(),
-        });
-        confirm_exit(written, async || {
+        self.end_phase(TrialPhase::Restore)?;
+        let written = self.write_to_etcd(&mut server, deadline).await;
+        self.confirm_exit(written, async || {
             self.write_to_etcd(&mut self.prepare_server(files, "empty", program, &settings)?, limit_for(0))
                 .await
         })
-        .await
+        .await?;
+        self.end_phase(TrialPhase::Serve)?;
+        let restored = server.data_dir().join("member/snap/db");
+        let keys = server.while_paused(|| self.compare_restored_keys(files.backup.path(), &restored))?;
+        let login = if self.tries_login() { "with your login" } else { "of root" };
+        let quota = quota.map(|quota| format!(" and the quota of {}", format_bytes(quota)));
+        Ok(ServedBackup { done: format!("accepts a write {login}{}", quota.unwrap_or_default()), keys })
     }
 
     /// Starts the server. Like the run, it first disarms the alarms of the backup.
-    async fn write_to_etcd(&self, server: &mut TrialServer, deadline: Deadline) -> Result<(), TrialEnd> {
+    async fn write_to_etcd(&self, server: &mut TrialServer<'_>, deadline: Deadline) -> Result<(), TrialEnd> {
         let etcd =
             Etcd::open(Target { auth: self.login().cloned(), ..server.target.clone() }).map_err(undecided)?;
         let endpoint = server.endpoint();
@@ -230,7 +231,7 @@ fn is_final(trouble: &Trouble) -> bool {
 async fn restore_snapshot(
     program: &TrialProgram,
     path: &Path,
-    server: &TrialServer,
+    server: &TrialServer<'_>,
     deadline: Deadline,
 ) -> Result<(), TrialEnd> {
     let names = restore_tool_names(&program.version);
@@ -242,7 +243,7 @@ async fn restore_snapshot(
         return Err(undecided(format!("another user can change {}", tool.display())));
     }
     let peer_url = server.find_argument("--initial-advertise-peer-urls=").unwrap_or_default();
-    let member = RestoredMember { name: MEMBER_NAME, peer_url, token: MEMBER_NAME };
+    let member = RestoredMember { name: &server.location().name, peer_url, token: MEMBER_NAME };
     // The tool of 3.4 refuses a directory that exists.
     std::fs::remove_dir(server.data_dir())?;
     let argv = restore_command(&tool, path, member, server.data_dir());

@@ -2,18 +2,27 @@
 //!
 //! The file is judged first. Then a server starts from it in a sandbox, if this machine can do that. A trial that
 //! cannot be made becomes a note of the plan. What the restored data would harm becomes a hazard.
+//!
+//! The restore drill is the same trial, on the server of its lab (`drill.rs`).
 
 mod applications;
 mod changes;
 mod consul;
+mod drill;
 mod etcd;
 mod etcd_accounts;
 mod etcd_quota;
 mod present;
+mod restored_keys;
 mod secrets;
 mod server;
 mod vault;
 mod zookeeper;
+
+pub use drill::{DrilledBackup, TrialLab, TrialPhase};
+pub use restored_keys::RestoredKeys;
+pub use secrets::{SecretKeys, list_live_objects};
+pub use server::ServedBackup;
 
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
@@ -22,6 +31,7 @@ use crate::facts::{BackendKind, FileFacts};
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::servers::ServerSearch;
+use crate::lab::trial::TrialEnd;
 use crate::offline::{EtcdFiles, read_manifest};
 use crate::plan::{DataLoss, Plan, Statement};
 use crate::quote::command_line;
@@ -47,6 +57,8 @@ pub struct Trial<'a> {
     pub scratch: &'a Path,
     /// Only for the server of the trial.
     pub consent: &'a Consent,
+    /// Without it, the trial starts a server of its own.
+    pub lab: Option<TrialLab<'a>>,
 }
 
 /// What the trial adds to the plan.
@@ -61,6 +73,10 @@ pub struct TrialReport {
     statements: Vec<&'static str>,
     /// A copy that fits into the quota, if the plan has to use it.
     pub compacted: Option<CompactedBackup>,
+    /// What the server of a lab has done. For a plan, that is a note, a hazard or a refusal.
+    pub served: Option<Result<ServedBackup, TrialEnd>>,
+    /// `None` if the backup needs no key of Kubernetes.
+    pub secrets: Option<SecretKeys>,
 }
 
 #[derive(Debug)]
@@ -239,6 +255,11 @@ impl Trial<'_> {
         self.backup_login.or(self.target.auth.as_ref())
     }
 
+    /// A drill can run without the login of a recovery.
+    fn tries_login(&self) -> bool {
+        self.lab.as_ref().is_none_or(|lab| lab.has_login)
+    }
+
     fn refuse(&self, why: &str) -> Failure {
         let path = self.situation.find_backup_path().unwrap_or(Path::new("")).display();
         Failure::refused(format!("{path} would not serve: {why}. Nothing was stopped"))
@@ -277,7 +298,7 @@ impl TrialReport {
         for hazard in self.defects.iter().chain(&self.hazards) {
             // To try a backup costs a cluster that is down nothing: the run can be rolled back.
             if hazard.name() == HazardName::UnprovenBackup && !plan.replaces_data() {
-                plan.notes.push(format!("The backup may not serve, because {}.", hazard.record.evidence));
+                plan.notes.push(describe_doubt(hazard));
             } else {
                 plan.open_hazards.push(hazard.clone());
             }
@@ -290,6 +311,10 @@ impl TrialReport {
         plan.statements
             .extend(self.statements.iter().map(|says| Statement { member: None, says: (*says).to_owned() }));
     }
+}
+
+fn describe_doubt(hazard: &Hazard) -> String {
+    format!("The backup may not serve, because {}.", hazard.record.evidence)
 }
 
 pub fn needs_backup_login(plan: &Plan) -> bool {

@@ -3,9 +3,9 @@
 
 use super::{Trial, TrialFiles, TrialReport};
 use crate::advice::Advice;
-use crate::facts::ResourceStorage;
+use crate::facts::{EtcdDatabase, ResourceStorage};
 use crate::hazard::{Hazard, HazardName};
-use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::host::{HOST_TIMEOUT, HostSpec, Hosts};
 use crate::offline::read_etcd_files;
 use crate::service::{
     EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, ServiceManager, read_encryption_config,
@@ -22,27 +22,61 @@ const POSSIBLE_HARM: &str = "the API servers of Kubernetes may be unable to read
 /// What the API server on the host of a member is started with; `None` if that host has none.
 type HostConfig<'a> = (&'a str, Result<Option<EncryptionConfig>, EncryptionConfigError>);
 
+/// Whether the API servers have the keys of a backup. Each variant has what was found, as a phrase.
+#[derive(Debug)]
+pub enum SecretKeys {
+    Present(String),
+    Missing(String),
+    /// A configuration could not be read.
+    Unread(String),
+    NoApiServer(String),
+}
+
+/// By resource. An API server does not read old revisions, which are known only of Secrets.
+pub fn list_live_objects(database: &EtcdDatabase) -> BTreeMap<String, ResourceStorage> {
+    let mut stored = database.kubernetes.clone();
+    if let Some((all, current)) = stored.get_mut("secrets").zip(database.current_secrets.as_ref()) {
+        all.clone_from(current);
+    }
+    stored
+}
+
 impl Trial<'_> {
     pub(super) async fn check_secrets(&self, files: Option<&TrialFiles>, report: &mut TrialReport) {
         let database = self.situation.etcd.backup.as_ref().and_then(|given| given.copy.database.as_ref());
-        let Some(stored) = database.map(|database| &database.kubernetes).filter(|all| !all.is_empty()) else {
-            return;
-        };
+        let Some(stored) = &database.map(list_live_objects).filter(|all| !all.is_empty()) else { return };
         let hosts = Hosts::new(HOST_TIMEOUT);
-        // The volume of a container has no manifests.
-        let sites = self
-            .situation
-            .sites
-            .iter()
-            .filter(|(_, site)| !site.is_container() && site.running.known().is_some());
-        let configs: Vec<HostConfig<'_>> =
-            join_all(sites.map(async |(name, site)| (name.as_str(), read_config(&hosts, site).await))).await;
+        let nodes = self.list_nodes().into_iter();
+        let configs: Vec<HostConfig<'_>> = join_all(
+            nodes.map(async |(name, (host, service))| (name, read_config(&hosts, host, service).await)),
+        )
+        .await;
         match find_missing_key(stored, &configs) {
-            Some(hazard) => report.defects.push(hazard),
+            Some(hazard) => {
+                report.secrets = Some(SecretKeys::Missing(hazard.record.evidence.clone()));
+                report.defects.push(hazard);
+            }
             None => {
+                report.secrets = describe_needed_keys(stored, &configs);
                 report.hazards.extend(find_unproven_key(stored, &configs, || self.list_present_keys(files)))
             }
         }
+    }
+
+    /// The hosts that may have an API server, by member. A recovery leaves out those that are lost, and a drill expects none to be.
+    fn list_nodes(&self) -> BTreeMap<&str, (&HostSpec, &ServiceManager)> {
+        let declared =
+            self.target.members.iter().filter(|_| self.lab.is_some()).filter_map(|(name, member)| {
+                let service =
+                    member.service.as_ref().filter(|service| matches!(service, ServiceManager::StaticPod(_)));
+                Some((name.as_str(), member.host.as_ref().zip(service)?))
+            });
+        // The volume of a container has no manifests.
+        let sites = self.situation.sites.iter();
+        let sites = sites.filter(|(_, site)| !site.is_container() && site.running.known().is_some());
+        declared
+            .chain(sites.map(|(name, site)| (name.as_str(), (&site.spec, &site.service.manager))))
+            .collect()
     }
 
     /// The keys that the data of the members is encrypted with.
@@ -54,12 +88,16 @@ impl Trial<'_> {
     }
 }
 
-async fn read_config(hosts: &Hosts, site: &Site) -> Result<Option<EncryptionConfig>, EncryptionConfigError> {
-    let own = match &site.service.manager {
+async fn read_config(
+    hosts: &Hosts,
+    host: &HostSpec,
+    service: &ServiceManager,
+) -> Result<Option<EncryptionConfig>, EncryptionConfigError> {
+    let own = match service {
         ServiceManager::StaticPod(manifest) => manifest.0.parent(),
         _ => None,
     };
-    let host = hosts.open(&site.spec)?;
+    let host = hosts.open(host)?;
     read_encryption_config(
         host.as_ref(),
         own.unwrap_or(Path::new(MANIFESTS_DIR)),
@@ -91,6 +129,22 @@ fn find_missing_key(
             "the {resource} of the backup need {provider}, which the API server on the host of {member} lacks"
         );
         Some(Hazard::new(HazardName::UnreadableSecrets, HARM, evidence, advise_to_add(&provider)))
+    })
+}
+
+/// For configurations of which none lacks a key.
+fn describe_needed_keys(
+    stored: &BTreeMap<String, ResourceStorage>,
+    configs: &[HostConfig<'_>],
+) -> Option<SecretKeys> {
+    let keys: BTreeSet<String> =
+        stored.values().flat_map(|storage| storage.encrypted.keys().cloned()).collect();
+    keys.first()?;
+    let names = Vec::from_iter(keys).join(", ");
+    Some(match configs.iter().find_map(|(_, config)| config.as_ref().err()) {
+        Some(error) => SecretKeys::Unread(error.to_string()),
+        None if configs.iter().any(|(_, config)| matches!(config, Ok(Some(_)))) => SecretKeys::Present(names),
+        None => SecretKeys::NoApiServer(names),
     })
 }
 
@@ -149,6 +203,14 @@ mod tests {
                 .is_some_and(|one| one.record.evidence.contains("identity"))
         );
         assert_eq!(find_missing_key(&store_secrets(Some("old")), &configs[..1]), None);
+    }
+
+    #[test]
+    fn the_key_of_an_old_revision_is_not_needed() {
+        let current_secrets = store_secrets(Some("new")).remove("secrets");
+        let database =
+            EtcdDatabase { kubernetes: store_secrets(Some("old")), current_secrets, ..Default::default() };
+        assert_eq!(find_missing_key(&list_live_objects(&database), &[configure("cp1", "new")]), None);
     }
 
     #[test]

@@ -1,11 +1,11 @@
 //! What the trials of all systems do with their server.
 
-use super::{Trial, TrialFiles, TrialReport};
+use super::{RestoredKeys, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::host::HostSpec;
-use crate::lab::find_server;
 use crate::lab::trial::{TrialEnd, TrialRequest, TrialServer};
+use crate::lab::{LabControl, find_server};
 use crate::private;
 use crate::snapshot::check_free_space;
 use crate::transport::Deadline;
@@ -34,6 +34,14 @@ pub(super) struct TrialProgram {
     is_same: bool,
 }
 
+/// What a server has done with the backup.
+#[derive(Debug)]
+pub struct ServedBackup {
+    /// A phrase of which the server is the subject.
+    pub done: String,
+    pub keys: RestoredKeys,
+}
+
 #[derive(Default)]
 pub(super) struct ServerSettings<'a> {
     pub(super) arguments: &'a [String],
@@ -50,12 +58,16 @@ pub(super) fn undecided(error: impl std::fmt::Display) -> TrialEnd {
 }
 
 impl Trial<'_> {
-    /// That of a member on this machine, else an installed one of the cluster's version.
-    pub(super) fn find_program(&self, files: &TrialFiles, bytes: u64) -> Result<TrialProgram, TrialEnd> {
+    /// That of the lab, else that of a member on this machine, else an installed one of the cluster's version.
+    fn find_program(&self, files: &TrialFiles, bytes: u64) -> Result<TrialProgram, TrialEnd> {
         let needed = bytes.saturating_mul(2).saturating_add(MARGIN_BYTES);
         check_free_space(files.dir.path(), needed).map_err(|_| {
             undecided(format!("{} has less than {} free", self.scratch.display(), format_bytes(needed)))
         })?;
+        if let Some(lab) = &self.lab {
+            let (path, version) = (lab.program.to_owned(), lab.version.to_owned());
+            return Ok(TrialProgram { path, version, is_same: true, tool: None });
+        }
         let sites = || self.situation.sites.values();
         let mut local = sites().filter(|site| site.spec == HostSpec::Local);
         if let Some(((path, version), site)) =
@@ -92,10 +104,10 @@ impl Trial<'_> {
         name: &str,
         program: &TrialProgram,
         settings: &ServerSettings<'_>,
-    ) -> Result<TrialServer, TrialEnd> {
+    ) -> Result<TrialServer<'_>, TrialEnd> {
         let dir = files.dir.path().join(name);
         private::create_private_dir(&dir)?;
-        TrialServer::prepare(&TrialRequest {
+        let request = TrialRequest {
             backend: self.target.backend,
             program: &program.path,
             version: &program.version,
@@ -106,25 +118,57 @@ impl Trial<'_> {
             search: &self.search,
             quorate: self.quorate,
             now: self.situation.now,
-        })
+        };
+        let Some(lab) = &self.lab else { return TrialServer::prepare(&request) };
+        TrialServer::take_from_lab(LabControl::lock(lab.entry, lab.home)?, lab.target.clone(), &request)
     }
 
-    /// `Ok` has the program, and what its server has done. An `Exited` server is known to serve without the backup.
-    /// `from_file` is what was proven without a server.
-    pub(super) fn conclude(
+    pub(super) fn end_phase(&self, phase: TrialPhase) -> Result<(), TrialEnd> {
+        Ok(self.lab.as_ref().map_or(Ok(()), |lab| (lab.end_phase)(phase))?)
+    }
+
+    /// An exit or a timeout is the fault of the backup only if the same server serves without it. A lab has done that.
+    pub(super) async fn confirm_exit<T>(
         &self,
-        ended: Result<(TrialProgram, Result<String, TrialEnd>), TrialEnd>,
+        ended: Result<T, TrialEnd>,
+        serve_empty: impl AsyncFn() -> Result<(), TrialEnd>,
+    ) -> Result<T, TrialEnd> {
+        match ended {
+            Err(TrialEnd::Exited(why) | TrialEnd::Failed(why))
+                if self.lab.is_none() && serve_empty().await.is_err() =>
+            {
+                Err(describe_unusable(&why))
+            }
+            ended => ended,
+        }
+    }
+
+    /// `serve` may end with `Exited` only if its server is known to serve without the backup. `from_file` is what was proven
+    /// without a server.
+    pub(super) async fn try_server(
+        &self,
+        files: &TrialFiles,
+        bytes: u64,
         from_file: &str,
         report: &mut TrialReport,
+        serve: impl AsyncFnOnce(&TrialProgram) -> Result<ServedBackup, TrialEnd>,
     ) -> Result<(), Failure> {
-        let (server, is_same, ended) = match ended {
-            Ok((program, ended)) => {
-                (format!("{} {}", self.target.backend.name(), program.version), program.is_same, ended)
+        let (server, is_same, ended) = match self.find_program(files, bytes) {
+            Ok(program) => {
+                let server = format!("{} {}", self.target.backend.name(), program.version);
+                (server, program.is_same, serve(&program).await)
             }
             Err(end) => (String::new(), false, Err(end)),
         };
+        if self.lab.is_some() {
+            report.served = Some(ended);
+            return Ok(());
+        }
         let failed = match ended {
-            Ok(done) => {
+            Ok(ServedBackup { keys: RestoredKeys::Different(how), .. }) => {
+                format!("in a sandbox, {server} has other keys than the backup ({how})")
+            }
+            Ok(ServedBackup { done, .. }) => {
                 report
                     .notes
                     .push(format!("Tried in a sandbox: {server} starts from the backup, and {done}."));
@@ -153,19 +197,6 @@ impl Trial<'_> {
         }
         report.doubt_backup(format!("{failed}; the version of the members is not known"), USE_ANOTHER);
         Ok(())
-    }
-}
-
-/// An exit or a timeout is the fault of the backup only if the same server serves without it.
-pub(super) async fn confirm_exit(
-    ended: Result<String, TrialEnd>,
-    serve_empty: impl AsyncFn() -> Result<(), TrialEnd>,
-) -> Result<String, TrialEnd> {
-    match ended {
-        Err(TrialEnd::Exited(why) | TrialEnd::Failed(why)) if serve_empty().await.is_err() => {
-            Err(describe_unusable(&why))
-        }
-        ended => ended,
     }
 }
 

@@ -1,15 +1,30 @@
-//! A snapshot of Vault serves only once it is unsealed, and quorate has no keys. It is compared with the data that it replaces.
+//! A snapshot of Vault serves only once it is unsealed, and quorate has no keys. So only a drill, which has key holders, starts a
+//! server from it. A recovery compares it with the data that it replaces.
+
 use super::changes::judge_revoked_access;
-use super::{ClearTextDir, Trial, TrialFiles, TrialReport};
+use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, limit_for, undecided};
+use super::{ClearTextDir, RestoredKeys, ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
-use crate::facts::{CommonFacts, FileFacts, Role, VaultData};
+use crate::backend::vault::Vault;
+use crate::facts::{CommonFacts, ConsulLogStore, ConsulStoredServer, FileFacts, Role, VaultData, VaultState};
 use crate::failure::Failure;
 use crate::files::FileSource;
-use crate::format::vault::{StoredAccess, read_archive_access};
+use crate::format::bbolt::Database;
+use crate::format::consul::build_empty_log;
+use crate::format::vault::{
+    AUDIT_TABLES, AppliedPosition, DATABASE_FILE, StoredAccess, build_database, read_archive_access,
+    read_database,
+};
 use crate::hazard::{Hazard, HazardName};
+use crate::lab::member::MemberLocation;
+use crate::lab::trial::{MEMBER_NAME, TrialEnd};
 use crate::offline::vault::verify_archive;
+use crate::private;
+use crate::transport::Deadline;
 use crate::value::format_count;
 use std::error::Error;
+use std::fs::File;
+use std::io::BufWriter;
 use std::path::Path;
 
 const WITH_OLD_KEYS: &str = "if you have the keys from the time of the backup, add --skip-trial";
@@ -41,6 +56,11 @@ impl Trial<'_> {
         report: &mut TrialReport,
     ) -> Result<(), Failure> {
         let backup = read_data(files.backup.path()).map_err(|why| self.refuse(&why))?;
+        if self.lab.is_some() {
+            let bytes = files.backup.path().metadata()?.len();
+            let serve = async |program: &TrialProgram| self.serve_vault(files, program, &backup, bytes).await;
+            return self.try_server(files, bytes, "it is undamaged", report, serve).await;
+        }
         report.changes.push(format!(
             "The backup has {}. Vault revokes those that have expired, also in other systems.",
             describe_data(&backup)
@@ -85,6 +105,58 @@ impl Trial<'_> {
                 .hint(WITH_OLD_KEYS)),
         }
     }
+
+    /// Leaves the server sealed.
+    async fn serve_vault(
+        &self,
+        files: &TrialFiles,
+        program: &TrialProgram,
+        data: &VaultData,
+        bytes: u64,
+    ) -> Result<ServedBackup, TrialEnd> {
+        let settings = ServerSettings { client_name: MEMBER_NAME, ..ServerSettings::default() };
+        let mut server = self.prepare_server(files, "server", program, &settings)?;
+        let keys = write_data_dir(files.backup.path(), data, server.location())
+            .map_err(|error| TrialEnd::Failed(error.to_string()))?;
+        self.end_phase(TrialPhase::Restore)?;
+        server.start()?;
+        // With a seal service, a server that does not start says nothing about the backup.
+        if data.seal.as_ref().is_none_or(|seal| !seal.is_automatic()) {
+            let (vault, endpoint) =
+                (Vault::open(server.target.clone()).map_err(undecided)?, server.endpoint());
+            let ask = async || vault.fetch_status(&endpoint, Deadline::after(REQUEST_TIMEOUT)).await;
+            if server.repeat(limit_for(bytes), |_| false, &ask).await?.state != VaultState::Sealed {
+                return Err(TrialEnd::Failed("the server has not found the data".to_owned()));
+            }
+        }
+        Ok(ServedBackup { done: "waits for its keys".to_owned(), keys })
+    }
+}
+
+/// As a recovery does, but without audit devices: they would write to the logs of the real cluster, or keep the server from serving.
+fn write_data_dir(
+    backup: &Path,
+    data: &VaultData,
+    location: &MemberLocation,
+) -> Result<RestoredKeys, Box<dyn Error>> {
+    let (raft, path) = (location.data_dir.join("raft"), location.data_dir.join(DATABASE_FILE));
+    let (id, address) = (location.name.clone(), location.host_port("cluster"));
+    private::create_private_dir(&raft)?;
+    let peers = serde_json::json!([{ "id": id, "address": address }]);
+    private::write_private_file(&raft.join("peers.json"), peers.to_string().as_bytes())?;
+    private::write_private_file(&raft.join("raft.db"), &build_empty_log(ConsulLogStore::BoltDb, data.term))?;
+    let servers = vec![ConsulStoredServer { id, name: None, address, voter: true }];
+    let position = AppliedPosition { term: data.term, index: data.index, servers };
+    private::write_private_file(&path, b"")?;
+    let mut output = BufWriter::new(File::options().write(true).open(&path)?);
+    let fingerprint =
+        build_database(&FileSource::open(backup)?, &data.sha256, &position, &AUDIT_TABLES, &mut output)?;
+    let (restored, damages) = read_database(&Database::open(&FileSource::open(&path)?)?);
+    let found = format!("{} compared; its audit devices are left out", restored.entries.total.count);
+    Ok(match damages.is_empty() && restored.fingerprint == fingerprint {
+        true => RestoredKeys::Same(found),
+        false => RestoredKeys::Different(found),
+    })
 }
 
 pub(super) fn compare_access(backup: &Path, present: &Path) -> Result<Vec<Hazard>, Box<dyn Error>> {

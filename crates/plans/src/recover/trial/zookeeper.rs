@@ -3,30 +3,28 @@
 
 use super::changes::name_some;
 use super::present::PresentData;
-use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, confirm_exit, limit_for, undecided};
-use super::{Trial, TrialFiles, TrialReport};
+use super::restored_keys::Keys;
+use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, limit_for, undecided};
+use super::{ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::zookeeper::Zookeeper;
 use crate::facts::{FileFacts, TroubleKind, ZookeeperFiles, ZookeeperTree};
 use crate::failure::Failure;
-use crate::format::keys::{KeyQuery, KeyState, Selector, name_key};
+use crate::format::keys::{KeyState, name_key};
 use crate::format::zookeeper::FileName;
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
-use crate::offline::{ReadOptions, read_keys};
 use crate::snapshot::ZookeeperNodes;
 use crate::target::{Auth, Target};
 use crate::transport::Deadline;
 use crate::value::format_count;
 use crate::{private, trust};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The ACLs of a larger tree are compared in several passes.
-const NODES_IN_MEMORY: u64 = 500_000;
 const VERSION_DIR: &str = "version-2";
 /// `jute.maxbuffer` and its extra bytes where those of the members are unknown, so that a guess refuses no backup.
 const WIDE_RECORD_LIMITS: (u64, u64) = (256 << 20, 256 << 20);
@@ -47,15 +45,11 @@ impl Trial<'_> {
             .filter_map(|path| path.metadata().ok())
             .map(|file| file.len())
             .sum();
-        let ended = match self.find_program(files, bytes) {
-            Ok(_) if read.is_repairable() => Err(undecided("the run repairs its snapshot first")),
-            Ok(program) => {
-                let ended = self.serve_zookeeper(files, &program, (&dir, bytes), read).await;
-                Ok((program, ended))
-            }
-            Err(end) => Err(end),
+        let serve = async |program: &TrialProgram| match read.is_repairable() {
+            true => Err(undecided("a recovery repairs its snapshot first")),
+            false => self.serve_zookeeper(files, program, (&dir, bytes), read).await,
         };
-        self.conclude(ended, "all its records can be read", report)?;
+        self.try_server(files, bytes, "all its records can be read", report, serve).await?;
         if self.find_record_limits().is_none() {
             report.notes.push(
                 "The jute.maxbuffer of the members is not known. It must allow the largest znode.".to_owned(),
@@ -85,24 +79,29 @@ impl Trial<'_> {
         program: &TrialProgram,
         (dir, bytes): (&Path, u64),
         read: &ZookeeperFiles,
-    ) -> Result<String, TrialEnd> {
+    ) -> Result<ServedBackup, TrialEnd> {
         let arguments = list_settings(read, self.find_record_limits().unwrap_or(WIDE_RECORD_LIMITS));
         let settings =
             ServerSettings { arguments: &arguments, client_name: MEMBER_NAME, ..ServerSettings::default() };
         let mut server = self.prepare_server(files, "server", program, &settings)?;
         copy_files(&list_data_files(dir)?, server.data_dir())?;
+        self.end_phase(TrialPhase::Restore)?;
         let written = self.write_to_zookeeper(&mut server, limit_for(bytes)).await;
-        confirm_exit(written, async || {
-            let mut empty = self.prepare_server(files, "empty", program, &settings)?;
-            self.write_to_zookeeper(&mut empty, limit_for(0)).await.map(drop)
-        })
-        .await
+        let done = self
+            .confirm_exit(written, async || {
+                let mut empty = self.prepare_server(files, "empty", program, &settings)?;
+                self.write_to_zookeeper(&mut empty, limit_for(0)).await.map(drop)
+            })
+            .await?;
+        self.end_phase(TrialPhase::Serve)?;
+        let keys = server.while_paused(|| self.compare_restored_keys(dir, server.data_dir()))?;
+        Ok(ServedBackup { done, keys })
     }
 
     /// Starts the server, which has no accounts for SASL.
     async fn write_to_zookeeper(
         &self,
-        server: &mut TrialServer,
+        server: &mut TrialServer<'_>,
         deadline: Deadline,
     ) -> Result<String, TrialEnd> {
         let auth = self.login().filter(|login| matches!(login, Auth::Password { .. })).cloned();
@@ -144,13 +143,10 @@ impl Trial<'_> {
         files: &TrialFiles,
         present: &PresentData,
     ) -> Result<Option<Hazard>, Box<dyn Error>> {
-        let (backup, parts) = (find_data_dir(files)?, present.keys / NODES_IN_MEMORY + 1);
         let mut opened = BTreeSet::new();
-        for part in 0..parts {
-            let query = KeyQuery::new(vec![Selector::Share { part, parts }]);
-            let read = |path| read_keys(path, ReadOptions { log_dir: None, now: self.situation.now }, &query);
-            opened.extend(list_opened_nodes(&read(&present.path)?.table.keys, &read(&backup)?.table.keys));
-        }
+        self.read_both([&present.path, &find_data_dir(files)?], present.keys, |present, backup| {
+            opened.extend(list_opened_nodes(present, backup));
+        })?;
         Ok(name_some(opened.iter()).map(|names| {
             Hazard::new(
                 HazardName::OpenAccess,
@@ -177,10 +173,8 @@ fn list_settings(read: &ZookeeperFiles, (limit, extra): (u64, u64)) -> Vec<Strin
     settings
 }
 
-type Nodes = BTreeMap<Vec<u8>, KeyState>;
-
 /// The nodes on which the backup gives everyone a right that they lack now.
-fn list_opened_nodes(present: &Nodes, backup: &Nodes) -> Vec<String> {
+fn list_opened_nodes(present: &Keys, backup: &Keys) -> Vec<String> {
     let find_open_rights = |state: &KeyState| {
         state
             .content
@@ -237,7 +231,7 @@ mod tests {
 
     #[test]
     fn a_lost_acl_opens_a_node_and_an_open_node_that_comes_back_does_not() {
-        let tree = |nodes: &[(&str, &str, u8)]| -> Nodes {
+        let tree = |nodes: &[(&str, &str, u8)]| -> Keys {
             let describe = |(path, scheme, rights): &(&str, &str, u8)| {
                 let acl = vec![AclEntry { scheme: (*scheme).to_owned(), id: String::new(), rights: *rights }];
                 (path.as_bytes().to_vec(), KeyState::new(KeyContent { acl, ..KeyContent::default() }, 1, 1))
