@@ -68,3 +68,25 @@ fn a_standalone_server_is_restored_and_its_zxids_do_not_go_back() {
     assert!(!data.join("myid").exists());
     assert_eq!(std::fs::read_to_string(&path).expect("readable"), settings);
 }
+
+/// No check has run, so only the backup shows that the config file has all members.
+fn a_small_zookeeper_is_restored_on_empty_disks(members: usize, settings: &[&str]) {
+    let cluster = Cluster::zookeeper(versions::zookeeper(), members, &[&LONG_SESSIONS, settings].concat());
+    Store::open(cluster.endpoints()[0]).fill("w");
+    let backup = save_backup(&cluster);
+    cluster.lab("kill", &["n1", "n2"][..members]);
+    take_disks(&cluster, &[0, 1][..members]);
+    let state = std::fs::read_dir(cluster.home.path("state/quorate")).expect("a directory");
+    assert!(state.flatten().all(|entry| !entry.file_name().to_string_lossy().starts_with("last-run")));
+    let restore = ["recover", "run", "--yes", "--snapshot", &backup];
+    cluster.run(&restore).exits(0);
+    cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
+    cluster.run(&[&restore[..], &["--skip-trial"]].concat()).exits(0);
+    has_keys(&cluster, &[]);
+}
+
+cases!(a_small_zookeeper_is_restored_on_empty_disks {
+    standalone(1, &[]),
+    one_voter(1, &["--server-arg=standaloneEnabled=false"]),
+    two_voters(2, &[]),
+});

@@ -111,6 +111,17 @@ impl ReadBackup {
         Ok(Some(FileFacts::Etcd(Box::new(given.copy.clone()))))
     }
 
+    /// Of a ZooKeeper backup. Its manifest lacks the members that did not answer, and its first snapshot has no list. Only
+    /// a server of an ensemble has epochs.
+    pub(super) fn count_servers(&self) -> Option<usize> {
+        let FileFacts::Zookeeper(files) = &self.files.as_ref()?.files else { return None };
+        let is_standalone = files.kind == ZookeeperFilesKind::DataDirectory && files.epochs.is_none();
+        let lines = files.tree.iter().flat_map(|tree| &tree.config);
+        let listed = lines.filter(|line| line.starts_with("server.")).count();
+        let count = listed.max(self.origin.as_ref()?.member_ids.len());
+        Some(count).filter(|count| *count > 0).or(is_standalone.then_some(1))
+    }
+
     pub(super) fn is_packed(&self) -> bool {
         self.etcd.as_ref().is_some_and(|given| given.packed.is_some())
             || self.files.as_ref().is_some_and(|given| given.packed.is_some())

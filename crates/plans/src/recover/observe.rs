@@ -3,6 +3,7 @@
 use super::abandoned_run::AbandonedRun;
 use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
+use super::reseed::zookeeper_standalone::confirm_declared_members;
 use super::situation::{ConsulSituation, EtcdSituation, Situation, ZookeeperSituation, is_called};
 use crate::backend::consul::{Consul, LockUse};
 use crate::backend::{ObserveOptions, open_backend};
@@ -26,10 +27,12 @@ use std::collections::BTreeMap;
 /// By how much revisions are raised: a week at 1500 writes a second, as etcd's own documentation has it.
 const REVISION_BUMP: u64 = 1_000_000_000;
 
-/// What there is to plan from: what the members say, and what is on their hosts.
+/// What there is to plan from: what the members say, and what is on their hosts. `saved_servers` is the size of the
+/// ensemble of a ZooKeeper backup.
 pub(super) async fn observe_situation(
     target: &Target,
     operator: OperatorInput<'_>,
+    saved_servers: Option<usize>,
     hosts: &Hosts,
     run_dirs: &RunDirs,
     here: &Surroundings<'_>,
@@ -68,6 +71,12 @@ pub(super) async fn observe_situation(
         backend.remember_members(members, &ask);
         facts = backend.observe(&ask).await;
     }
+    let lacks_list = facts.common.membership.known().is_none()
+        && (operator.snapshot.is_some() || target.members.len() == 1);
+    let listed = confirm_declared_members(target, &sites, saved_servers).filter(|_| lacks_list);
+    if let Some(listed) = &listed {
+        facts = open_backend(listed)?.observe(&ask).await;
+    }
     quorum::mark_dead_members(&mut facts.common, operator.dead);
     let members = &facts.common.members;
     let scratch = scratch.as_ref().map(ScratchDir::path);
@@ -84,7 +93,9 @@ pub(super) async fn observe_situation(
         BTreeMap::new()
     };
     let seen = SeenCluster { now, facts, sites, copies };
-    complete_situation(seen, target, operator, (hosts, scratch), run_dirs, here).await
+    let mut situation = complete_situation(seen, target, operator, (hosts, scratch), run_dirs, here).await?;
+    situation.zookeeper.is_listed_by_files = listed.is_some();
+    Ok(situation)
 }
 
 /// What the members say, and what is at their places.

@@ -108,7 +108,9 @@ pub async fn plan_recovery(
     let hosts = Hosts::for_one_look(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
     let observe = async || {
         let Some(containers) = &target.containers else {
-            let situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
+            let situation = backup.add_to(
+                observe_situation(target, operator, backup.count_servers(), &hosts, run_dirs, here).await?,
+            );
             let situation = situation.with_compacted(operator.compacted);
             return Ok::<_, PlanningError>((
                 check_certificates(&situation).and_then(|()| super::plan_recovery(&situation)),

@@ -93,6 +93,8 @@ pub struct ZookeeperSituation {
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
     /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
     pub other_histories: Vec<String>,
+    /// Whether only a `zoo.cfg` or the backup has shown who the members are. A run asks the servers, so it cannot see that their quorum is lost.
+    pub is_listed_by_files: bool,
     /// The service for which the KDC gives a ticket, or why it gives none. `None` if the login is not with Kerberos.
     pub ticket: Option<Result<String, String>>,
 }

@@ -35,7 +35,7 @@ mod zookeeper;
 mod zookeeper_lists;
 mod zookeeper_guards;
 mod zookeeper_login;
-mod zookeeper_standalone;
+pub(super) mod zookeeper_standalone;
 
 pub(super) use choose::list_old_members;
 pub(super) use liveness::check_liveness_probes;

@@ -83,7 +83,8 @@ impl ReseedChoice<'_> {
     /// that the quorum is lost, the positions of their copies have to do.
     pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
         let situation = self.situation;
-        let is_seen = assess_quorum(&situation.facts.common).state == QuorumState::Lost;
+        let is_seen = assess_quorum(&situation.facts.common).state == QuorumState::Lost
+            && !situation.zookeeper.is_listed_by_files;
         let stuck =
             (is_seen && !situation.replaces_data && !situation.ends_quorum).then(|| QuorumLost {}.into());
         std::iter::once(self.no_other_run()).chain(stuck).collect()

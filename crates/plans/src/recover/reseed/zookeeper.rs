@@ -402,7 +402,11 @@ impl ReseedSteps<'_> {
             .iter()
             .find(|server| server.name == member.name)
             .map_or(&member.id, |server| &server.id);
-        if matches!(site.identity.known(), Some(None)) && !data.is_standalone {
+        let needed_id = match data.is_standalone {
+            true => self.chosen.find_standalone_id(site),
+            false => Some(id.clone()),
+        };
+        if let Some(id) = needed_id.filter(|_| matches!(site.identity.known(), Some(None))) {
             let path = site.data_dir.join("myid");
             let write = WriteFile {
                 host: site.host.clone(),

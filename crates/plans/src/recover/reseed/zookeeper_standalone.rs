@@ -2,9 +2,37 @@
 
 use super::ReseedChoice;
 use super::listed_ids::is_server_id;
-use crate::facts::{BackendKind, Observed};
+use crate::facts::{BackendKind, FileFacts, ListedMember, Observed};
+use crate::site::Site;
+use crate::target::Target;
+use std::collections::BTreeMap;
+
+/// One or two members in the config file may be a part of an ensemble. Returns the target with them as the whole ensemble, if no
+/// `zoo.cfg` lists more. Without such a file, `saved` decides: the number of members that the backup had.
+pub(in crate::recover) fn confirm_declared_members(
+    target: &Target,
+    sites: &BTreeMap<String, Site>,
+    saved: Option<usize>,
+) -> Option<Target> {
+    let configs = sites.values().filter_map(|site| site.zookeeper.config.known());
+    let listed = configs.map(|config| config.read_member_list().map_or(1, |list| list.servers.len()));
+    listed.max().or(saved).filter(|count| *count <= target.members.len())?;
+    let members = target.members.keys().map(|name| (name.clone(), ListedMember::default())).collect();
+    let mut target = target.clone();
+    target.members.values_mut().next()?.peers.members = members;
+    Some(target)
+}
 
 impl ReseedChoice<'_> {
+    /// A standalone server needs an id only to find its client port in a `server.N` line. Then its backup has one too.
+    pub(super) fn find_standalone_id(&self, site: &Site) -> Option<String> {
+        match (site.zookeeper.config.known(), &self.situation.files_backup.as_ref()?.files) {
+            (Some(config), _) => config.read_member_list()?.servers.into_keys().next(),
+            (None, FileFacts::Zookeeper(files)) if files.epochs.is_none() => files.myid.clone(),
+            (None, _) => None,
+        }
+    }
+
     /// Whether the backup goes to one server that runs standalone: by its `zoo.cfg`, else by what is known of its past.
     pub(super) fn is_standalone(&self) -> bool {
         let situation = self.situation;

@@ -189,12 +189,15 @@ fn declared_members(zookeeper: &Zookeeper, responses: &[ServerResponse]) -> Memb
     });
     let mut listed: ListedMembers = declared.collect();
     let mut source = MembershipSource::Declared;
-    if listed.len() < MIN_ENSEMBLE {
+    let known =
+        zookeeper.connection.list_known_peers().map(|peers| peers.members.len()).find(|count| *count > 0);
+    let least = known.unwrap_or(MIN_ENSEMBLE);
+    if listed.len() < least {
         let given = zookeeper.connection.addresses.iter().map(Address::authority);
         listed = given.map(|address| (address.clone(), new_voter(address.clone(), address))).collect();
         source = MembershipSource::Given;
     }
-    if listed.len() < MIN_ENSEMBLE {
+    if listed.len() < least {
         let why = explain_unknown_members(responses);
         return Members { source: Observed::unknown(why), ..Members::default() };
     }
