@@ -5,8 +5,8 @@ use super::part::join_part;
 use super::shared::JOURNAL_SUFFIX;
 use crate::deadline::Deadline;
 use crate::host::{Host, HostError};
-use futures_util::future::try_join_all;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 /// A file that a run makes before it stops or renames anything. It says where its journal is.
@@ -82,12 +82,12 @@ pub async fn find_runs_beside(
     wal_dir: Option<&Path>,
     deadline: Deadline,
 ) -> Result<BTreeMap<String, RunFiles>, HostError> {
-    let log = wal_dir.map(log_names).unwrap_or_default();
-    let (data, log) = tokio::try_join!(
-        list_names_beside(host, data_names(dir), deadline),
-        list_names_beside(host, log, deadline)
-    )?;
-    Ok(group_by_run(&data, &log))
+    let mut paths = data_names(dir);
+    let data_count = paths.len();
+    paths.extend(wal_dir.map(log_names).unwrap_or_default());
+    let found = list_names_beside(host, paths, deadline).await?;
+    let (data, log) = found.split_at(data_count);
+    Ok(group_by_run(data, log))
 }
 
 /// The same with the runs that have only a copy of their journal there, and without the log.
@@ -120,20 +120,18 @@ fn log_names(wal_dir: &Path) -> Vec<PathBuf> {
     vec![wal_dir.to_owned(), wal_dir.join(LOG_IN_MOUNT)]
 }
 
-/// Each path with the names in its directory. That is listed once: most steps of a recovery ask every host, and over SSH one
-/// command runs after the other.
+/// Each path with the names in its directory. All are listed in one request: most steps of a recovery ask every host.
 async fn list_names_beside(
     host: &dyn Host,
     paths: Vec<PathBuf>,
     deadline: Deadline,
 ) -> Result<Vec<(Vec<String>, PathBuf)>, HostError> {
     let dirs: BTreeSet<&Path> = paths.iter().filter_map(|path| path.parent()).collect();
-    let looks = dirs.into_iter().map(async |dir| match host.list_dir(dir, deadline).await {
-        Ok(names) => Ok((dir, names.iter().map(|name| name.to_string_lossy().into_owned()).collect())),
-        Err(HostError::NotFound(_)) => Ok((dir, Vec::new())),
-        Err(error) => Err(error),
-    });
-    let listed: BTreeMap<&Path, Vec<String>> = try_join_all(looks).await?.into_iter().collect();
+    let dirs = Vec::from_iter(dirs);
+    let to_text =
+        |names: Vec<OsString>| names.iter().map(|name| name.to_string_lossy().into_owned()).collect();
+    let names = host.list_dirs(&dirs, deadline).await?.into_iter().map(to_text);
+    let listed: BTreeMap<&Path, Vec<String>> = dirs.into_iter().zip(names).collect();
     let find_names = |path: &Path| path.parent().and_then(|dir| listed.get(dir)).cloned().unwrap_or_default();
     Ok(paths.iter().map(|path| (find_names(path), path.clone())).collect())
 }

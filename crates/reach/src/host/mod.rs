@@ -44,6 +44,19 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+async fn list_each_dir<H: Host + ?Sized>(
+    host: &H,
+    paths: &[&Path],
+    deadline: Deadline,
+) -> Result<Vec<Vec<OsString>>, HostError> {
+    let lists: Vec<_> = paths.iter().map(|path| host.list_dir(path, deadline)).collect();
+    let to_names = |listed| match listed {
+        Err(HostError::NotFound(_)) => Ok(Vec::new()),
+        other => other,
+    };
+    futures_util::future::join_all(lists).await.into_iter().map(to_names).collect()
+}
+
 #[async_trait]
 pub trait Host: Send + Sync {
     /// The name in errors and reports: `localhost`, or the ssh destination.
@@ -85,6 +98,11 @@ pub trait Host: Send + Sync {
 
     /// Names in a directory, sorted by bytes, without `.` and `..`.
     async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError>;
+
+    /// The same for each of these directories. One that does not exist has no names.
+    async fn list_dirs(&self, paths: &[&Path], deadline: Deadline) -> Result<Vec<Vec<OsString>>, HostError> {
+        list_each_dir(self, paths, deadline).await
+    }
 
     /// The path without symbolic links; it must exist.
     async fn real_path(&self, path: &Path, deadline: Deadline) -> Result<PathBuf, HostError>;

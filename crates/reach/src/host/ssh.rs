@@ -7,6 +7,7 @@
 mod caller;
 mod connection;
 mod copies;
+mod listings;
 mod options;
 mod reply;
 mod script;
@@ -125,7 +126,8 @@ impl SshHost {
         sink: OutputSink,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
-        let shell = ["env", "LC_ALL=C", "sh", "-c", script, "quorate"].map(OsStr::new);
+        let exported = format!("export LC_ALL=C\n{script}");
+        let shell = ["sh", "-c", &exported, "quorate"].map(OsStr::new);
         let words: Vec<&OsStr> = shell.iter().chain(arguments).copied().collect();
         let command = RemoteCommand { words: &words, input, sink, may_start_daemon: false };
         let output = self.run_unless_given_up(operation, command, deadline).await?;
@@ -133,7 +135,7 @@ impl SshHost {
             0 if output.truncated => Err(operation.clone().refused_error("the output is too long")),
             0 => Ok(output),
             124 => Err(TimeLimit::until_deadline(deadline).timeout_error(operation.clone())),
-            // `timeout`, `env` or `sh` is missing.
+            // `timeout` or `sh` is missing.
             126 | 127 => Err(operation.clone().refused_error(output.messages())),
             _ => match operation.clone().error_from_stderr(&output.stderr) {
                 HostError::Permission(denied) if script != script::USER => {
@@ -260,6 +262,10 @@ impl Host for SshHost {
     async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError> {
         self.query_path("list", path, script::LIST, deadline, |printed| Some(reply::parse_names(printed)))
             .await
+    }
+
+    async fn list_dirs(&self, paths: &[&Path], deadline: Deadline) -> Result<Vec<Vec<OsString>>, HostError> {
+        self.list_together(paths, deadline).await
     }
 
     async fn real_path(&self, path: &Path, deadline: Deadline) -> Result<PathBuf, HostError> {

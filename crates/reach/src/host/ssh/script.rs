@@ -31,6 +31,21 @@ done
 exit 0
 "#;
 
+/// The same for each argument, with a slash after its names. A directory that does not exist has none.
+pub(super) const LIST_EACH: &str = r#"
+for dir; do
+    if said=$(ls -A -- "$dir/" 2>&1 >/dev/null); then
+        cd -- "$dir" || exit 1
+        for name in * .[!.]* ..?*; do
+            if [ -e "./$name" ] || [ -L "./$name" ]; then printf '%s\0' "$name"; fi
+        done
+    else
+        case $said in *': No such file or directory') ;; *) exit 1 ;; esac
+    fi
+    printf /
+done
+"#;
+
 pub(super) const REAL_PATH: &str = r#"realpath -ez -- "$1""#;
 
 pub(super) const READ: &str = r#"
@@ -41,6 +56,7 @@ exec head -c "$2" -- "$1"
 /// Prints a file until only zeros are left, and reports on standard error from where to where those go. Each piece is a quarter of
 /// what was sent, so a large file needs few processes. The rest is searched after a piece was sent: as with `cat`, no part of the
 /// copy is older than a part before it. A rest that cannot be read counts as data. `head` reports why a file cannot be opened.
+/// `cmp` searches a hundred times as fast as `tr`, but a host need not have it.
 pub(super) const FETCH: &str = r#"
 if [ -e "$1" ] && [ ! -f "$1" ]; then echo "$1: not a regular file" >&2; exit 1; fi
 head -c 0 -- "$1" || exit 1
@@ -52,6 +68,7 @@ while :; do
     sent=$((sent + blocks * 65536))
     size=$(stat -c %s - <&3) || exit 1
     [ "$sent" -lt "$size" ] || break
+    cmp -s -i "$sent:0" -n "$((size - sent))" /proc/self/fd/3 /dev/zero 2>/dev/null && break
     found=$({ { tail -c "+$((sent + 1))" /proc/self/fd/3 || echo x; } | tr -d '\000' || echo x; } 2>/dev/null | head -c 1 | wc -c)
     [ "$found" != 0 ] || break
 done

@@ -76,16 +76,64 @@ async fn a_copy_equals_its_file_wherever_the_zeros_are() {
 
 #[tokio::test]
 async fn the_unused_end_of_a_log_is_not_transferred() {
+    for missing in ["cmp", "tr"] {
+        let ssh = FakeSsh::new(&format!("PATH=${{0%/*}}:$PATH\n{RUNS_HERE}"));
+        std::os::unix::fs::symlink("/bin/false", ssh.0.path().join(missing)).expect("a link");
+        let written = assert_copied(&ssh.open_host(), &ssh.write_file(16_000_000, &[0, 1_000_000])).await;
+        assert!(written < 2_000_000, "{written} bytes without {missing}");
+    }
+}
+
+#[tokio::test]
+async fn a_small_file_arrives_unchanged_without_another_session() {
+    let request = crate::consent::ConsentRequest { what: "", word: "", yes: true };
+    let consent = Consent::obtain(request, |_| Ok(None)).expect("given");
+    // A login shell starts `sh`, which is one of these on most hosts.
+    for shell in ["sh", "bash --posix"] {
+        let ssh =
+            FakeSsh::new(&format!("for line; do :; done; [ \"$line\" != sh ] || exec {shell}\n{RUNS_HERE}"));
+        let host = ssh.open_host();
+        let write = async |name: &str, bytes: &[u8]| {
+            let path = ssh.0.path().join(name);
+            host.write_new_file(&consent, &path, FileContent::Bytes(bytes), 0o600, soon()).await?;
+            assert!(std::fs::read(path).expect("written") == bytes, "{name} differs with {shell}");
+            Ok::<_, HostError>(())
+        };
+        let every_byte: Vec<u8> = (0..=u8::MAX).flat_map(|byte| [byte, b'7']).collect();
+        write("every byte", &every_byte).await.expect("written");
+        write("empty", b"").await.expect("written");
+        write("option", b"-v x %s \\n '$(exit)'").await.expect("written");
+        assert!(matches!(write("empty", &vec![b'x'; 60_000]).await, Err(HostError::Exists(_))));
+        assert_eq!(ssh.count_calls(), 1);
+        write("large", &vec![0; 60_000]).await.expect("written");
+        assert_eq!(ssh.count_calls(), 2);
+    }
+}
+
+#[tokio::test]
+async fn directories_that_are_listed_together_keep_their_own_names_and_errors() {
     let ssh = FakeSsh::new(RUNS_HERE);
-    let written = assert_copied(&ssh.open_host(), &ssh.write_file(16_000_000, &[0, 1_000_000])).await;
-    assert!(written < 2_000_000, "{written} bytes");
+    let [full, empty, absent] = ["full", "empty", "absent"].map(|name| ssh.0.path().join(name));
+    for dir in [&full.join(".hidden"), &full.join("two\nlines"), &empty] {
+        std::fs::create_dir_all(dir).expect("a directory");
+    }
+    let file = ssh.write_file(1, &[]);
+    for host in [&ssh.open_host() as &dyn Host, &crate::host::local::LocalHost] {
+        let listed = host.list_dirs(&[&absent, &full, &empty, &full], soon()).await.expect("listed");
+        let names = vec![OsString::from(".hidden"), OsString::from("two\nlines")];
+        assert_eq!(listed, [Vec::new(), names.clone(), Vec::new(), names]);
+        let error = host.list_dirs(&[&full, &file], soon()).await.expect_err("it is a file");
+        assert!(error.to_string().contains(&*file.to_string_lossy()), "{error}");
+    }
 }
 
 #[tokio::test]
 async fn an_end_that_cannot_be_searched_is_not_taken_for_zeros() {
     for program in ["tail", "tr"] {
         let ssh = FakeSsh::new(&format!("PATH=${{0%/*}}:$PATH\n{RUNS_HERE}"));
-        std::os::unix::fs::symlink("/bin/false", ssh.0.path().join(program)).expect("a link");
+        for name in ["cmp", program] {
+            std::os::unix::fs::symlink("/bin/false", ssh.0.path().join(name)).expect("a link");
+        }
         assert_copied(&ssh.open_host(), &ssh.write_file(300_000, &[299_999])).await;
     }
 }

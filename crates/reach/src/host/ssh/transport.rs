@@ -9,12 +9,15 @@ use crate::host::local::TimeLimit;
 use crate::host::{CommandOutput, HostError, HostOperation};
 use crate::quote;
 use crate::trust;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
 use tokio::process::Command;
 
 /// Logins that are added to a deadline: a command may wait for the shell as long as one takes, and then need its own.
 const EXTRA_LOGINS: u32 = 3;
+
+/// Bytes of input that go through the shared shell, as text. Some shells read their commands byte by byte.
+const INLINE_INPUT_LIMIT: usize = 64 << 10;
 
 /// No prompts, few messages, detection of a dead connection, and none of the user's settings that do more than run a
 /// command.
@@ -37,6 +40,29 @@ pub(super) struct RemoteCommand<'a> {
     pub(super) sink: OutputSink,
     /// Then it gets its own session: what it starts could write into the output of later commands.
     pub(super) may_start_daemon: bool,
+}
+
+/// The line with its input in it. A session of its own would cost a process at both ends, and a login shell. `printf` is built
+/// into the shell, so no list of processes shows the input. `None` if the input is too long.
+fn inline_input(line: &OsStr, input: &ChildInput) -> Option<OsString> {
+    let bytes = match input {
+        ChildInput::Nothing => return Some(line.to_owned()),
+        ChildInput::Bytes(bytes) if bytes.len() <= INLINE_INPUT_LIMIT => bytes,
+        ChildInput::Bytes(_) | ChildInput::File(_) => return None,
+    };
+    let mut format = String::new();
+    for &byte in bytes {
+        // A hyphen in the first place would be an option.
+        let is_special = b"%\\'".contains(&byte) || byte == b'-' && format.is_empty();
+        match byte {
+            b' '..=b'~' if !is_special => format.push(char::from(byte)),
+            _ => format.push_str(&format!("\\{byte:03o}")),
+        }
+    }
+    // If the command ends without reading, the message of `printf` would come after its reason.
+    let mut piped = OsString::from(format!("{{ printf '{format}' 2>/dev/null | "));
+    piped.extend([line, OsStr::new("; }")]);
+    (format.len() <= INLINE_INPUT_LIMIT).then_some(piped)
 }
 
 impl SshHost {
@@ -111,8 +137,8 @@ impl SshHost {
         let line = quote::shell_join_quoted(timeout.iter().chain(command.words));
         let mut ssh = self.ssh_command(deadline);
         if self.options.share {
-            if let (ChildInput::Nothing, OutputSink::Kept(limit), false) =
-                (&command.input, &command.sink, command.may_start_daemon)
+            if let (OutputSink::Kept(limit), false) = (&command.sink, command.may_start_daemon)
+                && let Some(line) = inline_input(&line, &command.input)
             {
                 let login = Login {
                     ssh: &|| self.ssh_command(deadline),
