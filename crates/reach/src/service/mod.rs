@@ -294,7 +294,7 @@ impl<'a> Service<'a> {
                 let after = Duration::from_secs((deadline.elapsed_ms() / 1000.0).ceil() as u64);
                 return Err(ServiceError::StillRunning { service: self.to_string(), status: last, after });
             }
-            diagnostic::pause(POLL).await;
+            diagnostic::pause(deadline.poll_interval(POLL / 4).min(POLL)).await;
         }
     }
 

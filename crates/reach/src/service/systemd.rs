@@ -400,7 +400,7 @@ async fn start_unit(
                 return Err(service.not_started_error(properties.describe()));
             }
             _ if deadline.remaining() <= POLL => return Err(service.not_started_error(properties.describe())),
-            _ => diagnostic::pause(POLL).await,
+            _ => diagnostic::pause(deadline.poll_interval(POLL / 4).min(POLL)).await,
         }
     }
 }
