@@ -22,6 +22,7 @@ mod error;
 mod event;
 mod lost_members;
 mod gate;
+mod preconditions;
 mod rollback;
 mod upkeep;
 
@@ -292,26 +293,6 @@ impl<'a> Executor<'a> {
         Ok(())
     }
 
-    async fn check_preconditions(&self, step: &Step) -> Result<(), ExecutionError> {
-        let patience = Deadline::after(LAPSE_LIMIT);
-        let mut unmet = self.find_unmet(step, &step.pre).await?;
-        // After a wait all are checked again: those that held may have ended meanwhile.
-        while unmet.as_ref().is_some_and(|unmet| unmet.can_lapse)
-            && self.driver.wait_for_retry(patience).await
-        {
-            unmet = self.find_unmet(step, &step.pre).await?;
-        }
-        match unmet {
-            Some(Unmet { why, outdates_plan: true, .. }) => {
-                Err(ExecutionError::Outdated { step: step.id.clone(), why })
-            }
-            Some(Unmet { what, why, .. }) => {
-                Err(ExecutionError::NotAsPlanned { step: step.id.clone(), what, why })
-            }
-            None => Ok(()),
-        }
-    }
-
     /// The command of a killed process goes on. A server that it stops no longer answers, before it can be seen to have stopped.
     async fn has_finished_since(&self, step: &Step) -> Result<bool, ExecutionError> {
         self.wait_until_idle(step, &step.action).await?;
@@ -423,16 +404,12 @@ impl<'a> Executor<'a> {
         conditions: &[AnyCondition],
     ) -> Result<Option<Unmet>, ExecutionError> {
         for condition in conditions {
-            let what = || condition.condition().describe();
             match check_condition(self.driver, condition).await {
                 CheckResult::Yes => {}
-                CheckResult::No(why) => {
-                    let outdates_plan = condition.condition().outdates_plan();
-                    let can_lapse = condition.condition().can_lapse();
-                    return Ok(Some(Unmet { what: what(), why, outdates_plan, can_lapse }));
-                }
+                CheckResult::No(why) => return Ok(Some(Unmet::new(condition, why))),
                 CheckResult::Unknown(why) => {
-                    return Err(ExecutionError::CannotSee { step: step.id.clone(), what: what(), why });
+                    let what = condition.condition().describe();
+                    return Err(ExecutionError::CannotSee { step: step.id.clone(), what, why });
                 }
             }
         }
@@ -461,4 +438,16 @@ struct Unmet {
     why: String,
     outdates_plan: bool,
     can_lapse: bool,
+}
+
+impl Unmet {
+    fn new(condition: &AnyCondition, why: String) -> Unmet {
+        let condition = condition.condition();
+        Unmet {
+            what: condition.describe(),
+            why,
+            outdates_plan: condition.outdates_plan(),
+            can_lapse: condition.can_lapse(),
+        }
+    }
 }
