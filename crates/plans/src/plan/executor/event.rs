@@ -1,10 +1,7 @@
 //! What a run tells of its steps.
 
-use serde::Serialize;
-
-/// What happens, as it happens.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[serde(tag = "event", rename_all = "kebab-case")]
+/// What happens, as it happens. Unlike a record of the journal, it is never stored, so it can change with the display.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StepEvent {
     /// A step was done before.
     Skipped {
