@@ -106,8 +106,8 @@ pub struct LiveDriver {
     /// Whether a member that the run has stopped could bring the quorum back.
     pub(super) needs_member_back: Cell<bool>,
     has_named_busy_command: Cell<bool>,
-    /// Client URLs that the last check of a stuck etcd has waited for in vain.
-    pub(super) silent_survivors: RefCell<Vec<String>>,
+    /// Client URLs that the last check of a stuck etcd has waited for in vain, and how.
+    pub(super) silent_members: RefCell<BTreeMap<String, crate::facts::TroubleKind>>,
     awaited: RefCell<AwaitedCondition>,
     /// The service of the member that served until this process stopped it.
     pub(super) last_stopped: RefCell<Option<super::ServiceSpec>>,
@@ -157,7 +157,7 @@ impl LiveDriver {
             has_lost_quorum: Cell::new(false),
             needs_member_back: Cell::new(false),
             has_named_busy_command: Cell::new(false),
-            silent_survivors: RefCell::default(),
+            silent_members: RefCell::default(),
             awaited: RefCell::default(),
             last_stopped: RefCell::default(),
         })

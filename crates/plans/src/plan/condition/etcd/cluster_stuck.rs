@@ -4,15 +4,17 @@ use crate::diagnostic;
 use crate::facts::{EtcdStatus, Trouble, TroubleKind};
 use crate::plan::prelude::*;
 use futures_util::future::join_all;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// How long a survivor may see a leader after the quorum is lost. A leader steps down after two election timeouts, a
 /// follower forgets it after one; the timeout is 1 s, in some distributions 5 s.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(12);
 
-/// For a member that was silent for a whole probe in the last check, and that cannot have a quorum. An etcd that starts without a
-/// leader accepts connections and answers none, and most steps before the new cluster starts make this check.
-const REPEATED_PROBE_TIMEOUT: Duration = Duration::from_millis(300);
+/// For a member that was silent for a whole probe, and has been since. An etcd that starts without a leader accepts connections
+/// and answers none, a machine that is off accepts none, and most steps before the new cluster starts make this check. The steps
+/// that stop the survivor and start the new cluster also require `ClusterSilent`, which always takes the whole time.
+const REPEATED_PROBE_TIMEOUT: Duration = Duration::from_millis(400);
 
 /// Fewer than `needed` of these client URLs answer as members of the cluster, none of them sees a leader, and none
 /// is a member of another cluster that another operator made of it.
@@ -58,18 +60,17 @@ impl Condition for ClusterStuck {
         let etcd = driver.etcd()?;
         let limit = Deadline::after(STEP_DOWN_TIMEOUT);
         loop {
-            let silent = driver.silent_survivors.take();
+            let silent = driver.silent_members.take();
             let asked = self.endpoints.iter().map(|url| {
-                let timeout = if silent.contains(url) { REPEATED_PROBE_TIMEOUT } else { PROBE_TIMEOUT };
+                let timeout = if silent.contains_key(url) { REPEATED_PROBE_TIMEOUT } else { PROBE_TIMEOUT };
                 etcd.fetch_status(url, Deadline::after(timeout))
             });
             let answers: Vec<_> = self.endpoints.iter().zip(join_all(asked).await).collect();
-            match self.list_silent_without_quorum(&answers) {
-                Some(silent) => drop(driver.silent_survivors.replace(silent)),
-                // Now their answers count, so they get the whole time.
-                None if !silent.is_empty() => continue,
-                None => {}
+            let still_silent = self.list_silent(&answers);
+            if has_hurried(&silent, &still_silent, &answers) {
+                continue;
             }
+            driver.silent_members.replace(still_silent);
             for (url, answer) in &answers {
                 if let Some(trouble) =
                     answer.as_ref().err().filter(|trouble| driver.is_way_broken(url, trouble))
@@ -94,19 +95,22 @@ impl Condition for ClusterStuck {
 }
 
 impl ClusterStuck {
-    /// Those that have accepted the connection and not answered. `None` unless so many refuse theirs that there can be no quorum.
-    fn list_silent_without_quorum(
+    /// Those that have not accepted the connection in time. Also those that have accepted it and not answered, if so many refuse
+    /// theirs that there can be no quorum.
+    fn list_silent(
         &self,
         answers: &[(&String, Result<EtcdStatus, Trouble>)],
-    ) -> Option<Vec<String>> {
-        let list_with = |kind: TroubleKind| {
-            answers
-                .iter()
-                .filter(move |(_, answer)| answer.as_ref().is_err_and(|trouble| trouble.kind == kind))
-        };
-        let may_run = answers.len() - list_with(TroubleKind::ConnectionRefused).count();
-        (may_run < self.needed)
-            .then(|| list_with(TroubleKind::NoAnswer).map(|(url, _)| (*url).clone()).collect())
+    ) -> BTreeMap<String, TroubleKind> {
+        let troubles =
+            || answers.iter().filter_map(|(url, answer)| Some((*url, answer.as_ref().err()?.kind)));
+        let refusals = troubles().filter(|(_, kind)| *kind == TroubleKind::ConnectionRefused).count();
+        let lacks_quorum = answers.len() - refusals < self.needed;
+        troubles()
+            .filter(|(_, kind)| {
+                *kind == TroubleKind::ConnectTimeout || lacks_quorum && *kind == TroubleKind::NoAnswer
+            })
+            .map(|(url, kind)| (url.clone(), kind))
+            .collect()
     }
 
     /// The error: too few answer, and one of them still sees a leader.
@@ -151,6 +155,18 @@ impl ClusterStuck {
     }
 }
 
+/// Whether a member with a short probe has neither answered, nor been silent as before. Its answer may count now, so it needs the
+/// whole time.
+fn has_hurried(
+    before: &BTreeMap<String, TroubleKind>,
+    now: &BTreeMap<String, TroubleKind>,
+    answers: &[(&String, Result<EtcdStatus, Trouble>)],
+) -> bool {
+    answers.iter().any(|(url, answer)| {
+        answer.is_err() && before.get(*url).is_some_and(|kind| now.get(*url) != Some(kind))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -182,19 +198,38 @@ mod tests {
         two_needed().judge(&answers)
     }
 
+    fn list_silent(answers: [Result<EtcdStatus, Trouble>; 3]) -> Vec<String> {
+        let urls = ["n1", "n2", "n3"].map(str::to_owned);
+        two_needed().list_silent(&urls.iter().zip(answers).collect::<Vec<_>>()).into_keys().collect()
+    }
+
     #[test]
-    fn a_silent_member_gets_less_time_only_while_the_others_refuse_connections() {
+    fn a_member_that_accepts_connections_gets_less_time_only_while_the_others_refuse_theirs() {
+        use TroubleKind::{ConnectTimeout, ConnectionRefused, NoAnswer};
+        let gone = || trouble(ConnectionRefused);
+        assert_eq!(list_silent([trouble(NoAnswer), gone(), gone()]), ["n1"]);
+        assert!(list_silent([status("old", None), gone(), gone()]).is_empty());
+        for second in [status("old", None), trouble(NoAnswer)] {
+            assert!(list_silent([trouble(NoAnswer), second, gone()]).is_empty());
+        }
+        assert_eq!(list_silent([trouble(NoAnswer), trouble(ConnectTimeout), gone()]), ["n2"]);
+    }
+
+    #[test]
+    fn a_machine_that_comes_back_gets_the_whole_time_again() {
         use TroubleKind::{ConnectTimeout, ConnectionRefused, NoAnswer};
         let urls = ["n1", "n2", "n3"].map(str::to_owned);
-        let list = |answers: [_; 3]| {
-            two_needed().list_silent_without_quorum(&urls.iter().zip(answers).collect::<Vec<_>>())
+        let is_asked_again = |before, answers: [_; 3]| {
+            let answers: Vec<_> = urls.iter().zip(answers).collect();
+            has_hurried(&[("n2".to_owned(), before)].into(), &two_needed().list_silent(&answers), &answers)
         };
+        let survivor = || status("old", None);
         let gone = || trouble(ConnectionRefused);
-        assert_eq!(list([trouble(NoAnswer), gone(), gone()]), Some(vec!["n1".to_owned()]));
-        assert_eq!(list([status("old", None), gone(), gone()]), Some(Vec::new()));
-        for second in [status("old", None), trouble(NoAnswer), trouble(ConnectTimeout)] {
-            assert_eq!(list([trouble(NoAnswer), second, gone()]), None);
-        }
+        assert!(!is_asked_again(ConnectTimeout, [survivor(), trouble(ConnectTimeout), gone()]));
+        assert!(!is_asked_again(ConnectTimeout, [survivor(), survivor(), gone()]));
+        assert!(is_asked_again(ConnectTimeout, [survivor(), trouble(NoAnswer), gone()]));
+        assert!(!is_asked_again(NoAnswer, [gone(), trouble(NoAnswer), gone()]));
+        assert!(is_asked_again(NoAnswer, [survivor(), trouble(NoAnswer), gone()]));
     }
 
     #[test]
