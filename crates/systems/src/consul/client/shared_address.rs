@@ -26,7 +26,10 @@ pub(super) async fn find_servers_behind(
     agent: &Agent,
     deadline: Deadline,
 ) -> Vec<String> {
-    if consul.connection.target.containers.is_some() || is_own_address(address, agent) {
+    let target = &consul.connection.target;
+    if target.containers.is_some()
+        || is_own_address(address, agent, target.dialer.find_route(address).is_some())
+    {
         return Vec::new();
     }
     let deadline = deadline.limited_to(deadline.remaining().mul_f64(TIME_SHARE));
@@ -44,15 +47,16 @@ pub(super) async fn find_servers_behind(
     if ids.len() > 1 { ids.into_iter().collect() } else { Vec::new() }
 }
 
-/// Whether the server says that it listens there.
-fn is_own_address(address: &Address, agent: &Agent) -> bool {
+/// Whether the server says that it listens there. A tunnel to its machine also leads to its loopback.
+fn is_own_address(address: &Address, agent: &Agent, has_tunnel: bool) -> bool {
     let settings = agent.settings();
     let advertised = Address::parse(&settings.rpc_advertised, false, 8300).map(|rpc| rpc.host);
     let is_own_host = address.is_loopback() || advertised.is_ok_and(|host| host == address.host);
     let mut sockets =
         settings.http.iter().chain(&settings.https).filter_map(|text| Address::parse(text, false, 8500).ok());
     sockets.any(|socket| {
-        socket.port == address.port && (socket.host == address.host || socket.is_unspecified() && is_own_host)
+        let is_reached = socket.is_unspecified() || has_tunnel && socket.is_loopback();
+        socket.port == address.port && (socket.host == address.host || is_reached && is_own_host)
     })
 }
 
@@ -67,5 +71,27 @@ pub(super) fn drop_foreign_answers(responses: &mut Responses) {
             details.metrics = Observed::unknown(FROM_SHARED_ENDPOINT);
             details.catalog = Observed::unknown(FROM_SHARED_ENDPOINT);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_server_on_loopback_has_the_address_of_its_machine_only_through_a_tunnel() {
+        let config =
+            json!({ "Datacenter": "dc1", "NodeName": "n1", "NodeID": "", "Version": "", "Server": true });
+        let debug =
+            json!({ "HTTPAddrs": ["tcp://127.0.0.1:8500"], "RPCAdvertiseAddr": "tcp://10.0.0.1:8300" });
+        let agent: Agent =
+            serde_json::from_value(json!({ "Config": config, "DebugConfig": debug })).expect("an agent");
+        let is_own = |text, has_tunnel| {
+            is_own_address(&Address::parse(text, false, 8500).expect("an address"), &agent, has_tunnel)
+        };
+        assert!(is_own("10.0.0.1:8500", true));
+        assert!(!is_own("10.0.0.1:8500", false), "a balancer can listen there");
+        assert!(!is_own("10.0.0.1:80", true) && !is_own("10.0.0.9:8500", true));
     }
 }
