@@ -17,6 +17,7 @@ use crate::site::{ConsulSite, KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
 use crate::transport::Deadline;
 use crate::trust::SETTINGS_LIMIT;
+use futures_util::future::join_all;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use std::collections::BTreeMap;
@@ -73,9 +74,9 @@ pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<
 
 /// Of each server that has a log. They are read from its files: after a restart, a server sends no snapshot without a leader.
 pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
-    for site in sites.values_mut().filter(|site| site.may_have_log()) {
-        site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await);
-    }
+    let with_log = sites.values_mut().filter(|site| site.may_have_log());
+    join_all(with_log.map(async |site| site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await)))
+        .await;
 }
 
 /// Of all servers if one that does not answer has a log, because they have to be compared. Otherwise only of the running server

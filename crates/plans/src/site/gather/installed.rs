@@ -19,6 +19,7 @@ use crate::site::{MemberDisk, NEXT_DYNAMIC_SUFFIX, ServerConfig, ServiceMismatch
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 /// Size limit of `myid` and `node-id` in bytes.
@@ -252,6 +253,9 @@ pub(super) async fn inspect_data(
 
 /// Bytes of all files below a directory.
 async fn directory_size(dir: &Path, host: &dyn Host, deadline: Deadline) -> Result<u64, String> {
+    if let Some(bytes) = measure_in_one_command(dir, host, deadline).await {
+        return Ok(bytes);
+    }
     let mut bytes = 0;
     let mut dirs = vec![dir.to_owned()];
     while let Some(dir) = dirs.pop() {
@@ -265,6 +269,20 @@ async fn directory_size(dir: &Path, host: &dyn Host, deadline: Deadline) -> Resu
         }
     }
     Ok(bytes)
+}
+
+/// Over SSH, a walk costs a round trip for each file. `None` on other hosts, and if a file has vanished or could not be read.
+async fn measure_in_one_command(dir: &Path, host: &dyn Host, deadline: Deadline) -> Option<u64> {
+    if host.is_local() || host.volumes().is_some() {
+        return None;
+    }
+    let mut argv: Vec<OsString> = vec!["find".into(), dir.into()];
+    argv.extend(["!", "-type", "d", "-printf", "%s\\n"].map(OsString::from));
+    let output = host.run_read_only(&argv, deadline).await.ok()?;
+    if output.code != 0 || output.truncated {
+        return None;
+    }
+    String::from_utf8_lossy(&output.stdout).lines().map(|size| size.parse::<u64>().ok()).sum()
 }
 
 #[cfg(test)]

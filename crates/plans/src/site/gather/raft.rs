@@ -7,6 +7,7 @@ use crate::host::Host;
 use crate::site::Site;
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::collections::BTreeMap;
 
 pub(super) async fn inspect_raft(
@@ -35,12 +36,13 @@ pub async fn read_raft_members(
     for runs in [true, false] {
         let is_wanted =
             |site: &&mut Site| site.may_have_log() && (site.running.known() == Some(&true)) == runs;
-        for (name, site) in sites.iter_mut().filter(|(_, site)| is_wanted(site)) {
+        let reads = sites.iter_mut().filter(|(_, site)| is_wanted(site)).map(async |(name, site)| {
             site.raft.stored_members = read_stored_members(hosts, site).await.unwrap_or_default();
             // An empty server takes no part until it has joined.
             let list = Some(site.raft.stored_members.clone()).filter(|list| !list.is_empty());
-            lists.extend(list.map(|list| (dead.contains(name), list)));
-        }
+            list.map(|list| (dead.contains(name), list))
+        });
+        lists.extend(join_all(reads).await.into_iter().flatten());
         if !lists.is_empty() {
             break;
         }

@@ -13,6 +13,7 @@ use crate::plan::Ownership;
 use crate::service::{Launch, Service, ServiceManager};
 use crate::site::{ServiceMismatch, Site};
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -110,28 +111,31 @@ pub(super) async fn is_in_use(
 /// Finds the data directories of members that answer and do not use the declared ones, by the addresses that their processes
 /// were given. Only processes of root and of quorate's user count: anyone can start one with such addresses.
 pub async fn find_data_dirs(hosts: &Hosts, sites: &mut BTreeMap<String, Site>, members: &[Member]) {
-    let deadline = Deadline::after(HOST_TIMEOUT);
-    for member in members.iter().filter(|member| member.reachable) {
-        let Some(site) = sites.get_mut(&member.name) else { continue };
-        if site.is_in_use.known() != Some(&false) || site.other_data_dir.is_some() {
-            continue;
+    let searches = sites.iter_mut().map(async |(name, site)| {
+        let member = members.iter().find(|member| member.reachable && member.name == *name);
+        if let Some(member) = member
+            && site.is_in_use.known() == Some(&false)
+            && site.other_data_dir.is_none()
+        {
+            site.other_data_dir = find_data_dir(hosts, site, member).await;
         }
-        let Ok(host) = hosts.open(&site.spec) else { continue };
-        let (Ok(all), Ok(user)) =
-            (host.list_processes(&["ETCD_"], deadline).await, host.user_id(deadline).await)
-        else {
-            continue;
-        };
-        let urls: Vec<&String> = member.client_urls.iter().chain(&member.peer_urls).collect();
-        let server = all.iter().find(|process| {
-            (process.uid == 0 || process.uid == user)
-                && site.service.trace.is_program_of(process)
-                && has_own_url(&LaunchCommand::from_process(process), &urls)
-        });
-        let Some(server) = server else { continue };
-        let own = launch::dirs_of_process(server, host.as_ref(), deadline).await.data_dir;
-        site.other_data_dir = own.known().cloned().filter(|own| *own != site.data_dir);
-    }
+    });
+    join_all(searches).await;
+}
+
+async fn find_data_dir(hosts: &Hosts, site: &Site, member: &Member) -> Option<PathBuf> {
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    let host = hosts.open(&site.spec).ok()?;
+    let all = host.list_processes(&["ETCD_"], deadline).await.ok()?;
+    let user = host.user_id(deadline).await.ok()?;
+    let urls: Vec<&String> = member.client_urls.iter().chain(&member.peer_urls).collect();
+    let server = all.iter().find(|process| {
+        (process.uid == 0 || process.uid == user)
+            && site.service.trace.is_program_of(process)
+            && has_own_url(&LaunchCommand::from_process(process), &urls)
+    })?;
+    let own = launch::dirs_of_process(server, host.as_ref(), deadline).await.data_dir;
+    own.known().cloned().filter(|own| *own != site.data_dir)
 }
 
 /// `--initial-cluster` has the URLs of the other members too.

@@ -12,6 +12,7 @@ use crate::plan::vault_files::read_applied;
 use crate::site::Site;
 use crate::site::UnusableData;
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::collections::BTreeMap;
 
 pub(super) async fn inspect_vault(site: &mut Site, host: &dyn Host, deadline: Deadline) {
@@ -47,9 +48,8 @@ pub(super) async fn read_stored_servers(
 
 /// Of each server that has a log.
 pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
-    for site in sites.values_mut().filter(|site| site.may_have_log()) {
-        site.raft.landmarks = Some(read_landmarks(hosts, site).await);
-    }
+    let with_log = sites.values_mut().filter(|site| site.may_have_log());
+    join_all(with_log.map(async |site| site.raft.landmarks = Some(read_landmarks(hosts, site).await))).await;
 }
 
 async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), UnusableData> {

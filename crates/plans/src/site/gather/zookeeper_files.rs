@@ -10,6 +10,7 @@ use crate::plan::later_history::begins_later;
 use crate::plan::position::{find_first_transaction, find_transaction};
 use crate::site::Site;
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -21,17 +22,16 @@ pub async fn read_server_files(
     members: &[Member],
     scratch: Option<&Path>,
 ) -> BTreeMap<String, Observed<Box<ZookeeperFiles>>> {
-    let mut all = BTreeMap::new();
-    for (number, (name, site)) in sites.iter().enumerate() {
+    let reads = sites.iter().enumerate().map(async |(number, (name, site))| {
         let answers = members.iter().any(|member| member.reachable && member.name == *name);
         if !answers && copies.get(name).is_none_or(|copy| copy.position == Some(Position::default())) {
-            continue;
+            return None;
         }
         let scratch = scratch.map(|scratch| scratch.join(format!("server-{number}")));
         let read = read_site_files(hosts, site, scratch.as_deref()).await;
-        all.insert(name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
-    }
-    all
+        Some((name.clone(), read.map_or_else(Observed::unknown, Observed::Known)))
+    });
+    join_all(reads).await.into_iter().flatten().collect()
 }
 
 /// Stopped members whose data is from before the ensemble began again: servers that start empty elect each other, and give the
@@ -45,13 +45,11 @@ pub async fn find_other_histories(
     let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
     let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
     let Some(newest) = answering.max_by_key(|(_, copy)| copy.position) else { return Vec::new() };
-    let mut found = Vec::new();
-    for stopped in members.iter().filter(|member| !member.reachable).filter_map(find_copy) {
-        if has_begun_after(hosts, newest, stopped).await == Some(true) {
-            found.push(stopped.1.member.clone());
-        }
-    }
-    found
+    let stopped = members.iter().filter(|member| !member.reachable).filter_map(find_copy);
+    let reads = stopped.map(async |stopped| {
+        has_begun_after(hosts, newest, stopped).await?.then(|| stopped.1.member.clone())
+    });
+    join_all(reads).await.into_iter().flatten().collect()
 }
 
 async fn has_begun_after(
