@@ -6,7 +6,6 @@ mod disk;
 mod doubt;
 mod here;
 mod runs;
-mod settings;
 mod tls_files;
 
 pub use boot::read_boot_starts;
@@ -18,6 +17,7 @@ pub use tls_files::read_tls_files;
 
 use crate::discovery::distribution::Distribution;
 use crate::discovery::find_servers_of;
+use crate::discovery::named_paths::NamedPaths;
 use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::facts::{
     BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, ServiceRuns,
@@ -35,7 +35,6 @@ use crate::service::{
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
-use settings::ServerSettings;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
@@ -156,7 +155,7 @@ struct FoundServer {
     service: Option<ServiceRuns>,
     /// Those that its service knows of.
     logs: Vec<Result<LogTail, String>>,
-    settings: ServerSettings,
+    settings: NamedPaths,
     trace: Option<ProcessSpec>,
     pid: Option<u32>,
 }
@@ -180,7 +179,7 @@ async fn find_server(
         Some(Err(why)) => (None, vec![Err(why)]),
         None => (None, Vec::new()),
     };
-    let mut settings = launch.map(|launch| ServerSettings::read(backend, &launch)).unwrap_or_default();
+    let mut settings = launch.map(|launch| NamedPaths::read(backend, &launch)).unwrap_or_default();
     let mut given_path = settings.given_path.clone();
     let program = Path::new(backend.profile().program);
     let is_program =
@@ -203,8 +202,8 @@ async fn find_server(
         }
         None => find_process(trace.as_ref(), processes, host, deadline).await,
     };
-    if let Some(process) = process.as_ref().filter(|_| settings == ServerSettings::default()) {
-        settings = ServerSettings::read(backend, &Launch::Command(LaunchCommand::from_process(process)));
+    if let Some(process) = process.as_ref().filter(|_| settings == NamedPaths::default()) {
+        settings = NamedPaths::read(backend, &Launch::Command(LaunchCommand::from_process(process)));
     }
     Ok(FoundServer { service, logs, settings, trace, pid: process.map(|process| process.id.pid) })
 }
@@ -417,7 +416,7 @@ async fn read_state(
 /// The logs that the service does not know of.
 async fn read_log_files(
     member: &DeclaredMember,
-    settings: &ServerSettings,
+    settings: &NamedPaths,
     pid: Option<u32>,
     host: &dyn Host,
     deadline: Deadline,

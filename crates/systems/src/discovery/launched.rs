@@ -74,7 +74,7 @@ impl LaunchedServer {
     }
 
     pub(crate) fn name_start(&self) -> String {
-        self.service.as_ref().map_or_else(|| self.found_as(), super::start::name_service)
+        self.service.as_ref().map_or_else(|| self.found_as(), super::service_start::name_service)
     }
 
     /// A path that the server names, as its host has it.

@@ -13,17 +13,17 @@ const NEWEST_ZOOKEEPER_LOG: &str =
     r#"ls -1t -- "$1"/zookeeper*.log "$1"/zookeeper*.out 2>/dev/null | head -n 1"#;
 
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct ServerSettings {
+pub struct NamedPaths {
     /// The file or directory of its settings, on its host.
-    pub(super) file: Option<PathBuf>,
+    pub file: Option<PathBuf>,
     /// A path by which its process is recognised, in the words of its arguments.
-    pub(super) given_path: Option<PathBuf>,
+    pub given_path: Option<PathBuf>,
     log_file: Option<PathBuf>,
     log_dir: Option<PathBuf>,
 }
 
-impl ServerSettings {
-    pub(super) fn read(backend: BackendKind, launch: &Launch) -> ServerSettings {
+impl NamedPaths {
+    pub fn read(backend: BackendKind, launch: &Launch) -> NamedPaths {
         let on_host = PathMap::default();
         let launched: Vec<(&LaunchCommand, &PathMap)> = match launch {
             Launch::Command(command) => vec![(command, &on_host)],
@@ -33,14 +33,14 @@ impl ServerSettings {
         };
         let mut found = launched.into_iter().flat_map(|(command, paths)| {
             let started = command.started_commands().into_iter();
-            started.map(move |command| ServerSettings::from_command(backend, &command, paths))
+            started.map(move |command| NamedPaths::from_command(backend, &command, paths))
         });
-        found.find(|settings| *settings != ServerSettings::default()).unwrap_or_default()
+        found.find(|settings| *settings != NamedPaths::default()).unwrap_or_default()
     }
 
-    fn from_command(backend: BackendKind, command: &LaunchCommand, paths: &PathMap) -> ServerSettings {
+    fn from_command(backend: BackendKind, command: &LaunchCommand, paths: &PathMap) -> NamedPaths {
         let on_host = |path: &str| paths.to_host(&command.resolve(path));
-        let mut settings = ServerSettings::default();
+        let mut settings = NamedPaths::default();
         let (file, data_dir) = match backend {
             BackendKind::Etcd => {
                 let mut outputs = command.etcd_setting("log-outputs").unwrap_or_default().split(',');
@@ -69,7 +69,7 @@ impl ServerSettings {
         settings
     }
 
-    pub(super) async fn find_log(&self, host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
+    pub async fn find_log(&self, host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
         let Some(dir) = &self.log_dir else { return self.log_file.clone() };
         let newest = run_script(host, NEWEST_ZOOKEEPER_LOG, &[dir.to_str()?], deadline).await.ok()?;
         String::from_utf8(newest).ok()?.lines().next().map(PathBuf::from)
