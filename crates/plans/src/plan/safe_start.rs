@@ -6,6 +6,7 @@ use super::service::read_status;
 use super::shared::{RunAtMember, find_runs_at, open_store};
 use super::supervisor::Delay;
 use super::{AnyOperation, StartService, journal};
+use crate::discovery::ServiceStart;
 use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::host::Host;
 use crate::service::{RunStatus, ServiceManager};
@@ -45,16 +46,15 @@ impl LiveDriver {
                 && member.host.as_ref().is_some_and(|at| at.name() == *host)
         });
         let backend = self.target.backend;
+        let (machine, deadline) = (self.find_host(host).ok()?, Deadline::after(self.limits.host));
         let place = StartPlace {
-            backend,
-            service: Some(&service.manager),
+            service: &ServiceStart::read(backend, Some(&service.manager), machine, deadline).await,
             data_dir,
             wal_dir: declared.and_then(|(_, member)| member.wal_dir.as_deref()),
             seen_settings: Some(&trace.path),
-            processes: None,
+            process: None,
             validation: Validation::Skipped,
         };
-        let (machine, deadline) = (self.find_host(host).ok()?, Deadline::after(self.limits.host));
         let name = declared.map_or(host, |(name, _)| name);
         let mut facts = read_start(place, machine, deadline).await;
         // The rollback of a recovery puts back what ran together before.

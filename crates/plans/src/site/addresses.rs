@@ -2,6 +2,9 @@
 
 use crate::address::Address;
 use crate::facts::BackendKind;
+use crate::host::Host;
+use crate::service::run_script;
+use crate::transport::Deadline;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -57,15 +60,28 @@ pub fn parse_peer_urls(backend: BackendKind, text: &str) -> Result<Vec<String>, 
     urls.ok_or(InvalidPeerUrl(backend.profile().title, form))
 }
 
-/// From `/proc/net/fib_trie` and `/proc/net/if_inet6`.
-pub(super) fn parse_interfaces(routes: &str, inet6: &str) -> BTreeSet<IpAddr> {
-    let own = routes
-        .lines()
-        .zip(routes.lines().skip(1))
-        .filter(|(_, kind)| kind.split_whitespace().eq(["/32", "host", "LOCAL"]));
-    let v4 = own.filter_map(|(leaf, _)| leaf.split_whitespace().last()?.parse().ok());
-    let v6 = inet6.lines().filter_map(|line| u128::from_str_radix(line.split(' ').next()?, 16).ok());
-    v4.chain(v6.map(|bits| IpAddr::V6(bits.into()))).collect()
+/// `ip` keeps the order of the interfaces, in which the first is mostly the main one. A small image lacks it, and a host without IPv6
+/// lacks the last file.
+const LIST_ADDRESSES: &str = r#"
+PATH="$PATH:/usr/sbin:/sbin" ip -o address 2>/dev/null && exit
+grep -B1 '/32 host LOCAL' /proc/net/fib_trie && { cat /proc/net/if_inet6 || true; }
+"#;
+
+/// Empty if they cannot be read.
+pub(super) async fn read_interfaces(host: &dyn Host, deadline: Deadline) -> Vec<IpAddr> {
+    let output = run_script(host, LIST_ADDRESSES, &[], deadline).await.unwrap_or_default();
+    parse_interfaces(&String::from_utf8_lossy(&output))
+}
+
+fn parse_interfaces(output: &str) -> Vec<IpAddr> {
+    let parse = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [_, _, "inet" | "inet6", address, ..] => address.split('/').next()?.parse::<IpAddr>().ok(),
+        ["|--", address] => address.parse().ok(),
+        [bits, ..] if bits.len() == 32 => Some(IpAddr::V6(u128::from_str_radix(bits, 16).ok()?.into())),
+        _ => None,
+    };
+    let mut seen = BTreeSet::new();
+    output.lines().filter_map(parse).filter(|ip| seen.insert(*ip)).collect()
 }
 
 #[cfg(test)]
@@ -73,10 +89,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_addresses_of_a_host_are_its_local_routes() {
-        let routes = "Local:\n  +-- 10.0.0.0/24 2 0 2\n     |-- 10.0.0.0\n        /24 link UNICAST\n     |-- 10.0.0.7\n        /32 host LOCAL\n     |-- 10.0.0.255\n        /32 link BROADCAST\n";
-        let ips = parse_interfaces(routes, "fd000000000000000000000000000007 02 40 00 80 eth0\n");
-        let own = OwnAddresses { ips, ..OwnAddresses::default() };
+    fn the_addresses_of_a_host_are_the_same_with_and_without_ip() {
+        let by_ip = "2: eth0    inet 10.0.0.7/24 brd 10.0.0.255 scope global eth0\n2: eth0    inet6 fd00::7/64 scope global\n";
+        let route = "     |-- 10.0.0.7\n        /32 host LOCAL\n";
+        let by_proc = format!("{route}--\n{route}fd000000000000000000000000000007 02 40 00 80 eth0\n");
+        assert_eq!(parse_interfaces(by_ip), parse_interfaces(&by_proc));
+        let own =
+            OwnAddresses { ips: parse_interfaces(by_ip).into_iter().collect(), ..OwnAddresses::default() };
         let found = ["10.0.0.7", "[fd00::7]", "127.0.8.1", "10.0.0.255", "db1"].map(|host| own.has_ip(host));
         assert_eq!(found, [Some(true), Some(true), Some(true), Some(false), None]);
     }

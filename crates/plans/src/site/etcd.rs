@@ -1,5 +1,6 @@
 //! What only the place of an etcd member has.
 
+use crate::discovery::EtcdPeerUrls;
 use crate::facts::{Observed, Quota};
 use std::path::PathBuf;
 
@@ -27,12 +28,4 @@ impl Default for EtcdSite {
             image: None,
         }
     }
-}
-
-/// Each is empty if the settings leave it at its default.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct EtcdPeerUrls {
-    /// A server that has data ignores them, so they can be out of date.
-    pub advertised: Vec<String>,
-    pub listened: Vec<String>,
 }

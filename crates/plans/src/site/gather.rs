@@ -5,7 +5,6 @@ mod boot;
 mod consul;
 mod contained;
 mod copies;
-mod launch;
 mod logs;
 mod installed;
 mod programs;
@@ -29,9 +28,9 @@ pub use stopped::{count_log_files, inspect_as_stopped};
 pub use vault::read_vault_landmarks;
 pub use zookeeper_files::{find_other_histories, read_server_files};
 
+use super::observe::{Depth, HostObservation, MemberFiles, MemberHost, ServiceReading, observe_host};
 use super::{MemberDisk, Site};
 use crate::diagnostic::Wait;
-use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::facts::{BackendKind, Observed};
 use crate::host::{Host, HostError, HostSpec, Hosts};
 use crate::offline::{self, EtcdFiles};
@@ -42,9 +41,8 @@ use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceSt
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
-use programs::{find_on_path, find_programs, read_trusted_version, read_version};
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use programs::{ProgramSearch, find_on_path, read_trusted_version, read_version};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -56,9 +54,6 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Bytes that are left free where files of other hosts are put to be read.
 const FREE_SPACE_MARGIN: u64 = 64 << 20;
-
-/// Bytes of the routing table: that of a router is not read.
-const ROUTES_LIMIT: u64 = 1 << 20;
 
 /// Which data directories of etcd are read, entry by entry.
 #[derive(Debug, Clone, Copy)]
@@ -140,120 +135,132 @@ async fn inspect_site(
             site.running = Observed::unknown(crate::os::NO_LOCAL_SERVERS)
         }
         Err(error) => site.running = Observed::unknown(error.to_string()),
-        Ok(host) => match (host.volumes(), backend) {
-            (Some(volumes), _) => contained::inspect_volumes(&mut site, member, volumes, reading).await,
-            (None, BackendKind::Etcd) => inspect_host(&mut site, member, host.as_ref(), reading).await,
-            (None, BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault) => {
-                installed::inspect_server(&mut site, member, host.as_ref()).await
+        Ok(host) => {
+            let host = host.as_ref();
+            match host.volumes() {
+                Some(volumes) => contained::inspect_volumes(&mut site, member, volumes, reading).await,
+                None => inspect_machine(&mut site, MemberHost { backend, member, at, host }, reading).await,
             }
-        },
-    }
-    if let Some(host) =
-        hosts.open(&spec).ok().filter(|_| site.running.known().is_some() && !site.is_container())
-    {
-        let processes = site.service.trace.to_matcher();
-        let place = StartPlace {
-            backend,
-            service: Some(by),
-            data_dir,
-            wal_dir: member.wal_dir.as_deref().or(site.wal_dir.as_deref()),
-            seen_settings: Some(&site.service.trace.path),
-            processes: Some(&processes),
-            validation: Validation::Wanted(
-                site.program.known().map(|(path, _)| path.as_path()).or(member.program.as_deref()),
-            ),
-        };
-        site.start = read_start(place, host.as_ref(), Deadline::after(HOST_TIMEOUT)).await;
-        site.addresses.ips = read_interfaces(host.as_ref()).await;
-    }
-    if let Some(host) = hosts.open(&spec).ok().filter(|_| site.running.known().is_some()) {
-        let boot = Service::new(host.as_ref(), by, None).read_boot(Deadline::after(HOST_TIMEOUT)).await;
-        site.boot = Observed::from_result(boot);
+            if site.running.known().is_some() {
+                let boot = Service::new(host, by, None).read_boot(Deadline::after(HOST_TIMEOUT)).await;
+                site.boot = Observed::from_result(boot);
+            }
+        }
     }
     site
 }
 
-/// Empty if they cannot be read. A host without IPv6 lacks the second file.
-async fn read_interfaces(host: &dyn Host) -> BTreeSet<IpAddr> {
-    let read = async |path: &str| {
-        let bytes =
-            host.read_file(Path::new(path), ROUTES_LIMIT, Deadline::after(HOST_TIMEOUT)).await.ok()?;
-        String::from_utf8(bytes).ok()
+async fn inspect_machine(site: &mut Site, place: MemberHost<'_>, reading: FileReading<'_>) {
+    let MemberHost { backend, member, host, .. } = place;
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    let mut seen = match observe_host(place, Depth::Plan, deadline).await {
+        Ok(seen) => seen,
+        Err(error) => return note_failure(site, &error.into(), host, deadline).await,
     };
-    let Some(routes) = read("/proc/net/fib_trie").await else { return BTreeSet::new() };
-    super::addresses::parse_interfaces(&routes, &read("/proc/net/if_inet6").await.unwrap_or_default())
+    if let Some(trace) = &seen.found.trace {
+        site.service.trace = trace.clone();
+    }
+    let Some(state) = seen.state.take() else { return };
+    let is_reached = note_service(site, state, host, deadline).await;
+    let data_dir = site.data_dir.clone();
+    match backend {
+        BackendKind::Etcd if is_reached => inspect_etcd(site, member, &seen, host, reading).await,
+        BackendKind::Etcd => {}
+        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
+            installed::note_settings(site, member, &seen, host).await;
+            if is_reached {
+                installed::inspect_server(site, member, &seen, host).await;
+            }
+        }
+    }
+    if site.running.known().is_some() {
+        let files = MemberFiles {
+            data_dir: &data_dir,
+            wal_dir: member.wal_dir.as_deref().or(site.wal_dir.as_deref()),
+            program: site.program.known().map(|(path, _)| path.as_path()).or(member.program.as_deref()),
+        };
+        site.start = seen.read_start(files, host, Deadline::after(HOST_TIMEOUT)).await;
+        site.addresses.ips = seen.addresses.into_iter().collect();
+    }
 }
 
-/// Whether its host could be asked.
-async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline) -> bool {
-    let trace = site.service.trace.to_matcher();
-    let server = Service::new(host, &site.service.manager, Some(&trace));
-    let read = async { Ok((server.read_state(deadline).await?, server.status(deadline).await?)) };
-    let read: Result<_, ServiceError> = read.await;
-    match read {
-        Ok((standing, status)) => {
+/// Returns whether the host could be asked. Where there is no such service, another one may run the server.
+async fn note_service(site: &mut Site, state: ServiceReading, host: &dyn Host, deadline: Deadline) -> bool {
+    match (state.standing, state.status) {
+        (Ok(standing), Ok(status)) => {
             site.service.standing = standing;
             site.running = match status {
                 RunStatus::Running | RunStatus::Starting => Observed::Known(true),
                 RunStatus::Stopped => Observed::Known(false),
                 RunStatus::Unknown(why) => Observed::unknown(why),
             };
+            true
         }
-        Err(error) => {
-            site.running = Observed::unknown(error.to_string());
-            match &error {
-                ServiceError::Host(error) if error.is_slow_answer() => {
-                    site.timed_out = Some(error.to_string())
-                }
-                ServiceError::Host(HostError::Unreachable { .. }) => {}
-                ServiceError::Host(_) => {
-                    site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await
-                }
-                _ => {}
-            }
-            return matches!(error, ServiceError::Missing { .. });
+        (Err(error), _) | (_, Err(error)) => {
+            note_failure(site, &error, host, deadline).await;
+            matches!(error, ServiceError::Missing { .. })
         }
     }
-    true
 }
 
-async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host, reading: FileReading<'_>) {
+async fn note_failure(site: &mut Site, error: &ServiceError, host: &dyn Host, deadline: Deadline) {
+    site.running = Observed::unknown(error.to_string());
+    match error {
+        ServiceError::Host(error) if error.is_slow_answer() => site.timed_out = Some(error.to_string()),
+        ServiceError::Host(HostError::Unreachable { .. }) => {}
+        ServiceError::Host(_) => site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await,
+        _ => {}
+    }
+}
+
+async fn inspect_etcd(
+    site: &mut Site,
+    member: &DeclaredMember,
+    seen: &HostObservation,
+    host: &dyn Host,
+    reading: FileReading<'_>,
+) {
     let deadline = Deadline::after(HOST_TIMEOUT);
-    // Where there is no such service, another one may run the server.
-    if !read_service_state(site, host, deadline).await {
-        return;
-    }
-    let (process, dirs) = server::find_server(site, host, deadline).await;
+    let process = seen.found.proven();
+    site.process = seen.process().map(|process| (process.id.pid, process.id.start_ticks));
+    let setup = server::read_setup(site, seen, host, deadline).await;
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
-    site.etcd.quota = dirs.quota;
-    site.etcd.peers = dirs.peers.clone();
-    site.etcd.client_cert_auth = dirs.client_cert_auth;
     if let Some(declared) = &member.wal_dir {
-        server::compare_wal_dir(site, declared, &dirs, host, deadline).await;
+        server::compare_wal_dir(site, declared, &setup, host, deadline).await;
     }
+    site.etcd.quota = setup.quota;
+    site.etcd.peers = setup.peers;
+    site.etcd.client_cert_auth = setup.client_cert_auth;
     let wal_dir = match &member.wal_dir {
-        Some(declared) if process.is_none() => Observed::Known(Some(declared.clone())),
-        _ => dirs.wal_dir,
+        Some(declared) if process.is_none() || setup.wal_dir.known().is_none() => {
+            Observed::Known(Some(declared.clone()))
+        }
+        _ => setup.wal_dir,
     };
     site.wal_unknown = wal_dir.reason().map(str::to_owned);
     let inside = site.data_dir.join("member/wal");
     site.wal_dir = wal_dir.known().cloned().flatten().filter(|dir| *dir != inside);
-    site.disk = inspect_disk(site, host, reading, deadline).await;
+    // The programs are asked for their versions while the files are fetched and verified.
+    let search = ProgramSearch { member, service: &seen.service, process };
+    let (disk, programs) =
+        tokio::join!(inspect_disk(site, host, reading, deadline), search.find(host, deadline));
+    site.disk = disk;
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    programs.note(site, host, deadline).await;
     site.wal_is_there = layout::is_log_there(site, host, deadline).await;
     site.mount_owners = layout::find_mount_owners(site, host, deadline).await;
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
-    let deadline = Deadline::after(HOST_TIMEOUT);
     site.foreign_entry = layout::find_foreign_entry(site, host, deadline).await;
-    site.is_in_use = server::is_in_use(site, process.is_some(), host, deadline).await;
-    if site.running.known() == Some(&false) {
-        site.locked_by = find_lock_holder(site, host, deadline).await;
-    }
+    site.is_in_use = match process {
+        Some(_) => Observed::Known(true),
+        None => server::is_in_use(site, host, deadline).await,
+    };
+    site.locked_by = describe_lock_holder(site);
     site.has_process = if site.process.is_some() { Some(true) } else { site.is_in_use.known().copied() };
     let data = site.data_part();
     site.free = free_space_near(host, data.parent().unwrap_or(&data), deadline)
         .await
         .map_or_else(Observed::unknown, Observed::Known);
-    find_programs(site, member, process.as_ref(), host, deadline).await;
 }
 
 async fn inspect_disk(
@@ -329,16 +336,18 @@ async fn read_remote_copy(site: &Site, host: &dyn Host, scratch: &Path) -> Resul
 }
 
 /// A server that its service does not know of shows by its locks.
-async fn find_lock_holder(site: &Site, host: &dyn Host, deadline: Deadline) -> Option<String> {
+fn describe_lock_holder(site: &Site) -> Option<String> {
+    if site.running.known() != Some(&false) {
+        return None;
+    }
     let copy = site.disk.known().and_then(Option::as_ref).and_then(|disk| disk.copy.known());
     if let Some(holder) = copy.and_then(|copy| copy.holder.as_ref()) {
         let process = holder.pid.map_or_else(|| "a process".to_owned(), |pid| format!("process {pid}"));
         let command = holder.command.as_ref().map_or_else(String::new, |command| format!(" ({command})"));
         return Some(process + &command);
     }
-    match host.is_locked(&site.data_dir.join("member/snap/db"), deadline).await {
-        Ok(true) => Some("a process".to_owned()),
-        Ok(false) | Err(HostError::NotFound(_)) => None,
-        Err(error) => Some(format!("possibly a process that cannot be identified ({error})")),
+    match &site.is_in_use {
+        Observed::Known(is_locked) => is_locked.then(|| "a process".to_owned()),
+        Observed::Unknown(why) => Some(format!("possibly a process that cannot be identified ({why})")),
     }
 }

@@ -15,27 +15,22 @@ pub use here::{add_all_members_here, add_members_here};
 pub use runs::find_runs_of_new_members;
 pub use tls_files::read_tls_files;
 
+use super::observe::{Depth, HostObservation, MemberFiles, MemberHost, ServiceReading, observe_host};
+use crate::discovery::NamedPaths;
 use crate::discovery::distribution::Distribution;
-use crate::discovery::find_servers_of;
-use crate::discovery::named_paths::NamedPaths;
-use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::facts::{
     BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, ServiceRuns,
-    StartFacts, StartObstacle, TroubleKind,
+    StartObstacle, TroubleKind,
 };
-use crate::host::launch::LaunchCommand;
-use crate::host::{Host, HostSpec, Hosts, Process, trusted};
-use crate::plan::ProcessSpec;
+use crate::host::{Host, HostError, HostSpec, Hosts};
 use crate::plan::later_history::list_later_histories;
 use crate::quorum::fails_read_alone;
 use crate::service::{
-    Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceManager, ServiceState, read_log_file,
-    run_script,
+    LogTail, RunStatus, ServiceHistory, ServiceManager, ServiceState, read_log_file, run_script,
 };
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 const UNKNOWN_LOG: &str = "it is not known where the log is: set `log` of the member in the config file";
@@ -76,7 +71,8 @@ pub async fn look_at_machines(
         Some(async move {
             let look = async {
                 let host = hosts.open(at).map_err(|error| error.to_string())?;
-                let mut look = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?;
+                let place = MemberHost { backend: target.backend, member, at, host: host.as_ref() };
+                let mut look = look_at_machine(place, deadline).await.map_err(|error| error.to_string())?;
                 compare_history(name, &mut look.machine, (target, hosts), facts, deadline).await;
                 look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
                 Ok(MachineLook { doubt, ..look })
@@ -151,61 +147,31 @@ fn may_serve(facts: &CommonFacts, member: &Member) -> bool {
         || matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
 }
 
-struct FoundServer {
+/// What the service manager remembers of a server.
+#[derive(Default)]
+struct PastRuns {
     service: Option<ServiceRuns>,
-    /// Those that its service knows of.
     logs: Vec<Result<LogTail, String>>,
-    settings: NamedPaths,
-    trace: Option<ProcessSpec>,
-    pid: Option<u32>,
 }
 
-async fn find_server(
-    backend: BackendKind,
-    member: &DeclaredMember,
-    at: &HostSpec,
-    host: &dyn Host,
+async fn read_past_runs(place: MemberHost<'_>, deadline: Deadline) -> PastRuns {
+    // The server of a distribution has no service of its own: it logs in the unit of its supervisor.
+    let supervisor =
+        Distribution::recognise(place.member).map(|found| ServiceManager::systemd(found.name_unit()));
+    let declared = place.member.service.as_ref();
+    let Some(manager) = declared.or(supervisor.as_ref()) else { return PastRuns::default() };
+    match manager.kind().read_history(place.host, deadline).await {
+        Ok(ServiceHistory { runs, logs }) => PastRuns { service: declared.map(|_| runs), logs },
+        Err(why) => PastRuns { service: None, logs: vec![Err(why)] },
+    }
+}
+
+async fn observe_with_past(
+    place: MemberHost<'_>,
+    depth: Depth,
     deadline: Deadline,
-) -> Result<FoundServer, String> {
-    let manager = member.service.as_ref().map(|service| service.kind());
-    let (processes, history, launch) = tokio::join!(
-        host.list_processes(&["ETCD_", "ZOO"], deadline),
-        async { Some(manager?.read_history(host, deadline).await) },
-        async { manager?.read_launch(host, deadline).await.ok() },
-    );
-    let processes = processes.map_err(|error| error.to_string())?;
-    let (service, mut logs) = match history {
-        Some(Ok(ServiceHistory { runs, logs })) => (Some(runs), logs),
-        Some(Err(why)) => (None, vec![Err(why)]),
-        None => (None, Vec::new()),
-    };
-    let mut settings = launch.map(|launch| NamedPaths::read(backend, &launch)).unwrap_or_default();
-    let mut given_path = settings.given_path.clone();
-    let program = Path::new(backend.profile().program);
-    let is_program =
-        |process: &Process| process.argv.first().is_some_and(|word| Path::new(word).ends_with(program));
-    if given_path.is_none() && processes.iter().any(is_program) {
-        given_path = find_given_path(backend, member, at, host, deadline).await;
-    }
-    let trace = member.data_dir.as_ref().map(|dir| ProcessSpec {
-        program: backend.profile().program.into(),
-        path: given_path.unwrap_or_else(|| dir.clone()),
-        data_dir: Some(dir.clone()),
-    });
-    // The server of a distribution has no service of its own: it runs in the unit of its supervisor, or even in that process.
-    let process = match Distribution::recognise(member).filter(|_| manager.is_none()) {
-        Some(distribution) => {
-            let history =
-                ServiceManager::systemd(distribution.name_unit()).kind().read_history(host, deadline).await;
-            logs = history.map_or_else(|why| vec![Err(why)], |history| history.logs);
-            find_lock_holder(trace.as_ref(), processes, host, deadline).await
-        }
-        None => find_process(trace.as_ref(), processes, host, deadline).await,
-    };
-    if let Some(process) = process.as_ref().filter(|_| settings == NamedPaths::default()) {
-        settings = NamedPaths::read(backend, &Launch::Command(LaunchCommand::from_process(process)));
-    }
-    Ok(FoundServer { service, logs, settings, trace, pid: process.map(|process| process.id.pid) })
+) -> Result<(HostObservation, PastRuns), HostError> {
+    tokio::try_join!(biased; observe_host(place, depth, deadline), async { Ok(read_past_runs(place, deadline).await) })
 }
 
 /// The process and the log of a server, whether it serves or not.
@@ -222,9 +188,11 @@ pub async fn locate_server(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Result<LocatedServer, String> {
-    let FoundServer { service, logs, settings, pid, .. } =
-        find_server(backend, member, at, host, deadline).await?;
-    let files = read_log_files(member, &settings, pid, host, deadline).await;
+    let observed =
+        observe_with_past(MemberHost { backend, member, at, host }, Depth::Process, deadline).await;
+    let (seen, PastRuns { service, logs }) = observed.map_err(|error| error.to_string())?;
+    let pid = seen.process().map(|process| process.id.pid);
+    let files = read_log_files(member, &seen.named, pid, host, deadline).await;
     let log = files
         .into_iter()
         .chain(logs)
@@ -232,26 +200,31 @@ pub async fn locate_server(
     Ok(LocatedServer { pid, service, log: log.unwrap_or_else(|| Err(UNKNOWN_LOG.to_owned())) })
 }
 
-async fn look_at_machine(
-    backend: BackendKind,
-    member: &DeclaredMember,
-    at: &HostSpec,
-    host: &dyn Host,
+pub(super) async fn look_at_machine(
+    place: MemberHost<'_>,
     deadline: Deadline,
-) -> Result<MachineLook, String> {
-    let FoundServer { service, mut logs, settings, trace, pid } =
-        find_server(backend, member, at, host, deadline).await?;
+) -> Result<MachineLook, HostError> {
+    let MemberHost { backend, member, at, host } = place;
+    let (seen, PastRuns { service, mut logs }) = observe_with_past(place, Depth::Failure, deadline).await?;
+    let pid = seen.process().map(|process| process.id.pid);
     let user = service.as_ref().and_then(|service| service.user.as_deref());
-    let (state, files, disk, runs, start, addresses) = tokio::join!(
-        read_state(member, trace.as_ref(), pid, host, deadline),
-        read_log_files(member, &settings, pid, host, deadline),
+    let read_start = async {
+        let (wal_dir, program) = (member.wal_dir.as_deref(), member.program.as_deref());
+        let files = MemberFiles { data_dir: member.data_dir.as_deref()?, wal_dir, program };
+        Some(seen.read_start(files, host, deadline).await)
+    };
+    let (files, disk, runs, start) = tokio::join!(
+        read_log_files(member, &seen.named, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
         runs::read_runs(member, host, deadline),
-        read_member_start(backend, member, settings.file.as_deref(), trace.as_ref(), host, deadline),
-        read_addresses(host, deadline),
+        read_start,
     );
     logs.splice(..0, files);
-    let (activity, obstacle) = state;
+    let (activity, obstacle) = match &seen.state {
+        _ if pid.is_some() => (Observed::Known(ServerActivity::Running), None),
+        Some(state) => describe_state(state),
+        None => (Observed::unknown("the config file has no `service` of it"), None),
+    };
     let unread = logs.iter().find_map(|log| log.as_ref().err()).map(String::as_str);
     let unread = unread.unwrap_or(UNKNOWN_LOG);
     let mut machine = MemberMachine {
@@ -259,10 +232,10 @@ async fn look_at_machine(
         uses_sudo: at.uses_sudo(),
         activity,
         endpoint: None,
-        addresses,
+        addresses: seen.addresses,
         log: Observed::unknown(unread),
         log_command: None,
-        settings: settings.file.as_deref().map(to_text).or_else(|| service.as_ref()?.definition.clone()),
+        settings: seen.named.file.as_deref().map(to_text).or_else(|| service.as_ref()?.definition.clone()),
         service,
         data_dir: member.data_dir.as_deref().map(to_text),
         disk,
@@ -275,36 +248,6 @@ async fn look_at_machine(
         service.obstacle = service.obstacle.take().or(obstacle);
     }
     Ok(MachineLook { machine, logs: logs.into_iter().flatten().collect(), doubt: None })
-}
-
-/// A line of `ip` is `2: eth0    inet 10.0.0.1/24 …`.
-async fn read_addresses(host: &dyn Host, deadline: Deadline) -> Vec<IpAddr> {
-    let script = r#"PATH="$PATH:/usr/sbin:/sbin" ip -o address"#;
-    let output = run_script(host, script, &[], deadline).await.unwrap_or_default();
-    let parse_line = |line: &str| line.split_whitespace().nth(3)?.split('/').next()?.parse().ok();
-    String::from_utf8_lossy(&output).lines().filter_map(parse_line).collect()
-}
-
-async fn read_member_start(
-    backend: BackendKind,
-    member: &DeclaredMember,
-    seen_settings: Option<&Path>,
-    trace: Option<&ProcessSpec>,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<StartFacts> {
-    let (service, wal_dir) = (member.service.as_ref(), member.wal_dir.as_deref());
-    let processes = trace.map(ProcessSpec::to_matcher);
-    let place = StartPlace {
-        backend,
-        service,
-        data_dir: member.data_dir.as_ref()?,
-        wal_dir,
-        seen_settings,
-        processes: processes.as_ref(),
-        validation: Validation::Wanted(member.program.as_deref()),
-    };
-    Some(read_start(place, host, deadline).await)
 }
 
 /// It takes at most half of the time that is left: the rest of the look is worth more.
@@ -335,7 +278,8 @@ pub async fn look_at_member(
     let look = async {
         let hosts = Hosts::new(deadline.remaining());
         let host = hosts.open(at).map_err(|error| error.to_string())?;
-        let mut machine = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?.machine;
+        let place = MemberHost { backend: target.backend, member, at, host: host.as_ref() };
+        let mut machine = look_at_machine(place, deadline).await.map_err(|error| error.to_string())?.machine;
         compare_history(name, &mut machine, (target, &hosts), facts, deadline).await;
         Ok(machine)
     };
@@ -346,84 +290,33 @@ fn to_text(path: &Path) -> String {
     path.display().to_string()
 }
 
-/// Where no service tells it: the path among the arguments of the running server that has this member's data.
-async fn find_given_path(
-    backend: BackendKind,
-    member: &DeclaredMember,
-    at: &HostSpec,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<PathBuf> {
-    let found = find_servers_of(&[backend], host, at, false, deadline).await.ok()?;
-    found.servers.into_iter().find(|server| server.member.data_dir == member.data_dir)?.process_path
-}
-
-async fn find_process(
-    trace: Option<&ProcessSpec>,
-    mut processes: Vec<Process>,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<Process> {
-    let matcher = trace?.to_matcher();
-    processes.retain(|process| (matcher.belongs)(process));
-    let found = trusted::identify_server_processes(host, processes, &matcher.data, deadline).await.ok()?;
-    found.running().next().cloned()
-}
-
-async fn find_lock_holder(
-    trace: Option<&ProcessSpec>,
-    processes: Vec<Process>,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<Process> {
-    let found = trusted::identify_server_processes(host, processes, &trace?.to_matcher().data, deadline)
-        .await
-        .ok()?;
-    found.proven.into_iter().next()
-}
-
-async fn read_state(
-    member: &DeclaredMember,
-    trace: Option<&ProcessSpec>,
-    pid: Option<u32>,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> (Observed<ServerActivity>, Option<StartObstacle>) {
-    if pid.is_some() {
-        return (Observed::Known(ServerActivity::Running), None);
-    }
-    let Some(manager) = &member.service else {
-        return (Observed::unknown("the config file has no `service` of it"), None);
-    };
-    let matcher = trace.map(ProcessSpec::to_matcher);
-    let service = Service::new(host, manager, matcher.as_ref());
-    let (status, state) = tokio::join!(service.status(deadline), service.read_state(deadline));
-    let activity = match status {
+fn describe_state(state: &ServiceReading) -> (Observed<ServerActivity>, Option<StartObstacle>) {
+    let activity = match &state.status {
         Ok(RunStatus::Running) => Observed::Known(ServerActivity::Running),
         Ok(RunStatus::Starting) => Observed::Known(ServerActivity::Restarting),
         Ok(RunStatus::Stopped) => Observed::Known(ServerActivity::Stopped),
-        Ok(RunStatus::Unknown(why)) => Observed::Unknown(why),
+        Ok(RunStatus::Unknown(why)) => Observed::unknown(why),
         Err(error) => Observed::unknown(error.to_string()),
     };
-    let obstacle =
-        state.ok().filter(|state| *state == ServiceState::WithoutKubelet).map(|state| StartObstacle::Other {
-            what: state.prevents_start().unwrap_or_default().to_owned(),
-            cure: Some("systemctl start kubelet".to_owned()),
-        });
+    let standing = state.standing.as_ref().ok().filter(|standing| **standing == ServiceState::WithoutKubelet);
+    let obstacle = standing.map(|standing| StartObstacle::Other {
+        what: standing.prevents_start().unwrap_or_default().to_owned(),
+        cure: Some("systemctl start kubelet".to_owned()),
+    });
     (activity, obstacle)
 }
 
 /// The logs that the service does not know of.
 async fn read_log_files(
     member: &DeclaredMember,
-    settings: &NamedPaths,
+    named: &NamedPaths,
     pid: Option<u32>,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Vec<Result<LogTail, String>> {
     let file = match &member.log {
         Some(declared) => Some(host.real_path(declared, deadline).await.unwrap_or_else(|_| declared.clone())),
-        None => match settings.find_log(host, deadline).await {
+        None => match named.find_log(host, deadline).await {
             Some(file) => Some(file),
             None => find_output(pid, host, deadline).await,
         },

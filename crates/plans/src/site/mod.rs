@@ -1,7 +1,8 @@
 //! A member's place: its host, its service and its directories, as they are found, and what steps do there.
 //!
-//! - `gather/` reads a member's host for a plan, and `steps.rs` has what steps do there.
-//! - `machine/`: the look at the host of a member that does not serve. `member_servers.rs`: the search of `config init`.
+//! - `observe/` is the one look at a member's server on its host, with a depth. `gather/` builds a [`Site`] for a plan on it, and
+//!   `machine/` the facts about a member that does not serve.
+//! - `steps.rs` has what steps do there. `member_servers.rs`: the search of `config init`.
 //! - `takeover/` makes the untrusted copy of a journal a run of this machine.
 
 pub mod member_servers;
@@ -15,6 +16,7 @@ mod etcd;
 pub mod gather;
 pub(crate) mod joining;
 pub mod machine;
+mod observe;
 pub(crate) mod planned_rename;
 pub(crate) mod startable;
 pub(crate) mod steps;
@@ -22,10 +24,11 @@ pub mod takeover;
 mod vault;
 mod zookeeper;
 
+pub use crate::discovery::EtcdPeerUrls;
 pub(crate) use addresses::parse_ip;
 pub use addresses::{InvalidPeerUrl, OwnAddresses, parse_peer_urls};
 pub use consul::{ConsulSite, KEYRING_FILE};
-pub use etcd::{EtcdPeerUrls, EtcdSite};
+pub use etcd::EtcdSite;
 pub use raft::UnusableData;
 pub use vault::VaultSite;
 pub use zookeeper::{NEXT_DYNAMIC_SUFFIX, SaslAccounts, ServerConfig, ZookeeperSite};

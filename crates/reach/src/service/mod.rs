@@ -167,13 +167,21 @@ impl<'a> Service<'a> {
 
     /// A running process counts more than the state in the service manager.
     pub async fn status(&self, deadline: Deadline) -> Result<RunStatus, ServiceError> {
-        let found = self.find_processes(deadline).await?;
-        if found.as_ref().is_some_and(|found| found.running().next().is_some()) {
+        self.judge_status(self.find_processes(deadline).await?.as_ref(), deadline).await
+    }
+
+    /// [`Service::status`] for a caller that has already searched for the processes. `None` if they would not be recognised.
+    pub async fn judge_status(
+        &self,
+        found: Option<&ServerProcesses>,
+        deadline: Deadline,
+    ) -> Result<RunStatus, ServiceError> {
+        if found.is_some_and(|found| found.running().next().is_some()) {
             return Ok(RunStatus::Running);
         }
         let no_process = found.is_some();
         let status = self.manager.status(self, no_process, deadline).await?;
-        Ok(match found.and_then(|found| found.doubtful) {
+        Ok(match found.and_then(|found| found.doubtful.clone()) {
             Some(why) if status != RunStatus::Running => RunStatus::Unknown(why),
             _ => status,
         })

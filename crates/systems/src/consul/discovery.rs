@@ -4,7 +4,7 @@ use crate::address::Address;
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::TlsNeed;
-use crate::discovery::{InstalledServer, SettingsError};
+use crate::discovery::{InstalledServer, SettingsError, find_process_path};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::{merge_settings, parse_settings};
 use crate::format::process::SocketTable;
@@ -158,10 +158,7 @@ pub(super) async fn describe_server(
             peers: guess_peers(command, &settings, &endpoint),
             ..DeclaredMember::default()
         },
-        process_path: ["data-dir", "config-file", "config-dir"]
-            .into_iter()
-            .find_map(|flag| command.flag(flag))
-            .map(Into::into),
+        process_path: find_process_path(BackendKind::Consul, command),
         name,
         endpoint,
         tls,

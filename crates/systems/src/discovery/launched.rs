@@ -14,9 +14,9 @@ use std::path::{Path, PathBuf};
 const FILE_LIMIT: u64 = 1 << 20;
 
 #[derive(Debug, Clone)]
-pub(crate) struct LaunchedServer {
+pub struct LaunchedServer {
     pub(crate) backend: BackendKind,
-    pub(crate) command: LaunchCommand,
+    pub command: LaunchCommand,
     /// Where the host has the files that the server names.
     pub(crate) paths: PathMap,
     /// `None` if nothing is known that can stop it and start it again.
@@ -29,25 +29,23 @@ pub(crate) struct LaunchedServer {
 impl LaunchedServer {
     #[cfg(test)]
     pub(crate) fn sample(backend: BackendKind) -> LaunchedServer {
-        LaunchedServer {
-            backend,
-            command: LaunchCommand::default(),
-            paths: PathMap::default(),
-            service: None,
-            pid: None,
-            user: None,
-        }
+        LaunchedServer::from_command(backend, LaunchCommand::default())
     }
 
-    pub(super) async fn from_process(
+    /// A server that does not run, and that sees the files of its host.
+    pub fn from_command(backend: BackendKind, command: LaunchCommand) -> LaunchedServer {
+        LaunchedServer { backend, command, paths: PathMap::default(), service: None, pid: None, user: None }
+    }
+
+    pub async fn from_process(
         host: &dyn Host,
         backend: BackendKind,
         process: &Process,
-        command: LaunchCommand,
         origin: ProcessOrigin,
         deadline: Deadline,
     ) -> LaunchedServer {
         let paths = PathMap::of_process(host, process.id.pid, deadline).await;
+        let command = LaunchCommand::from_process(process);
         let (command, service) = match origin {
             ProcessOrigin::Unit(unit) => (
                 super::units::complete_from_unit(command, &unit, host, deadline).await,

@@ -5,6 +5,7 @@
 //! quorate's own user runs it, or a unit that starts this very program; a pod counts only by its manifest.
 //!
 //! - `contained/`: the same from the spec of a pod or a container.
+//! - `service_start.rs`: which command a member's service starts. `named_paths.rs`: the paths in such a command.
 //! - `start.rs`: what a member would start with. `validator.rs`: asks the server's own program about those settings.
 //!   `tls_needs.rs`: reads the TLS files that they name.
 
@@ -17,7 +18,7 @@ pub mod distribution;
 mod kubelet;
 pub(crate) mod launched;
 pub(crate) mod memory;
-pub mod named_paths;
+mod named_paths;
 mod origin;
 mod pods;
 pub(crate) mod rancher;
@@ -32,20 +33,23 @@ pub(crate) mod units;
 pub(crate) mod validator;
 
 pub use crate::consul::discovery::ConsulSetup;
+pub use crate::etcd::setup::{EtcdPeerUrls, EtcdSetup};
 pub use crate::vault::discovery::VaultSetup;
+pub use launched::LaunchedServer;
+pub use named_paths::{NamedPaths, find_process_path};
+pub use service_start::ServiceStart;
 pub use settings_error::DeniedServer;
 pub(crate) use settings_error::SettingsError;
 
 use crate::facts::BackendKind;
 use crate::host::launch::{Denied, LaunchCommand};
 use crate::host::path_map::PathMap;
-use crate::host::{Host, HostError, HostSpec, is_same_dir};
+use crate::host::{Host, HostError, HostSpec, Process, is_same_dir};
 use crate::system::find_system;
 use crate::target::{DeclaredMember, TlsFiles};
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
-use launched::LaunchedServer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -139,7 +143,7 @@ pub struct Inventory {
 }
 
 /// Environment variables that set what arguments can set too.
-const VARIABLES: [&str; 11] = [
+pub const VARIABLES: [&str; 11] = [
     "ETCD_",
     "CONSUL_",
     "ZOO",
@@ -188,6 +192,21 @@ pub async fn find_stopped_servers(
     Ok(add_declared_servers(running, &[system], host, at, true, deadline).await)
 }
 
+/// The servers among processes that were listed with [`VARIABLES`]. Those in pods are left out: only a manifest describes them.
+pub async fn describe_processes(
+    system: BackendKind,
+    processes: &[Process],
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<Vec<InstalledServer>, HostError> {
+    let running = running::judge_processes(processes, host, &[system], deadline).await?;
+    let mut servers = Vec::new();
+    for server in &running.servers {
+        servers.extend(Inventory::default().describe(server, host, deadline).await);
+    }
+    Ok(servers)
+}
+
 /// The server that has this data directory, possibly by a link.
 pub async fn find_server_of_data(
     data_dir: &Path,
@@ -197,7 +216,7 @@ pub async fn find_server_of_data(
 ) -> Option<InstalledServer> {
     for server in servers {
         let Some(dir) = &server.member.data_dir else { continue };
-        if is_same_dir(host, dir, data_dir, deadline).await.unwrap_or(false) {
+        if dir == data_dir || is_same_dir(host, dir, data_dir, deadline).await.unwrap_or(false) {
             return Some(server.clone());
         }
     }
@@ -317,6 +336,6 @@ pub(crate) fn find_server_command(command: &LaunchCommand) -> Option<(BackendKin
 }
 
 /// Which system a command starts a server of.
-fn recognise_server(command: &LaunchCommand) -> Option<BackendKind> {
+pub fn recognise_server(command: &LaunchCommand) -> Option<BackendKind> {
     BackendKind::ALL.into_iter().find(|kind| find_system(*kind).discovery().is_server(command))
 }

@@ -1,10 +1,10 @@
-//! Where the command of a service puts a server's settings and log.
+//! Where a command puts a server's settings and log, and by which of its paths the process is recognised.
 
 use crate::facts::BackendKind;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
-use crate::service::{Launch, run_script};
+use crate::service::run_script;
 use crate::transport::Deadline;
 use std::path::{Path, PathBuf};
 
@@ -16,41 +16,25 @@ const NEWEST_ZOOKEEPER_LOG: &str =
 pub struct NamedPaths {
     /// The file or directory of its settings, on its host.
     pub file: Option<PathBuf>,
-    /// A path by which its process is recognised, in the words of its arguments.
-    pub given_path: Option<PathBuf>,
+    /// See [`find_process_path`].
+    pub process_path: Option<PathBuf>,
     log_file: Option<PathBuf>,
     log_dir: Option<PathBuf>,
 }
 
 impl NamedPaths {
-    pub fn read(backend: BackendKind, launch: &Launch) -> NamedPaths {
-        let on_host = PathMap::default();
-        let launched: Vec<(&LaunchCommand, &PathMap)> = match launch {
-            Launch::Command(command) => vec![(command, &on_host)],
-            Launch::Containers(_, containers) => {
-                containers.iter().map(|one| (&one.command, &one.paths)).collect()
-            }
-        };
-        let mut found = launched.into_iter().flat_map(|(command, paths)| {
-            let started = command.started_commands().into_iter();
-            started.map(move |command| NamedPaths::from_command(backend, &command, paths))
-        });
-        found.find(|settings| *settings != NamedPaths::default()).unwrap_or_default()
-    }
-
-    fn from_command(backend: BackendKind, command: &LaunchCommand, paths: &PathMap) -> NamedPaths {
+    pub fn read(backend: BackendKind, command: &LaunchCommand, paths: &PathMap) -> NamedPaths {
         let on_host = |path: &str| paths.to_host(&command.resolve(path));
-        let mut settings = NamedPaths::default();
-        let (file, data_dir) = match backend {
+        let mut named =
+            NamedPaths { process_path: find_process_path(backend, command), ..NamedPaths::default() };
+        let file = match backend {
             BackendKind::Etcd => {
                 let mut outputs = command.etcd_setting("log-outputs").unwrap_or_default().split(',');
-                settings.log_file = outputs.find(|output| output.starts_with('/')).and_then(on_host);
-                (command.etcd_setting("config-file"), command.etcd_setting("data-dir"))
+                named.log_file = outputs.find(|output| output.starts_with('/')).and_then(on_host);
+                command.etcd_setting("config-file")
             }
-            BackendKind::Consul => {
-                (command.flag("config-dir").or(command.flag("config-file")), command.flag("data-dir"))
-            }
-            BackendKind::Vault => (command.flag("config"), None),
+            BackendKind::Consul => command.flag("config-dir").or(command.flag("config-file")),
+            BackendKind::Vault => command.flag("config"),
             BackendKind::Zookeeper => {
                 let dir =
                     command.flag("Dzookeeper.log.dir").or(command.env.get("ZOO_LOG_DIR").map(String::as_str));
@@ -59,14 +43,12 @@ impl NamedPaths {
                     .parent()
                     .filter(|_| script.ends_with("zkServer.sh"))
                     .map(|bin| bin.join("../logs"));
-                settings.log_dir = dir.and_then(on_host).or(beside_script);
-                let mut words = command.argv.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
-                (words.rfind(|word| word.ends_with(".cfg") || word.ends_with(".properties")), None)
+                named.log_dir = dir.and_then(on_host).or(beside_script);
+                find_zookeeper_config(command)
             }
         };
-        settings.file = file.and_then(on_host);
-        settings.given_path = file.or(data_dir).map(PathBuf::from);
-        settings
+        named.file = file.and_then(on_host);
+        named
     }
 
     pub async fn find_log(&self, host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
@@ -74,4 +56,24 @@ impl NamedPaths {
         let newest = run_script(host, NEWEST_ZOOKEEPER_LOG, &[dir.to_str()?], deadline).await.ok()?;
         String::from_utf8(newest).ok()?.lines().next().map(PathBuf::from)
     }
+}
+
+/// The path that tells a server from others on its host, in the very words of its arguments or variables.
+pub fn find_process_path(backend: BackendKind, command: &LaunchCommand) -> Option<PathBuf> {
+    let path = match backend {
+        // With a file of settings, etcd ignores every flag and variable.
+        BackendKind::Etcd => command.etcd_setting("config-file").or_else(|| command.etcd_setting("data-dir")),
+        // Agents on one host can share a directory of settings.
+        BackendKind::Consul => {
+            ["data-dir", "config-file", "config-dir"].into_iter().find_map(|flag| command.flag(flag))
+        }
+        BackendKind::Vault => command.flag("config"),
+        BackendKind::Zookeeper => find_zookeeper_config(command),
+    };
+    path.map(PathBuf::from)
+}
+
+fn find_zookeeper_config(command: &LaunchCommand) -> Option<&str> {
+    let mut words = command.argv.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
+    words.rfind(|word| word.ends_with(".cfg") || word.ends_with(".properties"))
 }

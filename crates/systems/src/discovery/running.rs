@@ -5,7 +5,7 @@ use super::{VARIABLES, origin, recognise_server};
 use crate::facts::BackendKind;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::LaunchCommand;
-use crate::host::{Host, HostError};
+use crate::host::{Host, HostError, Process};
 use crate::transport::Deadline;
 use std::path::PathBuf;
 
@@ -25,12 +25,20 @@ pub(super) async fn find_running_servers(
     systems: &[BackendKind],
     deadline: Deadline,
 ) -> Result<RunningServers, HostError> {
-    let processes = host.list_processes(&VARIABLES, deadline).await?;
+    judge_processes(&host.list_processes(&VARIABLES, deadline).await?, host, systems, deadline).await
+}
+
+pub(super) async fn judge_processes(
+    processes: &[Process],
+    host: &dyn Host,
+    systems: &[BackendKind],
+    deadline: Deadline,
+) -> Result<RunningServers, HostError> {
     let mut users = vec![host.user_id(deadline).await?];
     // A server that a command has started through sudo stays in the session of the user who logged in.
     users.extend(host.sudo_user_id(deadline).await?);
     let mut found = RunningServers::default();
-    for process in &processes {
+    for process in processes {
         let command = LaunchCommand::from_process(process);
         let system = recognise_server(&command).filter(|system| systems.contains(system));
         if system.is_none() && command.program() != "kubelet" {
@@ -41,7 +49,7 @@ pub(super) async fn find_running_servers(
             (Some(system), Ok(ProcessOrigin::Pod)) => found.in_pods.push((system, pid)),
             (Some(system), Ok(origin)) => found
                 .servers
-                .push(LaunchedServer::from_process(host, system, process, command, origin, deadline).await),
+                .push(LaunchedServer::from_process(host, system, process, origin, deadline).await),
             (Some(system), Err(why)) => found.unused.push(format!(
                 "process {pid} looks like a server of {}, and was not used: {why}",
                 system.name()

@@ -2,17 +2,16 @@
 //! Only for its TLS files, the process stands in for a service that hides the settings.
 
 use super::launched::LaunchedServer;
-use super::service_start::find_command;
+use super::service_start::ServiceStart;
 use super::tls_needs::{TlsInspector, TlsNeed};
-use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartMounts, StartSettings, StartTls};
+use crate::facts::{Observed, PeerFiles, StartFacts, StartMounts, StartSettings, StartTls};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::declared_mounts::find_unmounted_disk;
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
-use crate::host::{FileKind, Host, HostError};
+use crate::host::{FileKind, Host, HostError, Process};
 use crate::port_probe::peer_files::read_peer_files;
 use crate::profile::LogFormat;
-use crate::service::{ProcessMatcher, Service, ServiceManager};
 use crate::system::find_system;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
@@ -26,15 +25,14 @@ pub(super) const FILE_LIMIT: u64 = 1 << 20;
 /// Where a member is.
 #[derive(Clone, Copy)]
 pub struct StartPlace<'a> {
-    pub backend: BackendKind,
-    pub service: Option<&'a ServiceManager>,
+    pub service: &'a ServiceStart,
     pub data_dir: &'a Path,
     /// As it is declared, or was found.
     pub wal_dir: Option<&'a Path>,
     /// The file of settings that its process was seen with. It counts if the service does not show the server's command.
     pub seen_settings: Option<&'a Path>,
-    /// Recognises its running process.
-    pub processes: Option<&'a ProcessMatcher>,
+    /// Its server, if that runs.
+    pub process: Option<&'a Process>,
     pub validation: Validation<'a>,
 }
 
@@ -66,7 +64,9 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
     let read = read_settings(place, host, deadline).await;
     let tls = match place.validation {
         Validation::Skipped => StartTls::Hidden,
-        Validation::Wanted(_) => inspect_tls(read.as_ref().ok(), place, host, deadline).await,
+        Validation::Wanted(_) => {
+            inspect_tls(read.as_ref().ok(), place, async { place.process.cloned() }, host, deadline).await
+        }
     };
     let read = read.map(|declared| declared.reading);
     let data_dir = place.data_dir;
@@ -80,7 +80,7 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
     };
     let log_dir = read.as_ref().ok().and_then(|read| read.log_dir.as_deref()).or(place.wal_dir);
     let mut has_peers_file = false;
-    let has_data = match place.backend.profile().files.log {
+    let has_data = match place.service.backend.profile().files.log {
         // etcd decides by its log. Where the place of that is unknown, the database stands for it.
         LogFormat::Wal => match log_dir {
             Some(log) => has(list(log).await, |name| name.ends_with(".wal")),
@@ -107,10 +107,16 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
     }
 }
 
-/// Only the TLS files of [`read_start`]. The server's program is not run.
-pub async fn read_start_tls(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> StartTls {
+/// Only the TLS files of [`read_start`]. The server's program is not run, and `process` is awaited only if the service does not
+/// show the files.
+pub async fn read_start_tls(
+    place: StartPlace<'_>,
+    process: impl Future<Output = Option<Process>>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> StartTls {
     let read = read_settings(StartPlace { validation: Validation::Skipped, ..place }, host, deadline).await;
-    inspect_tls(read.as_ref().ok(), place, host, deadline).await
+    inspect_tls(read.as_ref().ok(), place, process, host, deadline).await
 }
 
 async fn inspect_mounts(
@@ -119,7 +125,7 @@ async fn inspect_mounts(
     host: &dyn Host,
     deadline: Deadline,
 ) -> StartMounts {
-    let state_dir = place.data_dir.join(place.backend.profile().files.state_dir);
+    let state_dir = place.data_dir.join(place.service.backend.profile().files.state_dir);
     let dirs: Vec<PathBuf> =
         [place.data_dir, &state_dir].into_iter().chain(log_dir).map(Path::to_owned).collect();
     match find_unmounted_disk(host, &dirs, deadline).await {
@@ -135,6 +141,7 @@ async fn inspect_mounts(
 async fn inspect_tls(
     declared: Option<&DeclaredStart>,
     place: StartPlace<'_>,
+    process: impl Future<Output = Option<Process>>,
     host: &dyn Host,
     deadline: Deadline,
 ) -> StartTls {
@@ -148,7 +155,9 @@ async fn inspect_tls(
     if shown.is_some() && !matches!(by_service, StartTls::Unread { .. }) {
         return by_service;
     }
-    let Some(RunningStart { server, needs }) = read_running_start(place, host, deadline).await else {
+    let Some(process) = process.await else { return by_service };
+    let Some(RunningStart { server, needs }) = read_running_start(place, &process, host, deadline).await
+    else {
         return by_service;
     };
     // The process shows where the same paths lead. If the service names other files by now, the process proves nothing.
@@ -166,18 +175,14 @@ struct RunningStart {
 
 async fn read_running_start(
     place: StartPlace<'_>,
+    process: &Process,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<RunningStart> {
-    let found = Service::new(host, place.service?, place.processes).find_processes(deadline).await.ok()??;
-    // ZooKeeper locks nothing, so no process of it is proven by a lock.
-    let has_no_lock = place.processes?.data.databases.is_empty();
-    let process = found.proven.first().or(found.unlocked.first().filter(|_| has_no_lock))?;
-    let command = LaunchCommand::from_process(process);
     let server =
-        LaunchedServer::from_process(host, place.backend, process, command, ProcessOrigin::Other, deadline)
+        LaunchedServer::from_process(host, place.service.backend, process, ProcessOrigin::Other, deadline)
             .await;
-    let discovery = find_system(place.backend).discovery();
+    let discovery = find_system(place.service.backend).discovery();
     let needs = discovery.read_start_settings(&server, place.data_dir, host, deadline).await.ok()?.tls_needs;
     // Variables that could not be read may name TLS files.
     (process.env.is_some() || !needs.is_empty()).then_some(RunningStart { server, needs })
@@ -188,16 +193,11 @@ async fn read_settings(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Result<DeclaredStart, String> {
-    let service = place.service.ok_or("its service is not known")?;
-    let found = find_command(service, place.backend, host, deadline).await;
-    let is_guessed = found.is_err();
-    let (command, paths) = match found {
-        Ok(found) => found,
-        Err(why) => (guess_command(place, host, deadline).await.ok_or(why)?, PathMap::default()),
+    let (server, is_guessed) = match place.service.find_complete_server() {
+        Observed::Known(server) => (server, false),
+        Observed::Unknown(why) => (guess_server(place, host, deadline).await.ok_or(why)?, true),
     };
-    let service = Some(service.clone());
-    let server = LaunchedServer { backend: place.backend, command, paths, service, pid: None, user: None };
-    let discovery = find_system(place.backend).discovery();
+    let discovery = find_system(place.service.backend).discovery();
     let mut reading = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;
     // The program of a container is not on its host.
     let (Validation::Wanted(declared), true) = (place.validation, server.paths == PathMap::default()) else {
@@ -215,12 +215,14 @@ async fn read_settings(
     Ok(DeclaredStart { server, reading, is_guessed })
 }
 
-async fn guess_command(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> Option<LaunchCommand> {
+async fn guess_server(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> Option<LaunchedServer> {
+    let service = Some(place.service.service.clone()?);
     let path = place.seen_settings.filter(|path| path.is_absolute() && *path != place.data_dir)?;
     let is_file = host.stat(path, deadline).await.ok()??.kind != FileKind::Directory;
-    let words = find_system(place.backend).discovery().guess_command(is_file)?;
+    let words = find_system(place.service.backend).discovery().guess_command(is_file)?;
     let argv = words.iter().map(|word| (*word).to_owned()).chain([path.display().to_string()]).collect();
-    Some(LaunchCommand { argv, ..LaunchCommand::default() })
+    let command = LaunchCommand { argv, ..LaunchCommand::default() };
+    Some(LaunchedServer { service, ..LaunchedServer::from_command(place.service.backend, command) })
 }
 
 /// Reads no key. A relative path is left out: the directory of a start command is not known.

@@ -4,7 +4,6 @@ use super::find_server_command;
 use super::launched::{LaunchedServer, unit_name};
 use crate::facts::BackendKind;
 use crate::host::launch::{Denied, LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
-use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError};
 use crate::service::ServiceManager;
 use crate::transport::Deadline;
@@ -43,14 +42,7 @@ pub(super) async fn find_unit_servers(
         let Some((backend, command)) = find_server_command(&command) else { continue };
         if systems.contains(&backend) {
             let service = Some(ServiceManager::systemd(unit_name(&unit)));
-            found.push(LaunchedServer {
-                backend,
-                command,
-                paths: PathMap::default(),
-                service,
-                pid: None,
-                user: None,
-            });
+            found.push(LaunchedServer { service, ..LaunchedServer::from_command(backend, command) });
         }
     }
     Ok(found)

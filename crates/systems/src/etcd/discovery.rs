@@ -10,7 +10,7 @@ use crate::discovery::rancher::find_data_dir;
 use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::units::read_unit_command;
-use crate::discovery::{InstalledServer, SettingsError, find_server_command};
+use crate::discovery::{InstalledServer, SettingsError, find_process_path, find_server_command};
 use crate::facts::{BackendKind, ListedMember, StartSettings};
 use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
@@ -60,7 +60,7 @@ pub(super) struct Settings<'a> {
 }
 
 impl<'a> Settings<'a> {
-    async fn read(
+    pub(super) async fn read(
         server: &'a LaunchedServer,
         host: &dyn Host,
         deadline: Deadline,
@@ -100,14 +100,23 @@ impl<'a> Settings<'a> {
     }
 
     /// A switch without a value is on, whatever word follows it.
-    fn is_on(&self, flag: &str) -> bool {
+    pub(super) fn is_on(&self, flag: &str) -> bool {
         match &self.file {
+            Some(file) if flag == "client-cert-auth" => file["client-transport-security"][flag] == true,
             Some(file) => file[flag] == true,
             None => {
                 let value = self.command.flag(flag).or_else(|| self.command.etcd_setting(flag));
                 value.is_some_and(|value| !["0", "f", "false"].contains(&value.to_lowercase().as_str()))
             }
         }
+    }
+
+    pub(super) fn name(&self) -> String {
+        self.get("name").unwrap_or_else(|| DEFAULT_NAME.to_owned())
+    }
+
+    pub(super) fn data_dir(&self) -> String {
+        self.get("data-dir").unwrap_or_else(|| format!("{}.etcd", self.name()))
     }
 
     pub(super) fn urls(&self, flag: &str) -> Vec<String> {
@@ -132,10 +141,9 @@ pub(super) async fn describe_server(
     {
         return Err(denied.clone().into());
     }
-    let name = settings.get("name").unwrap_or_else(|| DEFAULT_NAME.to_owned());
+    let name = settings.name();
     let listens = settings.urls("listen-client-urls");
     let endpoint = choose_client_url(&listens, &settings.urls("advertise-client-urls"))?;
-    let data_dir = settings.get("data-dir").unwrap_or_else(|| format!("{name}.etcd"));
     let certificate = settings.get("cert-file").map(|path| server.on_host(&path)).transpose()?;
     let tls = match certificate.filter(|_| endpoint.starts_with("https://")) {
         Some(certificate) => {
@@ -146,7 +154,7 @@ pub(super) async fn describe_server(
         None => TlsFiles::default(),
     };
     let wal_dir: Option<PathBuf> = settings.get("wal-dir").map(|dir| server.on_host(&dir)).transpose()?;
-    let data_dir = server.on_host(&data_dir)?;
+    let data_dir = server.on_host(&settings.data_dir())?;
     // The units of k3s and k0s also run the API server, and they decide how etcd starts.
     let service =
         server.service.clone().filter(|_| !is_k3s(&server.command) && !data_dir.ends_with("k0s/etcd"));
@@ -169,7 +177,7 @@ pub(super) async fn describe_server(
             service,
             ..DeclaredMember::default()
         },
-        process_path: server.command.etcd_setting("config-file").map(PathBuf::from),
+        process_path: find_process_path(BackendKind::Etcd, &server.command),
         name,
         endpoint,
         tls,

@@ -5,6 +5,7 @@ mod contained;
 mod discovery;
 pub mod lab;
 mod lock;
+pub(crate) mod setup;
 mod validator;
 
 use crate::backend::{Backend, OpenError};

@@ -7,7 +7,7 @@ use crate::discovery::contained::keep_literal;
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::TlsNeed;
-use crate::discovery::{InstalledServer, SettingsError};
+use crate::discovery::{InstalledServer, SettingsError, find_process_path};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::vault::{TcpListener, VaultSettings};
 use crate::host::Host;
@@ -135,7 +135,7 @@ pub(super) async fn describe_server(
             peers: KnownPeers { guessed_urls: joins.collect(), has_unlisted: true, ..KnownPeers::default() },
             ..DeclaredMember::default()
         },
-        process_path: server.command.flag("config").map(Into::into),
+        process_path: find_process_path(BackendKind::Vault, &server.command),
         name,
         endpoint,
         tls: find_tls_files(server, listener, &settings, host, deadline).await,

@@ -1,7 +1,7 @@
 //! Places of servers in pods and containers: their volumes, as a helper sees them.
 
 use super::{
-    FileReading, HOST_TIMEOUT, find_lock_holder, inspect_disk, installed, layout, raft, read_service_state,
+    FileReading, HOST_TIMEOUT, describe_lock_holder, inspect_disk, installed, layout, note_service, raft,
     read_version, restore_tool_names, server,
 };
 use crate::backend::zookeeper::RunningConfig;
@@ -15,6 +15,7 @@ use crate::plan::Ownership;
 use crate::plan::driver::free_space_near;
 use crate::profile::LogFormat;
 use crate::service::{MemberContainer, ServiceManager};
+use crate::site::observe::read_service;
 use crate::site::{ServerConfig, Site};
 use crate::target::{Containers, DeclaredMember, Target};
 use crate::transport::Deadline;
@@ -106,7 +107,8 @@ pub(super) async fn inspect_volumes(
         }
     }
     let deadline = Deadline::after(HOST_TIMEOUT);
-    if !read_service_state(site, host, deadline).await {
+    let state = read_service(&site.service.manager, None, host, deadline).await;
+    if !note_service(site, state, host, deadline).await {
         return;
     }
     match site.backend {
@@ -143,10 +145,8 @@ async fn inspect_etcd(site: &mut Site, member: &DeclaredMember, host: &VolumeHos
     site.wal_dir = member.wal_dir.clone().filter(|dir| *dir != site.data_dir.join("member/wal"));
     site.disk = inspect_disk(site, host, reading, deadline).await;
     site.wal_is_there = layout::is_log_there(site, host, deadline).await;
-    site.is_in_use = server::is_in_use(site, false, host, deadline).await;
-    if site.running.known() == Some(&false) {
-        site.locked_by = find_lock_holder(site, host, deadline).await;
-    }
+    site.is_in_use = server::is_in_use(site, host, deadline).await;
+    site.locked_by = describe_lock_holder(site);
     site.program = find_version(host, &["etcd"], "--version").await;
     site.etcd.tool = match site.program.known() {
         Some((_, version)) => find_version(host, restore_tool_names(version), "version").await,

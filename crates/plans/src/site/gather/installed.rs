@@ -1,7 +1,7 @@
 //! Places of servers of ZooKeeper, Consul and Vault.
 
-use super::{HOST_TIMEOUT, boot, read_service_state, server};
-use crate::discovery::{self, InstalledServer};
+use super::{HOST_TIMEOUT, boot, server};
+use crate::discovery::InstalledServer;
 use crate::facts::Observed;
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
@@ -9,8 +9,8 @@ use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError, is_same_dir};
 use crate::profile::LogFormat;
-use crate::service::Launch;
 use crate::site::SaslAccounts;
+use crate::site::observe::HostObservation;
 
 use crate::plan::Ownership;
 use crate::plan::driver::free_space_near;
@@ -27,29 +27,39 @@ const IDENTITY_LIMIT: u64 = 4096;
 /// The same of a `zoo.cfg`.
 const CONFIG_LIMIT: u64 = 1 << 20;
 
-pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, host: &dyn Host) {
+/// Also where the state of the service is unknown: they may show that another service is meant.
+pub(super) async fn note_settings(
+    site: &mut Site,
+    member: &DeclaredMember,
+    seen: &HostObservation,
+    host: &dyn Host,
+) {
     let deadline = Deadline::after(HOST_TIMEOUT);
-    let servers = find_servers(site, host, deadline).await;
-    let found = discovery::find_server_of_data(&site.data_dir, &servers, host, deadline).await;
-    match &found {
+    match &seen.found.installed {
         Some(found) => {
             site.service_mismatch = find_other_unit(site, found);
-            site.has_process = Some(found.pid.is_some());
+            site.has_process = Some(found.pid.is_some() || seen.process().is_some());
             site.consul.setup = found.consul.clone();
             site.vault.setup = found.vault.clone();
             site.other_wal_dir = find_other_log_dir(site, member, found, host, deadline).await;
         }
-        None => site.other_data_dir = find_other_data_dir(site, member, &servers, host, deadline).await,
+        None => {
+            site.other_data_dir = find_other_data_dir(site, member, &seen.other_servers, host, deadline).await
+        }
     }
-    if let Some(path) = found.as_ref().and_then(|found| found.process_path.clone()) {
-        (site.service.trace.path, site.service.trace.data_dir) = (path, Some(site.data_dir.clone()));
-    }
-    let pod = read_server_container(site, host, deadline).await;
+    let pod = seen.service.find_container(member.data_dir.as_deref());
     site.liveness_probe =
-        pod.clone().and_then(|(manifest, container)| Some((manifest, container.liveness_probe?)));
-    if !read_service_state(site, host, deadline).await {
-        return;
-    }
+        pod.and_then(|(manifest, container)| Some((manifest.to_owned(), container.liveness_probe.clone()?)));
+}
+
+pub(super) async fn inspect_server(
+    site: &mut Site,
+    member: &DeclaredMember,
+    seen: &HostObservation,
+    host: &dyn Host,
+) {
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    let found = &seen.found.installed;
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
     site.part = site.backend.profile().files.state_dir.into();
     if found.is_none() && member.wal_dir.is_none() {
@@ -66,10 +76,10 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
     }
     site.identity = read_identity(site, host, deadline).await;
     if site.backend.profile().members.has_own_lists
-        && let Some(found) = &found
+        && let Some(found) = found
     {
-        let config =
-            read_server_config(found, pod.as_ref().map(|(_, container)| container), host, deadline).await;
+        let pod = seen.service.find_container(member.data_dir.as_deref()).map(|(_, container)| container);
+        let config = read_server_config(found, pod, host, deadline).await;
         site.zookeeper.config = config.map_or_else(Observed::unknown, Observed::Known);
     }
     if site.backend.profile().files.log == LogFormat::RaftStore {
@@ -78,20 +88,6 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
     let free = free_space_near(host, &site.data_dir, deadline).await;
     site.free = free.map_or_else(Observed::unknown, Observed::Known);
-}
-
-/// The container of its static pod that sees the data directory, and where the manifest is now.
-async fn read_server_container(
-    site: &Site,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Option<(PathBuf, PodContainer)> {
-    let launch = site.service.manager.kind().read_launch(host, deadline).await;
-    let Ok(Launch::Containers(path, mut containers)) = launch else { return None };
-    // By a link, the directory may have another name in the manifest.
-    containers
-        .sort_by_key(|container| !container.paths.host_paths().any(|dir| site.data_dir.starts_with(dir)));
-    Some((path, containers.into_iter().next()?))
 }
 
 /// A `zoo.cfg` and the file with the member list.
@@ -168,14 +164,6 @@ pub(super) async fn read_identity(
         Err(HostError::NotFound(_)) => Observed::Known(None),
         Err(error) => Observed::unknown(error.to_string()),
     }
-}
-
-/// The servers of this system on that host, as their processes or units show them.
-async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<InstalledServer> {
-    discovery::find_servers_of(&[site.backend], host, &site.spec, true, deadline)
-        .await
-        .unwrap_or_default()
-        .servers
 }
 
 /// Where the server has its logs, if the config file declares another directory. Without them, its data would look old.

@@ -1,9 +1,8 @@
 //! Logs of members of which nothing tells where they are: they are looked for where other members have theirs.
 
-use super::launch::{LayoutExample, candidate_wal_dirs};
 use super::{
-    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, Hosts, Site, fetch_files, find_lock_holder, inspect_disk,
-    read_copy,
+    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, Hosts, Site, describe_lock_holder, fetch_files,
+    inspect_disk, read_copy,
 };
 use crate::facts::Member;
 use crate::host::{Host, HostSpec};
@@ -124,7 +123,48 @@ async fn use_log_dir(site: &mut Site, host: &dyn Host, wal_dir: PathBuf, scratch
         Deadline::after(HOST_TIMEOUT),
     )
     .await;
-    if site.running.known() == Some(&false) {
-        site.locked_by = find_lock_holder(site, host, Deadline::after(HOST_TIMEOUT)).await;
+    site.locked_by = describe_lock_holder(site);
+}
+
+/// A member and where it keeps its data and its log.
+#[derive(Debug, Clone, Copy)]
+struct LayoutExample<'a> {
+    name: &'a str,
+    data_dir: &'a Path,
+    wal_dir: &'a Path,
+}
+
+/// Where the log of member `name` may be, if it is laid out as that of another member: at the same place beside the data
+/// directory, or at the same path, with the one name in place of the other.
+fn candidate_wal_dirs(example: LayoutExample<'_>, name: &str, data_dir: &Path) -> Vec<PathBuf> {
+    let renamed = |path: &Path| PathBuf::from(path.to_string_lossy().replace(example.name, name));
+    let shared =
+        example.data_dir.components().zip(example.wal_dir.components()).take_while(|(a, b)| a == b).count();
+    let up = example.data_dir.components().count() - shared;
+    let below: PathBuf = example.wal_dir.components().skip(shared).collect();
+    let beside = data_dir.ancestors().nth(up).map(|above| above.join(renamed(&below)));
+    let mut found: Vec<PathBuf> = Vec::new();
+    for path in beside.into_iter().chain([renamed(example.wal_dir), example.wal_dir.to_owned()]) {
+        if !found.contains(&path) && path != data_dir {
+            found.push(path);
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_member_shows_where_the_others_may_keep_their_logs() {
+        let found = |data: &str, wal: &str, other: &str| -> Vec<String> {
+            let example = LayoutExample { name: "n1", data_dir: Path::new(data), wal_dir: Path::new(wal) };
+            let paths = candidate_wal_dirs(example, "n2", Path::new(other));
+            paths.iter().map(|path| path.display().to_string()).collect()
+        };
+        assert_eq!(found("/lab/n1/data", "/lab/wal-n1", "/lab/n2/data"), ["/lab/wal-n2", "/lab/wal-n1"]);
+        assert_eq!(found("/var/lib/etcd", "/fast/wal", "/var/lib/etcd"), ["/fast/wal"]);
+        assert_eq!(found("/a/one/data", "/a/one/wal", "/b/two/data"), ["/b/two/wal", "/a/one/wal"]);
     }
 }

@@ -1,7 +1,8 @@
 //! The program of a server and its restore tool on a host, and their versions.
 
-use super::{HOST_TIMEOUT, launch};
-use crate::facts::Observed;
+use super::HOST_TIMEOUT;
+use crate::discovery::ServiceStart;
+use crate::facts::{BackendKind, Observed};
 use crate::host::container::ProgramFiles;
 use crate::host::image::find_image_layers;
 use crate::host::local::LocalHost;
@@ -29,7 +30,8 @@ pub async fn find_local_program(sites: &BTreeMap<String, Site>) -> Observed<(Pat
 pub async fn find_image_programs(members: &BTreeMap<String, DeclaredMember>) -> Option<[PathBuf; 2]> {
     let deadline = Deadline::after(HOST_TIMEOUT);
     let local = members.values().find(|member| member.host == Some(HostSpec::Local))?;
-    let image = launch::read_image(local.service.as_ref()?, &LocalHost, deadline).await?;
+    let service = ServiceStart::read(BackendKind::Etcd, local.service.as_ref(), &LocalHost, deadline).await;
+    let image = find_image(&service, local)?;
     let files = ProgramFiles::Image(find_image_layers(&LocalHost, &image, deadline).await.ok()?);
     let server = files.locate_in_image(&LocalHost, "etcd", deadline).await?;
     let (server, version) =
@@ -71,77 +73,100 @@ pub(super) async fn read_version(
     }
 }
 
+/// The image of a static pod.
+fn find_image(service: &ServiceStart, member: &DeclaredMember) -> Option<String> {
+    let (_, container) = service.find_container(member.data_dir.as_deref())?;
+    Some(container.image.clone()).filter(|image| !image.is_empty())
+}
+
+/// What can show the programs of a member of etcd.
+pub(super) struct ProgramSearch<'a> {
+    pub(super) member: &'a DeclaredMember,
+    pub(super) service: &'a ServiceStart,
+    pub(super) process: Option<&'a Process>,
+}
+
 /// The server's program and the tool that restores a snapshot for it.
-pub(super) async fn find_programs(
-    site: &mut Site,
-    member: &DeclaredMember,
-    process: Option<&Process>,
-    host: &dyn Host,
-    deadline: Deadline,
-) {
-    let image = launch::read_image(&site.service.manager, host, deadline).await;
-    let found = match (process, &image) {
-        (Some(process), _) => ProgramFiles::find(host, process, deadline).await,
-        (None, Some(image)) if member.program.is_none() => {
-            let layers = find_image_layers(host, image, deadline).await;
-            layers.map(ProgramFiles::Image).map_err(|error| {
-                format!("etcd is not on the PATH of that host, and its image was not found: {error}")
-            })
+pub(super) struct FoundPrograms {
+    server: Observed<(PathBuf, String)>,
+    tool: Observed<(PathBuf, String)>,
+    files: ProgramFiles,
+    image: Option<String>,
+}
+
+impl ProgramSearch<'_> {
+    pub(super) async fn find(&self, host: &dyn Host, deadline: Deadline) -> FoundPrograms {
+        let is_declared = self.member.program.is_some();
+        let image = find_image(self.service, self.member);
+        let found = match (self.process, &image) {
+            (Some(process), _) => ProgramFiles::find(host, process, deadline).await,
+            (None, Some(image)) if !is_declared => {
+                let layers = find_image_layers(host, image, deadline).await;
+                layers.map(ProgramFiles::Image).map_err(|error| {
+                    format!("etcd is not on the PATH of that host, and its image was not found: {error}")
+                })
+            }
+            (None, _) => Ok(ProgramFiles::Host),
+        };
+        let (files, why_not) = match found {
+            Ok(files) => (files, None),
+            Err(why) if self.process.is_none() => (ProgramFiles::Host, Some(why)),
+            Err(why) => (ProgramFiles::Image(Vec::new()), Some(why)),
+        };
+        let mut server = self.find_server(&files, host, deadline).await;
+        if let (None, Some(why)) = (server.known(), why_not) {
+            server = Observed::unknown(why);
         }
-        (None, _) => Ok(ProgramFiles::Host),
-    };
-    let (files, why_not) = match found {
-        Ok(files) => (files, None),
-        Err(why) if process.is_none() => (ProgramFiles::Host, Some(why)),
-        Err(why) => (ProgramFiles::Image(Vec::new()), Some(why)),
-    };
-    site.program = find_program(site, member, process, &files, host, deadline).await;
-    if let (None, Some(why)) = (site.program.known(), why_not) {
-        site.program = Observed::unknown(why);
+        let tool = match &server {
+            Observed::Known((program, version)) => {
+                find_restore_tool(host, is_declared, program, version, &files, deadline).await
+            }
+            Observed::Unknown(why) => Observed::unknown(why),
+        };
+        FoundPrograms { server, tool, files, image }
     }
-    site.etcd.tool = match site.program.known() {
-        Some((program, version)) => {
-            find_restore_tool(host, member.program.is_some(), program, version, &files, deadline).await
+
+    /// As it is declared, else of its process or its image, else of its service, else on the path.
+    async fn find_server(
+        &self,
+        files: &ProgramFiles,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Observed<(PathBuf, String)> {
+        // The config file is trusted with commands, so with this one too.
+        if let Some(declared) = &self.member.program {
+            return read_version(host, declared.clone(), "--version", deadline).await;
         }
-        None => Observed::unknown(site.program.reason().unwrap_or("the server's program is unknown")),
-    };
-    // Copies would be beside the data directory, where no other user may be able to replace them.
-    let above = site.data_dir.parent().unwrap_or(&site.data_dir);
-    if trusted::resolve_program(host, above, deadline).await.is_ok() {
-        let found = [&site.program, &site.etcd.tool].into_iter().filter_map(|found| Some(&found.known()?.0));
-        site.image_programs = found.filter(|program| files.contains(program)).cloned().collect();
-    }
-    if site.etcd.tool.known().is_none() {
-        site.etcd.image = image;
+        let mut candidate = match self.process.and_then(Process::program_path) {
+            Some(program) => files.locate(host, &program, deadline).await,
+            None => files.locate_in_image(host, "etcd", deadline).await,
+        };
+        candidate = candidate.or_else(|| self.service.find_program().map(Path::to_owned));
+        if let (None, Some(service)) = (&candidate, &self.member.service) {
+            candidate = service.kind().find_program(host, deadline).await;
+        }
+        if candidate.is_none() {
+            candidate = find_on_path(host, "etcd", deadline).await;
+        }
+        match candidate {
+            Some(program) => read_trusted_version(host, &program, "--version", deadline).await,
+            None => Observed::unknown("etcd is not on the PATH of that host"),
+        }
     }
 }
 
-/// The server's program: as it is declared, else of its process or its image, else of its unit, else on the path.
-async fn find_program(
-    site: &Site,
-    member: &DeclaredMember,
-    process: Option<&Process>,
-    files: &ProgramFiles,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Observed<(PathBuf, String)> {
-    // The config file is trusted with commands, so with this one too.
-    if let Some(declared) = &member.program {
-        return read_version(host, declared.clone(), "--version", deadline).await;
-    }
-    let mut candidate = match process.and_then(Process::program_path) {
-        Some(program) => files.locate(host, &program, deadline).await,
-        None => files.locate_in_image(host, "etcd", deadline).await,
-    };
-    if candidate.is_none() {
-        candidate = site.service.manager.kind().find_program(host, deadline).await;
-    }
-    if candidate.is_none() {
-        candidate = find_on_path(host, "etcd", deadline).await;
-    }
-    match candidate {
-        Some(program) => read_trusted_version(host, &program, "--version", deadline).await,
-        None => Observed::unknown("etcd is not on the PATH of that host"),
+impl FoundPrograms {
+    pub(super) async fn note(self, site: &mut Site, host: &dyn Host, deadline: Deadline) {
+        let found = [&self.server, &self.tool].into_iter().filter_map(|found| Some(&found.known()?.0));
+        site.image_programs = found.filter(|program| self.files.contains(program)).cloned().collect();
+        // Copies would be beside the data directory, where no other user may be able to replace them.
+        let above = site.data_dir.parent().unwrap_or(&site.data_dir);
+        if !site.image_programs.is_empty() && trusted::resolve_program(host, above, deadline).await.is_err() {
+            site.image_programs.clear();
+        }
+        site.etcd.image = self.image.filter(|_| self.tool.known().is_none());
+        site.program = self.server;
+        site.etcd.tool = self.tool;
     }
 }
 

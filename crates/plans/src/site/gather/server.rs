@@ -1,16 +1,14 @@
-//! Which process is a member's server, whether it is the one that the declared service starts, and whether it uses the
-//! declared data directory.
+//! Whether the declared service is the one that starts a member of etcd, and whether that uses the declared directories.
 
-use super::launch::{self, ServerDirs};
 use super::{HOST_TIMEOUT, Hosts};
-use crate::discovery;
+use crate::discovery::{self, EtcdSetup, LaunchedServer, ServiceStart};
 use crate::facts::{Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
-use crate::host::trusted::ServerProcesses;
-use crate::host::{Host, HostError, HostSpec, Process, is_same_dir};
+use crate::host::{Host, HostError, HostSpec, is_same_dir};
 use crate::plan::Ownership;
-use crate::service::{Launch, Service, ServiceManager};
+use crate::service::{Launch, ServiceManager};
+use crate::site::observe::HostObservation;
 use crate::site::{ServiceMismatch, Site};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
@@ -19,55 +17,38 @@ use std::path::{Path, PathBuf};
 
 const SHELLS: [&str; 3] = ["sh", "bash", "dash"];
 
-/// The process that certainly is the member's server, and the directories that it was given, or will be.
-pub(super) async fn find_server(
+/// What the server was started with, or will be. Notes where the service contradicts the config file.
+pub(super) async fn read_setup(
     site: &mut Site,
+    seen: &HostObservation,
     host: &dyn Host,
     deadline: Deadline,
-) -> (Option<Process>, ServerDirs) {
-    let mut found = find_processes(site, host, deadline).await;
-    if found.running().next().is_none()
-        && let Some(path) = find_other_name(site, host, deadline).await
-    {
-        (site.service.trace.path, site.service.trace.data_dir) = (path, Some(site.data_dir.clone()));
-        found = find_processes(site, host, deadline).await;
-    }
-    site.process = found.running().next().map(|process| (process.id.pid, process.id.start_ticks));
-    let process = found.proven.first().cloned();
-    let started = launch::dirs_of_service(&site.service.manager, host, deadline).await;
+) -> EtcdSetup {
+    let started = EtcdSetup::from_service(&seen.service, host, deadline).await;
     compare_data_dir(site, &started, host, deadline).await;
-    let Some(process) = process else {
-        site.service_mismatch = find_other_program(site, host, deadline).await;
-        return (None, started);
+    let Some(process) = seen.found.proven() else {
+        site.service_mismatch = find_other_program(site, &seen.service, host, deadline).await;
+        return started;
     };
-    site.service_mismatch = find_service_mismatch(site, process.id.pid, host, deadline).await;
-    let dirs = launch::dirs_of_process(&process, host, deadline).await;
-    (Some(process), dirs)
-}
-
-async fn find_processes(site: &Site, host: &dyn Host, deadline: Deadline) -> ServerProcesses {
-    let trace = site.service.trace.to_matcher();
-    let server = Service::new(host, &site.service.manager, Some(&trace));
-    server.find_processes(deadline).await.ok().flatten().unwrap_or_default()
-}
-
-/// What the process that has the database open calls the data directory: a link to it, or its path in a container.
-async fn find_other_name(site: &Site, host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
-    let database = site.data_dir.join("member/snap/db");
-    let holders = host.lock_holders(&database, deadline).await.ok().filter(|pids| !pids.is_empty())?;
-    let all = host.list_processes(&["ETCD_"], deadline).await.ok()?;
-    let holder = all.iter().find(|process| holders.contains(&process.id.pid))?;
-    launch::find_given_path(&LaunchCommand::from_process(holder))
+    let origin = find_process_origin(host, process.id.pid, deadline).await.ok();
+    if let Some(origin) = origin.clone() {
+        site.service_mismatch = find_service_mismatch(site, process.id.pid, origin, host, deadline).await;
+    }
+    let origin = origin.unwrap_or(ProcessOrigin::Other);
+    let server = LaunchedServer::from_process(host, site.backend, process, origin, deadline).await;
+    EtcdSetup::read(&server, host, deadline).await
 }
 
 /// Notes the directory that the service gives to the server it starts, if that is another one than the declared.
-async fn compare_data_dir(site: &mut Site, started: &ServerDirs, host: &dyn Host, deadline: Deadline) {
+async fn compare_data_dir(site: &mut Site, started: &EtcdSetup, host: &dyn Host, deadline: Deadline) {
     let Some(dir) = started.data_dir.known() else { return };
-    match is_same_dir(host, &site.data_dir, dir, deadline).await {
+    let is_same =
+        if *dir == site.data_dir { Ok(true) } else { is_same_dir(host, &site.data_dir, dir, deadline).await };
+    match is_same {
         Ok(false) => site.other_data_dir = Some(dir.clone()),
         // Its process will be recognised by the words that it is given.
         Ok(true) if site.process.is_none() => {
-            if let Some(given) = started.given_path.as_ref().filter(|given| **given != site.data_dir) {
+            if let Some(given) = started.process_path.as_ref().filter(|given| **given != site.data_dir) {
                 let trace = &mut site.service.trace;
                 (trace.path, trace.data_dir) = (given.clone(), Some(site.data_dir.clone()));
             }
@@ -80,7 +61,7 @@ async fn compare_data_dir(site: &mut Site, started: &ServerDirs, host: &dyn Host
 pub(super) async fn compare_wal_dir(
     site: &mut Site,
     declared: &Path,
-    started: &ServerDirs,
+    started: &EtcdSetup,
     host: &dyn Host,
     deadline: Deadline,
 ) {
@@ -91,16 +72,8 @@ pub(super) async fn compare_wal_dir(
     }
 }
 
-/// Whether a process has the database open, `proven` or not.
-pub(super) async fn is_in_use(
-    site: &Site,
-    proven: bool,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Observed<bool> {
-    if proven {
-        return Observed::Known(true);
-    }
+/// Whether any process has the database open.
+pub(super) async fn is_in_use(site: &Site, host: &dyn Host, deadline: Deadline) -> Observed<bool> {
     match host.is_locked(&site.data_dir.join("member/snap/db"), deadline).await {
         Ok(locked) => Observed::Known(locked),
         Err(HostError::NotFound(_)) => Observed::Known(false),
@@ -134,7 +107,10 @@ async fn find_data_dir(hosts: &Hosts, site: &Site, member: &Member) -> Option<Pa
             && site.service.trace.is_program_of(process)
             && has_own_url(&LaunchCommand::from_process(process), &urls)
     })?;
-    let own = launch::dirs_of_process(server, host.as_ref(), deadline).await.data_dir;
+    let server =
+        LaunchedServer::from_process(host.as_ref(), site.backend, server, ProcessOrigin::Other, deadline)
+            .await;
+    let own = EtcdSetup::read(&server, host.as_ref(), deadline).await.data_dir;
     own.known().cloned().filter(|own| *own != site.data_dir)
 }
 
@@ -149,10 +125,10 @@ fn has_own_url(command: &LaunchCommand, urls: &[&String]) -> bool {
 async fn find_service_mismatch(
     site: &Site,
     pid: u32,
+    origin: ProcessOrigin,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<ServiceMismatch> {
-    let origin = find_process_origin(host, pid, deadline).await.ok()?;
     if site.service.manager.kind().has_started(&origin, host, deadline).await? {
         return None;
     }
@@ -176,10 +152,15 @@ async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<ServiceMan
 
 /// Of a server that does not run: the program that its unit starts, if that is certainly no etcd. A script or a container
 /// may start one.
-async fn find_other_program(site: &Site, host: &dyn Host, deadline: Deadline) -> Option<ServiceMismatch> {
+async fn find_other_program(
+    site: &Site,
+    service: &ServiceStart,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<ServiceMismatch> {
     let manager = site.service.manager.kind();
-    let Launch::Command(starts) = manager.read_launch(host, deadline).await.ok()? else { return None };
-    let starts = launch::find_etcd(&starts).unwrap_or(starts);
+    let Some(Launch::Command(declared)) = &service.launch else { return None };
+    let starts = service.server.known().map_or(declared, |server| &server.command);
     let program = PathBuf::from(starts.argv.first()?);
     let name = starts.program();
     let may_start_etcd = SHELLS.contains(&name)

@@ -1,8 +1,8 @@
 //! What will still be known of a running member once its server has stopped. A process shows its program and its directories; without
 //! it, only the unit, the manifest and the config file do.
 
-use super::{HOST_TIMEOUT, find_programs, launch, raft};
-use crate::discovery;
+use super::{HOST_TIMEOUT, ProgramSearch, raft};
+use crate::discovery::{self, EtcdSetup, ServiceStart};
 use crate::facts::Observed;
 use crate::host::{Host, Hosts};
 use crate::profile::LogFormat;
@@ -22,14 +22,19 @@ pub async fn inspect_as_stopped(hosts: &Hosts, member: &DeclaredMember, running:
     // The image and the settings of a container stay.
     let Some(host) = hosts.open(&site.spec).ok().filter(|_| !site.is_container()) else { return site };
     let (host, deadline) = (host.as_ref(), Deadline::after(HOST_TIMEOUT));
+    let service = ServiceStart::read(site.backend, Some(&site.service.manager), host, deadline).await;
     let is_log_elsewhere = site.wal_dir.as_ref().is_some_and(|dir| !dir.starts_with(&site.data_dir));
-    if is_log_elsewhere && member.wal_dir.is_none() && !service_shows_log(&site, host, deadline).await {
+    if is_log_elsewhere
+        && member.wal_dir.is_none()
+        && !service_shows_log(&site, &service, host, deadline).await
+    {
         site.wal_unknown = Some("only its running process shows it".to_owned());
     }
     match site.backend.profile().files.log {
         LogFormat::Wal => {
-            site.image_programs.clear();
-            find_programs(&mut site, member, None, host, deadline).await;
+            let programs =
+                ProgramSearch { member, service: &service, process: None }.find(host, deadline).await;
+            programs.note(&mut site, host, deadline).await;
         }
         LogFormat::RaftStore => raft::inspect_raft(&mut site, member, host, deadline).await,
         LogFormat::TransactionLog => {}
@@ -37,13 +42,13 @@ pub async fn inspect_as_stopped(hosts: &Hosts, member: &DeclaredMember, running:
     site
 }
 
-async fn service_shows_log(site: &Site, host: &dyn Host, deadline: Deadline) -> bool {
+async fn service_shows_log(site: &Site, service: &ServiceStart, host: &dyn Host, deadline: Deadline) -> bool {
     if site.backend.profile().files.log == LogFormat::Wal {
-        return launch::dirs_of_service(&site.service.manager, host, deadline)
-            .await
-            .wal_dir
-            .known()
-            .is_some();
+        return EtcdSetup::from_service(service, host, deadline).await.wal_dir.known().is_some();
+    }
+    let declared = service.describe(host, deadline).await;
+    if discovery::find_server_of_data(&site.data_dir, declared.as_slice(), host, deadline).await.is_some() {
+        return true;
     }
     match discovery::find_stopped_servers(site.backend, host, &site.spec, deadline).await {
         Ok(found) => {

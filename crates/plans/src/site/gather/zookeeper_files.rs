@@ -45,11 +45,13 @@ pub async fn find_other_histories(
     let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
     let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
     let Some(newest) = answering.max_by_key(|(_, copy)| copy.position) else { return Vec::new() };
-    let stopped = members.iter().filter(|member| !member.reachable).filter_map(find_copy);
-    let reads = stopped.map(async |stopped| {
-        has_begun_after(hosts, newest, stopped).await?.then(|| stopped.1.member.clone())
-    });
-    join_all(reads).await.into_iter().flatten().collect()
+    let mut found = Vec::new();
+    for stopped in members.iter().filter(|member| !member.reachable).filter_map(find_copy) {
+        if has_begun_after(hosts, newest, stopped).await == Some(true) {
+            found.push(stopped.1.member.clone());
+        }
+    }
+    found
 }
 
 async fn has_begun_after(

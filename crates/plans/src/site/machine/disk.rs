@@ -1,7 +1,7 @@
 //! The data directory of a member that does not serve.
 
 use crate::facts::{BackendKind, DiskState, FilesVerdict, Observed};
-use crate::host::{Host, HostSpec};
+use crate::host::{Host, HostError, HostSpec};
 use crate::offline::{ReadOptions, read_files};
 use crate::plan::driver::free_space_near;
 use crate::profile::LogFormat;
@@ -67,14 +67,19 @@ async fn is_log_dir_alias(
     Some(!answer.ok()?.is_empty())
 }
 
+/// A directory that was emptied has no data. One that this user may not list is taken to have some.
 async fn has_data(
     backend: BackendKind,
     dir: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<bool, String> {
-    let data = backend.profile().files.data_sign;
-    Ok(host.stat(&dir.join(data), deadline).await.map_err(|error| error.to_string())?.is_some())
+) -> Result<bool, HostError> {
+    let data = dir.join(backend.profile().files.data_sign);
+    match host.list_dir(&data, deadline).await {
+        Ok(names) => Ok(!names.is_empty()),
+        Err(HostError::NotFound(_)) => Ok(false),
+        Err(_) => Ok(host.stat(&data, deadline).await?.is_some()),
+    }
 }
 
 async fn find_foreign_file(

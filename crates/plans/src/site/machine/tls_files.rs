@@ -1,10 +1,11 @@
 //! Whether the members that answer could start again with the TLS files that are on their hosts now.
 
 use super::find_declaration;
+use crate::discovery::ServiceStart;
 use crate::discovery::start::{StartPlace, Validation, read_start_tls};
 use crate::facts::{BackendKind, CommonFacts, Member, StartTls};
 use crate::host::Hosts;
-use crate::plan::ProcessSpec;
+use crate::site::observe::{MemberHost, find_named_process};
 use crate::start::uses_tls;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -23,19 +24,20 @@ pub async fn read_tls_files(
         let declared = find_declaration(target, member).filter(|_| is_wanted)?;
         let (at, service) = declared.host.as_ref().zip(declared.service.as_ref())?;
         let data_dir = declared.data_dir.as_ref()?;
-        let program = facts.backend.profile().program.into();
-        let processes =
-            ProcessSpec { program, path: data_dir.clone(), data_dir: Some(data_dir.clone()) }.to_matcher();
-        let place = StartPlace {
-            backend: facts.backend,
-            service: Some(service),
-            data_dir,
-            wal_dir: None,
-            seen_settings: None,
-            processes: Some(&processes),
-            validation: Validation::Skipped,
+        let read = async {
+            let host = hosts.open(at).ok()?;
+            let (backend, host) = (facts.backend, host.as_ref());
+            let place = StartPlace {
+                service: &ServiceStart::read(backend, Some(service), host, deadline).await,
+                data_dir,
+                wal_dir: None,
+                seen_settings: None,
+                process: None,
+                validation: Validation::Skipped,
+            };
+            let process = find_named_process(MemberHost { backend, member: declared, at, host }, deadline);
+            Some(read_start_tls(place, process, host, deadline).await)
         };
-        let read = async { Some(read_start_tls(place, hosts.open(at).ok()?.as_ref(), deadline).await) };
         Some(deadline.run(read).await.flatten().unwrap_or(StartTls::Hidden))
     };
     join_all(facts.members.iter().map(read)).await

@@ -1,6 +1,7 @@
 use super::*;
-use crate::facts::TlsDefect;
+use crate::facts::{BackendKind, TlsDefect};
 use crate::host::local::LocalHost;
+use crate::service::ServiceManager;
 use std::time::Duration;
 
 /// `DIR` stands for a directory that has these files.
@@ -14,16 +15,16 @@ async fn read(backend: BackendKind, start: &str, files: &[(&str, &str)]) -> Star
     }
     let lines = serde_json::json!({ "commands": { "start": fill(start), "stop": "", "status": "" } });
     let service = serde_json::from_value(lines).expect("a service");
+    let deadline = Deadline::after(Duration::from_secs(60));
     let place = StartPlace {
-        backend,
-        service: Some(&service),
+        service: &ServiceStart::read(backend, Some(&service), &LocalHost, deadline).await,
         data_dir: dir.path(),
         wal_dir: None,
         seen_settings: None,
-        processes: None,
+        process: None,
         validation: Validation::Wanted(None),
     };
-    read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await
+    read_start(place, &LocalHost, deadline).await
 }
 
 /// Whether it has data, serves alone, and bootstraps alone.
@@ -60,16 +61,16 @@ async fn etcd_is_read_from_flags_variables_and_its_file() {
         (dir.path().join("etcd.yaml"), ServiceManager::static_pod(dir.path().join("none.yaml")));
     std::fs::write(&file, "force-new-cluster: true\n").expect("written");
     let (data_dir, seen_settings) = (dir.path(), Some(file.as_path()));
+    let deadline = Deadline::after(Duration::from_secs(60));
     let place = StartPlace {
-        backend: BackendKind::Etcd,
-        service: Some(&service),
+        service: &ServiceStart::read(BackendKind::Etcd, Some(&service), &LocalHost, deadline).await,
         data_dir,
         wal_dir: None,
         seen_settings,
-        processes: None,
+        process: None,
         validation: Validation::Skipped,
     };
-    let by_process = read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await;
+    let by_process = read_start(place, &LocalHost, deadline).await;
     assert_eq!(summarize(&by_process), Some([false, true, true]));
 
     let missing =
