@@ -76,14 +76,9 @@ pub(super) async fn observe_host(
     let mut named = service.find_named_paths();
     let search = process::ProcessSearch { place, listed: &listed, deadline };
     let mut other_servers = Vec::new();
-    let describes = match backend {
-        // A plan needs only its `EtcdSetup`, which is also known where its addresses are not.
-        BackendKind::Etcd => false,
-        BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => depth == Depth::Plan,
-    };
     let found = async {
-        let mut found = search.find(&service, !describes).await?;
-        if describes {
+        let mut found = search.find(&service, depth).await?;
+        if depth == Depth::Plan {
             other_servers = search.describe(&service, &mut found).await?;
         }
         Ok::<_, HostError>(found)

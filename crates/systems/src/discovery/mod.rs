@@ -180,18 +180,6 @@ pub async fn find_servers_of(
     Ok(add_declared_servers(running, systems, host, at, all, deadline).await)
 }
 
-/// All servers of one system, for a caller that has listed the processes with [`VARIABLES`].
-pub async fn find_servers_with(
-    system: BackendKind,
-    processes: &[Process],
-    host: &dyn Host,
-    at: &HostSpec,
-    deadline: Deadline,
-) -> Result<Inventory, HostError> {
-    let running = running::judge_processes(processes, host, &[system], deadline).await?;
-    Ok(add_declared_servers(running, &[system], host, at, true, deadline).await)
-}
-
 /// The servers that would be found if none of them ran: by their units and manifests.
 pub async fn find_stopped_servers(
     system: BackendKind,

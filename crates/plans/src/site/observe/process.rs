@@ -1,9 +1,10 @@
 //! Which process is a member's server. The cheapest evidence comes first: a path among its arguments, then the lock of the
 //! database, then the settings of each server that runs.
 
-use super::MemberHost;
+use super::{Depth, MemberHost};
 use crate::discovery::distribution::Distribution;
 use crate::discovery::{self, InstalledServer, ServiceStart, find_process_path, recognise_server};
+use crate::facts::BackendKind;
 use crate::host::launch::LaunchCommand;
 use crate::host::trusted::{ServerProcesses, identify_server_processes};
 use crate::host::{HostError, Process};
@@ -51,12 +52,7 @@ pub(super) struct ProcessSearch<'a> {
 }
 
 impl ProcessSearch<'_> {
-    /// Without `reads_settings`, the caller goes on with [`ProcessSearch::describe`], which reads them.
-    pub(super) async fn find(
-        &self,
-        service: &ServiceStart,
-        reads_settings: bool,
-    ) -> Result<FoundProcess, HostError> {
+    pub(super) async fn find(&self, service: &ServiceStart, depth: Depth) -> Result<FoundProcess, HostError> {
         let member = self.place.member;
         let Some(data_dir) = &member.data_dir else { return Ok(FoundProcess::default()) };
         if member.service.is_none() && Distribution::recognise(member).is_some() {
@@ -76,15 +72,16 @@ impl ProcessSearch<'_> {
                 .prefer_path(self.find_path_of_lock_holder(data_dir, &servers, &found).await, found)
                 .await?;
         }
-        if found.running().is_none() && !servers.is_empty() && named.is_none() && reads_settings {
-            let own = self.describe_own(data_dir, &servers).await;
-            found = self.prefer_path(own.and_then(|server| server.process_path), found).await?;
+        if found.running().is_none() && !servers.is_empty() && (named.is_none() || depth == Depth::Plan) {
+            let installed = self.describe_own(data_dir, &servers).await;
+            let path = installed.as_ref().and_then(|server| server.process_path.clone());
+            found = FoundProcess { installed, ..self.prefer_path(path, found).await? };
         }
         Ok(found)
     }
 
-    /// Reads the settings of the server from its process or its service, and searches the whole host only if that leaves a doubt.
-    /// Returns the servers that are there, if the member's is not among them.
+    /// Reads the settings of the server from its process, else from its service. Only if neither has the member's data directory,
+    /// the whole host is searched. Returns the servers that are there, if the member's is not among them.
     pub(super) async fn describe(
         &self,
         service: &ServiceStart,
@@ -92,26 +89,25 @@ impl ProcessSearch<'_> {
     ) -> Result<Vec<InstalledServer>, HostError> {
         let MemberHost { backend, member, at, host } = self.place;
         let Some(data_dir) = &member.data_dir else { return Ok(Vec::new()) };
+        match backend {
+            // A plan needs only its `EtcdSetup`, which is also known where its addresses are not.
+            BackendKind::Etcd => return Ok(Vec::new()),
+            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {}
+        }
+        let mut own = found.installed.take();
         // Only its manifest describes a pod.
         let is_pod = matches!(service.launch, Some(Launch::Containers(..)));
-        let describe_service = async || {
-            let declared = service.describe(host, self.deadline).await;
-            discovery::find_server_of_data(data_dir, declared.as_slice(), host, self.deadline).await
-        };
-        // A process that runs may still be the member's, with other words than its service has.
-        let is_service_first = is_pod || self.list_servers().is_empty();
-        let mut own = match found.running() {
-            _ if is_service_first => describe_service().await,
-            Some(process) => self.describe_own(data_dir, std::slice::from_ref(process)).await,
-            None => None,
-        };
+        if let Some(process) = found.running().filter(|_| own.is_none() && !is_pod) {
+            own = self.describe_own(data_dir, std::slice::from_ref(process)).await;
+        }
         if own.is_none() {
-            let all = discovery::find_servers_with(backend, self.listed, host, at, self.deadline).await;
+            let declared = service.describe(host, self.deadline).await;
+            own = discovery::find_server_of_data(data_dir, declared.as_slice(), host, self.deadline).await;
+        }
+        if own.is_none() {
+            let all = discovery::find_servers_of(&[backend], host, at, true, self.deadline).await;
             let all = all.unwrap_or_default().servers;
             own = discovery::find_server_of_data(data_dir, &all, host, self.deadline).await;
-            if own.is_none() && !is_service_first {
-                own = describe_service().await;
-            }
             if own.is_none() {
                 return Ok(all);
             }
