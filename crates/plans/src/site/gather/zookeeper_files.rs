@@ -11,6 +11,7 @@ use crate::plan::later_history::to_dated;
 use crate::plan::position::{find_first_transaction, find_transaction};
 use crate::site::Site;
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -22,17 +23,16 @@ pub async fn read_server_files(
     members: &[Member],
     scratch: Option<&Path>,
 ) -> BTreeMap<String, Observed<Box<ZookeeperFiles>>> {
-    let mut all = BTreeMap::new();
-    for (number, (name, site)) in sites.iter().enumerate() {
+    let reads = sites.iter().enumerate().map(async |(number, (name, site))| {
         let answers = members.iter().any(|member| member.reachable && member.name == *name);
         if !answers && copies.get(name).is_none_or(|copy| copy.position == Some(Position::default())) {
-            continue;
+            return None;
         }
         let scratch = scratch.map(|scratch| scratch.join(format!("server-{number}")));
         let read = read_site_files(hosts, site, scratch.as_deref()).await;
-        all.insert(name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
-    }
-    all
+        Some((name.clone(), read.map_or_else(Observed::unknown, Observed::Known)))
+    });
+    join_all(reads).await.into_iter().flatten().collect()
 }
 
 /// The last transaction of each stopped member, and the first of the newest one that answers. Unlike whole files, they are also read
