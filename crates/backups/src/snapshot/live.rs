@@ -23,6 +23,8 @@ const ASK_TIMEOUT: Duration = Duration::from_secs(3);
 /// The root, which `srvr` counts twice, and `/zookeeper` with its two children.
 pub(crate) const BUILT_IN_ZNODES: u64 = 5;
 
+type KeyListing = Vec<(Vec<u8>, KeyState)>;
+
 pub struct ServingCluster<'a> {
     target: &'a Target,
     facts: &'a Facts,
@@ -31,7 +33,7 @@ pub struct ServingCluster<'a> {
     pub(crate) remembered_loss: Option<RememberedLoss>,
     /// These two are the same for all backups, and are asked for only where the keys of a backup leave a doubt.
     last_write: OnceCell<Option<u64>>,
-    listed: OnceCell<Option<Vec<(Vec<u8>, KeyState)>>>,
+    listed: OnceCell<Option<KeyListing>>,
 }
 
 impl<'a> ServingCluster<'a> {

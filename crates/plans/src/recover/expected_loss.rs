@@ -57,7 +57,7 @@ impl Situation {
                 .map(|seen| RememberedPosition { position: seen.revision, seen_at: seen.seen_at }),
             NativeFacts::Zookeeper(zookeeper) => zookeeper.remembered,
             NativeFacts::Consul(consul) => consul.remembered,
-            NativeFacts::Vault(_) => None,
+            NativeFacts::Vault(vault) => vault.remembered,
         }
     }
 

@@ -157,7 +157,7 @@ impl ZookeeperKeyStore {
             Err(Error::NoAuth) => Ok(None),
             stat => stat.map(|stat| Some((path, stat))),
         };
-        Ok(try_join_all(paths.map(|path| read(path))).await?.into_iter().flatten().collect())
+        Ok(try_join_all(paths.map(&read)).await?.into_iter().flatten().collect())
     }
 
     /// A condition can only name the version, which begins at 0 again when a node is created again. So the zxid is compared first.
