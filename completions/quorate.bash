@@ -859,7 +859,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -1741,7 +1741,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -4913,7 +4913,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5141,7 +5141,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5337,7 +5337,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5447,7 +5447,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5565,7 +5565,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5671,7 +5671,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -6135,7 +6135,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --service-timeout)
@@ -6241,7 +6241,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -6509,7 +6509,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --host-timeout)
@@ -6931,7 +6931,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --host-timeout)
@@ -7087,7 +7087,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -7353,7 +7353,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --allow-host)
@@ -7641,7 +7641,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --every)
@@ -8199,7 +8199,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -8355,7 +8355,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)

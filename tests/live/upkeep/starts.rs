@@ -113,7 +113,7 @@ fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, ve
     assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");
 
     // Their log passes that of n1, and changes while it is read.
-    let clients = start_clients(&cluster);
+    let clients = Clients::start(system, &cluster.endpoints()[1..]);
     (0..150).for_each(|_| clients.wait_for_writes());
     let said = read_findings(&cluster, cluster.config());
     assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");

@@ -93,10 +93,9 @@ mod tests {
     use crate::recover::testing::{consul_situation, give_disk};
 
     #[test]
-    fn disks_from_before_a_recovery_are_not_called_lossless() {
+    fn disks_from_before_a_recovery_are_not_said_to_lose_nothing() {
         let plan_with = |remembered: u64, ignores_backups| {
-            let mut situation =
-                Situation { ignores_backups, assumed_dead: vec!["n2".into()], ..consul_situation(false) };
+            let mut situation = Situation { ignores_backups, ..consul_situation(false) };
             for name in ["n1", "n2"] {
                 give_disk(&mut situation, name, Position { term: 2, index: 20 });
                 let keys = ModelStore::default().with_keys("k", 5, "v").to_landmarks();
@@ -106,14 +105,14 @@ mod tests {
             if let NativeFacts::Consul(consul) = &mut situation.facts.native {
                 consul.remembered = Some(RememberedPosition { position: remembered, seen_at: situation.now });
             }
-            format!("{:?}", plan_recovery(&situation).expect("a plan").loss)
+            plan_recovery(&situation).expect_err("n2 can start").instead.to_string()
         };
-        for (loss, expected) in [
-            (plan_with(20, false), "Lossless"),
-            (plan_with(900, false), "had reached index 900"),
+        for (advice, expected) in [
+            (plan_with(20, false), "and no data is lost"),
+            (plan_with(900, false), "had reached raft index 900"),
             (plan_with(20, true), "not compared with the backups"),
         ] {
-            assert!(loss.contains(expected), "{loss}");
+            assert!(advice.contains(expected), "{advice}");
         }
     }
 }
