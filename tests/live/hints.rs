@@ -170,7 +170,7 @@ fn usual_commands(cluster: &Cluster, system: &str, options: &str) -> Vec<String>
 fn remedies_are_said_once(cluster: &Cluster) {
     let text = cluster.run(&["check"]).exits(2).stdout;
     let fixes = text.lines().map(str::trim).filter(|line| line.starts_with("fix: "));
-    let (starts, others): (Vec<&str>, Vec<&str>) = fixes.partition(|fix| fix.starts_with("fix: Start it"));
+    let (starts, others): (Vec<&str>, Vec<&str>) = fixes.partition(|fix| fix.contains(" Start it: `"));
     assert_eq!((starts.len(), others.len()), (2, 1), "one for each stopped member, and the recovery: {text}");
     assert!(!text.contains("see quorum-lost") && text.matches("runbook show").count() == 2, "{text}");
     let complete = cluster.check(&[]).json();

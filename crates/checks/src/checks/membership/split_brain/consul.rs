@@ -60,7 +60,9 @@ fn judge_addresses(consul: &ConsulFacts, facts: &CommonFacts) -> Outcome {
     let by_lists = compare_configurations(consul);
     // A server that has started without a leader may report no id.
     let by_ids = (!facts.cluster_ids.is_empty()).then(|| judge_clusters(facts, group_addresses(facts)));
-    let outcome = by_ids.filter(|by_ids| has_problem(by_ids) || !has_problem(&by_lists)).unwrap_or(by_lists);
+    // Beside a known member list, one server with another list is the finding of membership-drift.
+    let is_split = facts.members.is_empty() && has_problem(&by_lists);
+    let outcome = by_ids.filter(|by_ids| has_problem(by_ids) || !is_split).unwrap_or(by_lists);
     let alone: BTreeSet<&str> = lone_bootstrap_servers(consul).map(|native| native.name.as_str()).collect();
     match outcome {
         Outcome::Judged { problems, gaps } if alone.len() > 1 && !problems.is_empty() => {
