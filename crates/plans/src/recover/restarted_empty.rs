@@ -155,7 +155,11 @@ impl Situation {
             self.has_begun_again(name, best)
                 || self.relate_members(name, best).relation == Relation::Unrelated
         };
-        let has_other_quorum = serving.iter().any(lacks_its_data);
+        // A recovery of etcd begins a shorter log with another cluster id.
+        let has_its_id =
+            |name: &&String| self.read_member_copy(name).log_id == self.read_member_copy(best).log_id;
+        let has_other_quorum =
+            serving.iter().any(lacks_its_data) || began_again && serving.iter().all(has_its_id);
         let is_rival = |name: &String, site: &Site| match site.backend {
             _ if has_other_quorum && serving.contains(&name) => true,
             BackendKind::Etcd
