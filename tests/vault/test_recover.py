@@ -149,7 +149,6 @@ class Recover(VaultTest):
         self.quorate(*RECOVER, "--assume-dead=n1,n2", says=["Updated", "Backup:"])
         self.assert_whole()
         self.assertEqual(set(tomllib.loads(config.read_text())["clusters"]["prod"]["endpoints"]), {one.url for one in self.servers})
-        # The old servers would depose the leader of the recovered cluster through a member that both list.
         n3.kill()
         self.servers = new
         self.write()
@@ -163,6 +162,35 @@ class Recover(VaultTest):
         for file in ("quorate.toml", "stale.toml"):
             self.quorate("check", "--only=split-brain", "--timeout=8s", "--config", file, codes=[2], says=["split-brain"])
             self.quorate("backup", "--config", file, codes=[4], says=["split brain"])
+
+    def return_old_majority(self, *options):
+        """n3 keeps its address, and so stays in the member list of the old servers."""
+        n1, n2, n3 = self.servers
+        self.declare([n3])
+        n1.kill()
+        n2.kill()
+        self.quorate(*RECOVER, "--assume-dead=n1,n2", *options)
+        self.servers = [n3]
+        self.write()
+        self.servers = [n1, n2]
+        n1.start()
+        n2.start()
+        self.find_active()
+        self.administer("secret/of-the-old-servers", {"value": "old"})
+        self.servers = [n3]
+        self.write()
+        self.assert_whole()
+        self.assertNotIn("of-the-old-servers", self.administer("secret/?list=true")["data"]["keys"])
+        self.quorate("check", "--only=split-brain", "--timeout=8s", codes=[2], says=["split-brain"])
+
+    def test_old_servers_cannot_overwrite_the_survivor(self):
+        self.start_cluster()
+        self.return_old_majority()
+
+    def test_old_servers_cannot_overwrite_a_restored_server(self):
+        self.start_cluster()
+        self.quorate("snapshot", "save", "--to", "a.snap")
+        self.return_old_majority("--snapshot", "a.snap", "--replace-data")
 
     def restore_twice(self):
         self.quorate("snapshot", "save", "--to", "a.snap")

@@ -56,9 +56,9 @@ const RECOVER: &str = "Too few voters have their data for a quorum. If its disk 
 const RESTORE: &str = "No voter has its data. If their disks are only not mounted, mount them. Otherwise call the key holders, and \
                     restore a backup: `quorate recover run --snapshot FILE` shows the plan and asks first. Do not initialize a \
                     server: that makes an empty cluster.";
-const KEEP_SEALED: &str = "Do not unseal a former member. Old servers that are a majority of the old list overwrite the data of \
-                    this cluster. Stop it, and disable its start; `quorate member add` sets its data aside, and lets it join. Unseal \
-                    only a new server that has started with an empty data directory.";
+const KEEP_SEALED: &str = "Do not unseal a former member. Old servers that are a majority of the old list serve as a second \
+                    cluster; after a recovery by hand, they can overwrite this one. Stop it, and disable its start; `quorate member \
+                    add` sets its data aside, and lets it join. Unseal only a new server that has started with an empty data directory.";
 const RETIRE: &str = "Stop it. It can join again only with an empty data directory: `quorate runbook show \
                     vault-replace-member`.";
 
@@ -87,7 +87,7 @@ fn is_sealed_outsider(facts: &CommonFacts, member: &Member, server: &VaultServer
         && quorum::assess_quorum(facts).state.is_serving()
 }
 
-/// A server that a recovery has left out still has the keys of the cluster port, and the old member list. One that waits to join looks
+/// A server that a recovery has left out still has the old data and member list. One that waits to join looks
 /// the same. One old server alone elects nobody.
 fn describe_sealed_outsiders(vault: &VaultFacts, facts: &CommonFacts) -> Option<Problem> {
     let unlisted =

@@ -1,4 +1,4 @@
-//! A bbolt file with a few more records. As in bbolt, no page is changed: those on the way to a record are written again, after
+//! A bbolt file with a few records added or removed. As in bbolt, no page is changed: those on the way to a record are written again, after
 //! the last one. The original is only read.
 
 use super::cursor::{MAX_DEPTH, partition_point};
@@ -11,6 +11,12 @@ use std::io::{self, Read};
 
 /// No tree has a page with this id.
 const INLINE_PAGE: u64 = 0;
+
+/// Bytes that replace those at an offset of a file.
+pub struct Patch {
+    pub offset: u64,
+    pub bytes: Vec<u8>,
+}
 
 /// Reads as the changed file.
 pub struct EditedDatabase<'s> {
@@ -33,6 +39,15 @@ impl<'s> EditedDatabase<'s> {
 
     /// Adds or replaces a record in a top-level bucket, which must exist.
     pub fn put_record(&mut self, bucket: &[u8], key: &[u8], value: &[u8]) -> Result<(), Damage> {
+        self.set_record(bucket, key, Some(value))
+    }
+
+    /// Removes a record, if it exists. Leaves are not merged: one without records stays, and bbolt reads past it.
+    pub fn remove_record(&mut self, bucket: &[u8], key: &[u8]) -> Result<(), Damage> {
+        self.set_record(bucket, key, None)
+    }
+
+    fn set_record(&mut self, bucket: &[u8], key: &[u8], value: Option<&[u8]>) -> Result<(), Damage> {
         let buckets = self.read_path(self.meta.root, bucket)?;
         let found =
             buckets.last().and_then(|leaf| leaf.leaf_element(partition_point(leaf, |name| name < bucket)));
@@ -44,16 +59,27 @@ impl<'s> EditedDatabase<'s> {
             BucketRoot::Inline(page) => vec![TreePage::from_inline_bucket(page, INLINE_PAGE)?],
         };
         self.free_pages(buckets.iter().chain(&records))?;
-        let root = self.write_path(&records, (0, key, value));
+        let root = self.write_path(&records, key, value.map(|value| (0, value)));
         let sequence = &found.value[8..16];
-        self.meta.root =
-            self.write_path(&buckets, (BUCKET_FLAG, bucket, &[&root.to_le_bytes(), sequence].concat()));
+        let header = [&root.to_le_bytes(), sequence].concat();
+        self.meta.root = self.write_path(&buckets, bucket, Some((BUCKET_FLAG, &header)));
         Ok(())
     }
 
     /// All bytes of the changed file.
     pub fn open_reader(&self) -> impl Read {
         SourceReader::new(self)
+    }
+
+    /// The writes that turn a copy of the original into the changed file. The meta pages are the last.
+    pub fn into_patches(self) -> [Patch; 2] {
+        let metas = Patch { offset: 0, bytes: self.encode_meta_pages() };
+        [Patch { offset: self.kept_bytes, bytes: self.new_pages }, metas]
+    }
+
+    fn encode_meta_pages(&self) -> Vec<u8> {
+        let MetaPage { page_size, root, freelist, high_water, .. } = self.meta;
+        meta_pages(page_size as usize, root, freelist.unwrap_or(FREELIST_NOT_STORED), high_water)
     }
 
     /// Without a stored freelist, bbolt finds the free pages when it opens the file.
@@ -95,25 +121,33 @@ impl<'s> EditedDatabase<'s> {
         Ok(path)
     }
 
-    /// Returns the new root. A page that is too full gets overflow pages; bbolt splits it when it changes it.
-    fn write_path(&mut self, path: &[TreePage], record: (u32, &[u8], &[u8])) -> u64 {
-        let key = record.1;
-        path.iter().rev().fold(0, |child, page| match page.kind {
-            PageKind::Leaf => {
-                let others =
-                    (0..page.count).filter_map(|at| page.leaf_element(at)).filter(|other| other.key != key);
-                let mut elements: Vec<_> =
-                    others.map(|other| (u32::from(other.is_bucket), other.key, other.value)).collect();
-                elements.insert(partition_point(page, |other| other < key), record);
-                self.append_page(|id, overflow| leaf_page(id, &elements, overflow))
-            }
-            PageKind::Branch => {
-                let mut children: Vec<_> = (0..page.count).filter_map(|at| page.branch_element(at)).collect();
-                let changed = &mut children[find_child(page, key)];
-                *changed = (changed.0.min(key), child);
-                self.append_page(|id, overflow| branch_page(id, &children, overflow))
-            }
-        })
+    /// `record`: the flags and the value of the key from now on. Returns the new root. A page that is too full gets overflow pages;
+    /// bbolt splits it when it changes it.
+    fn write_path(&mut self, path: &[TreePage], key: &[u8], record: Option<(u32, &[u8])>) -> u64 {
+        // bbolt finds a page in its branch by the page's first key.
+        let (mut child, mut first_key) = (0, key);
+        for page in path.iter().rev() {
+            child = match page.kind {
+                PageKind::Leaf => {
+                    let others =
+                        (0..page.count).filter_map(|at| page.leaf_element(at)).filter(|other| other.key != key);
+                    let mut elements: Vec<_> =
+                        others.map(|other| (u32::from(other.is_bucket), other.key, other.value)).collect();
+                    if let Some((flags, value)) = record {
+                        elements.insert(partition_point(page, |other| other < key), (flags, key, value));
+                    }
+                    first_key = elements.first().map_or(key, |element| element.1);
+                    self.append_page(|id, overflow| leaf_page(id, &elements, overflow))
+                }
+                PageKind::Branch => {
+                    let mut children: Vec<_> = (0..page.count).filter_map(|at| page.branch_element(at)).collect();
+                    children[find_child(page, key)] = (first_key, child);
+                    first_key = children[0].0;
+                    self.append_page(|id, overflow| branch_page(id, &children, overflow))
+                }
+            };
+        }
+        child
     }
 
     /// `encode` gets the id and the number of overflow pages. Returns the id.
@@ -137,10 +171,8 @@ impl Source for EditedDatabase<'_> {
     }
 
     fn read_at(&self, offset: u64, into: &mut [u8]) -> io::Result<usize> {
-        let MetaPage { page_size, root, freelist, high_water, .. } = self.meta;
-        if offset < 2 * u64::from(page_size) {
-            return meta_pages(page_size as usize, root, freelist.unwrap_or(FREELIST_NOT_STORED), high_water)
-                .read_at(offset, into);
+        if offset < 2 * u64::from(self.meta.page_size) {
+            return self.encode_meta_pages().read_at(offset, into);
         }
         if offset >= self.kept_bytes {
             return self.new_pages.read_at(offset - self.kept_bytes, into);
@@ -173,6 +205,24 @@ mod tests {
         let report = Database::open(file).expect("a database").walk_buckets(&mut records);
         assert!(report.damages.is_empty(), "{:?}", report.damages);
         records
+    }
+
+    #[test]
+    fn patches_remove_one_record_from_a_copy() {
+        let file = build_tree_file(35);
+        let all = read_sound_records(&file);
+        for removed in all.keys().chain([&(b"key".to_vec(), b"absent".to_vec())]) {
+            let mut edited = EditedDatabase::new(&Database::open(&file).expect("a database"));
+            edited.remove_record(&removed.0, &removed.1).expect("remove");
+            let mut copy = io::Cursor::new(file.clone());
+            for Patch { offset, bytes } in edited.into_patches() {
+                copy.set_position(offset);
+                io::Write::write_all(&mut copy, &bytes).expect("memory");
+            }
+            let mut expected = all.clone();
+            expected.remove(removed);
+            assert_eq!(read_sound_records(copy.get_ref()), expected);
+        }
     }
 
     proptest! {

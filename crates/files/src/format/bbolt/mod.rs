@@ -20,7 +20,7 @@ pub(in crate::format) mod fixtures;
 
 pub use append::{AppendError, GrowingDatabase, TreeBuilder};
 pub use cursor::{Cursor, TreeItem};
-pub use edit::EditedDatabase;
+pub use edit::{EditedDatabase, Patch};
 pub use head::{HeadBlocks, ParsedHead};
 pub use meta::{Database, MetaPage};
 pub use walk::{BucketVisitor, WalkReport};

@@ -1,10 +1,10 @@
 //! `vault.db`: the applied entries and their position, in bbolt. Raft takes it for its only snapshot (physical/raft/fsm.go).
 
-use super::entries::EntryTally;
+use super::entries::{EntryTally, RAFT_KEYS};
 use super::snapshot::read_records;
 use crate::facts::{ConsulStoredServer, VaultData};
 use crate::format::bbolt::{
-    AppendError, BucketVisitor, Cursor, Database, GrowingDatabase, TreeBuilder, TreeItem, build_database_file,
+    AppendError, BucketVisitor, Cursor, Database, EditedDatabase, GrowingDatabase, Patch, TreeBuilder, TreeItem, build_database_file,
 };
 use crate::format::raft::archive::read_state_file;
 use crate::format::raft::streams::HashingReader;
@@ -105,7 +105,15 @@ impl BucketVisitor for EntryTally {
     }
 }
 
-/// Writes the database that a server has after it has received this snapshot at `position`. `sha256`: of the state in the archive.
+/// The writes that remove the keys of Raft from a copy of this database. Reads only a few pages.
+pub fn remove_raft_keys(source: &dyn Source) -> Result<[Patch; 2], Damage> {
+    let mut edited = EditedDatabase::new(&Database::open(source)?);
+    edited.remove_record(DATA, RAFT_KEYS.as_bytes())?;
+    Ok(edited.into_patches())
+}
+
+/// Writes the database that a server has after it has received this snapshot at `position`, without the keys of Raft. `sha256`: of
+/// the state in the archive.
 /// Returns the fingerprint of the entries, which lack the paths of `left_out`.
 pub fn build_database(
     archive: &dyn Source,
@@ -122,7 +130,7 @@ pub fn build_database(
     let found = read_state_file(archive, |input| {
         let mut hashing = HashingReader::new(input, None);
         read_records(&mut BufReader::new(&mut hashing), &mut |entry| {
-            if left_out.iter().any(|path| path.as_bytes() == &entry.key[..]) {
+            if left_out.iter().chain([&RAFT_KEYS]).any(|path| path.as_bytes() == &entry.key[..]) {
                 return Ok(());
             }
             tally.add_entry(&entry.key, &entry.value);

@@ -7,6 +7,9 @@ use crate::format::sha256::Sha256;
 /// The key that quorate writes in the cubbyhole of its token. Stored paths do not name their engine, so the suffix tells it from a secret.
 pub const PROBE_KEY: &str = "quorate.probe-7c1e9f42b6d0";
 pub(super) const KEYRING: &str = "core/keyring";
+/// The certificates by which the servers know each other. A server that is unsealed without them makes new ones, as after a
+/// migration of storage (`startRaftBackend` in vault/raft.go).
+pub(super) const RAFT_KEYS: &str = "core/raft/tls";
 const SEAL_CONFIG: &str = "core/seal-config";
 /// Encrypted by the seal.
 const ROOT_KEY: &str = "core/hsm/barrier-unseal-keys";
@@ -20,7 +23,7 @@ const MAX_SEAL_NAME_BYTES: usize = 32;
 const HOUSEKEEPING: [&str; 14] = [
     "core/lock",
     "core/leader/",
-    "core/raft/tls",
+    RAFT_KEYS,
     "core/raft/autopilot/state",
     "core/keyring",
     "core/master",

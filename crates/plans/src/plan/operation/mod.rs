@@ -129,6 +129,7 @@ variants! {
         RestoreKeys(RestoreKeys),
         MakeVaultLog(MakeVaultLog),
         RestoreVaultDatabase(RestoreVaultDatabase),
+        CopyVaultDatabase(CopyVaultDatabase),
         AwaitUnseal(AwaitUnseal),
         SetBootStart(SetBootStart),
         RetireService(RetireService),

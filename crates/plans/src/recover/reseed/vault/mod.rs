@@ -172,8 +172,8 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
         && have_quorum(chosen.common, chosen.left_out.iter().copied().filter(|member| member.voter))
     {
         notes.push(
-            "First detach the disks of the lost servers. If a majority of them is started and unsealed, they serve old data, and can \
-             overwrite that of the recovered cluster."
+            "First detach the disks of the lost servers. If a majority of them is started and unsealed, they serve old data \
+             as a second cluster."
                 .to_owned(),
         );
     }

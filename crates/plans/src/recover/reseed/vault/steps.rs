@@ -9,7 +9,7 @@ use crate::plan::FetchTree;
 use crate::plan::SendTree;
 use crate::plan::run_files::{RESTORED, run_path};
 use crate::plan::{
-    AnyCondition, AnyOperation, AwaitUnseal, CopyTree, LOCAL_HOST, MakeVaultLog, NoClientWrite, Ownership,
+    AnyCondition, AnyOperation, AwaitUnseal, CopyVaultDatabase, LOCAL_HOST, MakeVaultLog, NoClientWrite, Ownership,
     Phase, QuorumServes, RestoreVaultDatabase, SaveBackup, StartService, Step, StepList, VerifyQuorum,
     WriteFile,
 };
@@ -222,8 +222,8 @@ impl VaultSteps<'_> {
                 format!("Rename {paths}"),
             );
         } else {
-            let copy = CopyTree { host: site.host.clone(), from, to: database, below: PathBuf::new() };
-            self.make_database((member, site), copy.into(), format!("Copy {paths}"));
+            let copy = CopyVaultDatabase { host: site.host.clone(), from, to: database };
+            self.make_database((member, site), copy.into(), format!("Copy {paths}, without the keys of Raft"));
         }
         let from = backup.is_none().then(|| self.run_path(&raft, suffix));
         let log = if from.is_some() { "a copy of its log" } else { "an empty log" };
