@@ -7,9 +7,14 @@ pub(super) fn write_copies(plan: &Plan, page: &mut Page) {
     if plan.copies.is_empty() {
         return;
     }
-    let is_newest = plan.copies.iter().all(|copy| {
-        !matches!(copy.standing, CopyStanding::Further | CopyStanding::Forked | CopyStanding::Unrelated)
-    });
+    let has = |standings: &[CopyStanding]| plan.copies.iter().any(|copy| standings.contains(&copy.standing));
+    let source = if has(&[CopyStanding::Further, CopyStanding::Forked, CopyStanding::Unrelated]) {
+        "SOURCE"
+    } else if has(&[CopyStanding::Unread, CopyStanding::Unknown]) {
+        "SOURCE: the newest that could be compared"
+    } else {
+        "SOURCE: the newest sound copy"
+    };
     let describe = |copy: &PlannedCopy| {
         let kind = match copy.kind {
             CopyKind::Running => "running",
@@ -17,21 +22,19 @@ pub(super) fn write_copies(plan: &Plan, page: &mut Page) {
             CopyKind::Backup => "backup",
         };
         let end = copy.end.clone().unwrap_or_else(|| "-".to_owned());
-        vec![copy.name.clone(), kind.to_owned(), end, describe_standing(copy.standing, is_newest).to_owned()]
+        vec![copy.name.clone(), kind.to_owned(), end, describe_standing(copy.standing, source).to_owned()]
     };
     let rows: Vec<Vec<String>> = plan.copies.iter().map(describe).collect();
     page.grid(&["COPY", "KIND", "ENDS AT", "USE"], &rows, &["USE"]);
 }
 
-/// `is_newest`: whether no copy is known to have more than the source.
-fn describe_standing(standing: CopyStanding, is_newest: bool) -> &'static str {
+fn describe_standing(standing: CopyStanding, source: &'static str) -> &'static str {
     match standing {
-        CopyStanding::Source if is_newest => "SOURCE: the newest sound copy",
-        CopyStanding::Source => "SOURCE",
+        CopyStanding::Source => source,
         CopyStanding::Contained => "the source has all its writes",
         CopyStanding::Behind => "same history, and no further by the log's order",
         CopyStanding::Uncommitted => "a later leader dropped its last entries",
-        CopyStanding::Older => "not newer than the source",
+        CopyStanding::Older => "ends no later than the source",
         CopyStanding::Further => "NOT USED, although it goes further",
         CopyStanding::Forked => "NOT USED: it has writes that the source lacks",
         CopyStanding::Unrelated => "NOT USED: other data",

@@ -103,3 +103,32 @@ fn disks_are_not_started_or_used_while_a_backup_has_later_writes() {
     world.recover("run").exits(0);
     world.assert_no_write_is_lost();
 }
+
+#[test]
+fn a_start_is_not_called_lossless_while_the_backups_cannot_be_read() {
+    let mut world = World::healthy("etcd");
+    world.cluster.lab("kill", &["--signal=TERM", "n1", "n2", "n3"]);
+    world.recover("run").exits(4).says(&["no data is lost"]);
+    let place = world.cluster.home.path("not-mounted");
+    let snapshots = format!("snapshots = {:?}\nbackend = ", place.display().to_string());
+    world.config = config_with(&world.cluster, "with.toml", &[("backend = ", &snapshots)]);
+    let refusal =
+        world.recover("run").exits(4).says(&["not compared with the backups", "not-mounted was not read"]);
+    assert!(!refusal.stderr.contains("no data is lost"), "{}", refusal.stderr);
+}
+
+#[test]
+fn data_that_was_replaced_without_a_quorum_is_not_deleted_unnamed() {
+    let mut world = World::healthy("etcd");
+    let backup = world.cluster.home.path("early.db").display().to_string();
+    world.cluster.run(&["snapshot", "save", "--to", &backup]).exits(0);
+    world.write();
+    world.lose(&[1, 2]);
+    with(
+        &world.cluster,
+        &world.config,
+        &["recover", "run", "--yes", "--snapshot", &backup, "--replace-data"],
+    )
+    .exits(0);
+    world.recover("clean").exits(4).says(&["hazard foreign-disk", "the old data of n1 may"]);
+}

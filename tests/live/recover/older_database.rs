@@ -1,9 +1,11 @@
 //! Databases that are older than the newest snapshots of their logs, as a power cut leaves them on a disk that had not
 //! written what it said: no server starts on them, and nothing is lost.
 
+use super::helpers::{config_with, with};
 use super::interrupt::runs_until;
 use super::oracle::{Ctl, cluster_id, data_dir, roles, signal, take_disks};
 use crate::cluster::Cluster;
+use crate::common::Finish;
 use crate::versions;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -78,6 +80,29 @@ cases!(a_single_server_starts_again_with_every_key {
     etcd_3_4("3.4.23"),
     etcd_3_7("3.7.5"),
 });
+
+/// The end of the log is lost too, and only a backup has those writes.
+#[test]
+fn a_restart_does_not_pass_over_a_newer_backup() {
+    let cluster = Cluster::etcd_with(versions::etcd(), 1, &[OFTEN]);
+    let mut wrote = power_cut(&cluster, &[0]);
+    let (dir, place) = (data_dir(&cluster, 0), cluster.home.path("backups"));
+    let image = dir.with_extension("image");
+    std::process::Command::new("cp").arg("-a").args([&dir, &image]).finish().exits(0);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    wrote.extend(Ctl::new(&cluster, 0).puts("w/last/", 30));
+    std::fs::create_dir(&place).expect("a directory");
+    let snapshots = format!("snapshots = {:?}\nbackend = ", place.display().to_string());
+    let config = config_with(&cluster, "with.toml", &[("backend = ", &snapshots)]);
+    with(&cluster, &config, &["backup"]).exits(0);
+    cluster.lab("kill", &["n1"]);
+    std::fs::rename(&dir, dir.with_extension("later")).expect("renamed");
+    std::fs::rename(&image, &dir).expect("renamed");
+
+    let run = with(&cluster, &config, &["recover", "run", "--yes"]).exits(0);
+    run.prints_phrase("A backup is newer than every disk, and is used");
+    assert_eq!(Ctl::new(&cluster, 0).keys("w/"), wrote);
+}
 
 fn a_majority_of_such_members_stays_the_cluster_it_was(version: &str) {
     let cluster = Cluster::etcd_with(version, 3, &[OFTEN]);

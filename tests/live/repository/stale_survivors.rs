@@ -55,7 +55,7 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
         );
         finish(vault.on(&cluster, &["recover"]).args(args).env("QUORATE_CONFIG", config))
     };
-    recover(&vault, &early, &["plan"]).exits(0).prints_phrase("not newer than the source");
+    recover(&vault, &early, &["plan"]).exits(0).prints_phrase("ends no later than the source");
     recover(&vault, REPOSITORY, &["run", "--yes"]).exits(4).says(&[
         "newer than every disk",
         "--identity",

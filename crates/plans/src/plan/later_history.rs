@@ -45,7 +45,7 @@ pub(crate) async fn compare_history(
     machines: (&Target, &Hosts),
     deadline: Deadline,
 ) {
-    let found = deadline.run(list_later_histories(name, facts, machines)).await;
+    let found = deadline.run(list_later_histories(name, facts, machines)).await.flatten();
     // A new cluster of Raft does not list a server that it has never met, or lists it as never started. ZooKeeper has only its settings.
     let common = &facts.common;
     let has_met = common.backend.profile().consensus == Consensus::Raft
@@ -55,12 +55,12 @@ pub(crate) async fn compare_history(
 }
 
 /// Raft entries have no time, so there it shows only while the stopped member is ahead of the leader, or if etcd lists it as never
-/// started.
+/// started. `None` if a log that is needed cannot be read.
 async fn list_later_histories(
     name: &str,
     all_facts: &Facts,
     (target, hosts): (&Target, &Hosts),
-) -> Vec<String> {
+) -> Option<Vec<String>> {
     let (backend, facts) = (target.backend, &all_facts.common);
     let open = |name: &str| {
         let member = target.members.get(name)?;
@@ -75,14 +75,18 @@ async fn list_later_histories(
     };
     let read_end = async |name: &str| {
         let (host, at) = open(name)?;
-        let end = CopyReader { host: host.as_ref(), backend, at: &at }.read_position().await.ok()??;
-        Some(end).filter(|end| *end > Position::default())
+        let end = CopyReader { host: host.as_ref(), backend, at: &at }.read_position().await.ok()?;
+        Some(end.unwrap_or_default())
     };
     let others = || facts.reachable_members().filter(|member| member.label() != name);
-    if others().next().is_none() {
-        return Vec::new();
+    // Without a declared host, there is no disk that quorate could compare.
+    if others().next().is_none() || open(name).is_none() {
+        return Some(Vec::new());
     }
-    let Some(end) = read_end(name).await else { return Vec::new() };
+    let end = read_end(name).await?;
+    if end == Position::default() {
+        return Some(Vec::new());
+    }
     // A member that answered may have got entries after the leader's report.
     let was_silent = facts.reachable_members().all(|member| member.label() != name);
     let to_copy = |Position { term, index }| DataCopy::at_log_end(backend, LogPosition { term, index });
@@ -97,12 +101,16 @@ async fn list_later_histories(
         && find_leader_end(all_facts)
             .is_some_and(|end| has_new_log(end, MemberList::Reported(&facts.members)))
     {
-        return others().map(Member::label).collect();
+        return Some(others().map(Member::label).collect());
     }
+    let declared = || others().filter(|member| open(&member.label()).is_some());
     let compare_with_leader = async {
-        let leader = others().find(|member| member.role == Role::Leader)?.label();
-        has_new_log(read_end(&leader).await?, MemberList::Unread)
-            .then(|| others().map(Member::label).collect())
+        let Some(leader) = declared().find(|member| member.role == Role::Leader) else {
+            return Some(Vec::new());
+        };
+        let end = read_end(&leader.label()).await?;
+        let is_new = end > Position::default() && has_new_log(end, MemberList::Unread);
+        Some(others().filter(|_| is_new).map(Member::label).collect())
     };
     let compare_times = async {
         let (host, at) = open(name)?;
@@ -112,13 +120,15 @@ async fn list_later_histories(
             let (host, at) = open(&peer)?;
             let first = find_first_transaction(host.as_ref(), &at).await.ok()?.map(to_dated);
             let running = DataCopy { times: LogTimes { first, last: None }, ..DataCopy::unread(backend) };
-            (relate(&running, &stopped).rebirth == Rebirth::First).then_some(peer)
+            Some((relate(&running, &stopped).rebirth == Rebirth::First).then_some(peer))
         };
-        Some(join_all(others().map(Member::label).map(compare)).await.into_iter().flatten().collect())
+        let compared = join_all(declared().map(Member::label).map(compare)).await;
+        let is_unread = compared.contains(&None);
+        let found: Vec<String> = compared.into_iter().flatten().flatten().collect();
+        (!is_unread || !found.is_empty()).then_some(found)
     };
-    let found = match backend.profile().consensus {
+    match backend.profile().consensus {
         Consensus::Zab => compare_times.await,
         Consensus::Raft => compare_with_leader.await,
-    };
-    found.unwrap_or_default()
+    }
 }

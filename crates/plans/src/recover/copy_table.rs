@@ -94,20 +94,22 @@ impl Situation {
     }
 
     /// With `--replace-data`, the present data is saved from a member that serves. One that is down may have other writes.
+    /// Without a quorum, nothing is saved.
     fn list_unsaved_disks(&self, common: &CommonFacts) -> Vec<PlannedCopy> {
         let has_files = |name: &String| {
             self.sites.get(name).is_some_and(|site| site.start.has_data.known() == Some(&true))
         };
         let is_saved = self.find_present_source(common).is_some();
-        let down =
-            common.members.iter().filter(|member| is_saved && !member.reachable && has_files(&member.name));
-        down.map(|member| PlannedCopy {
-            name: member.label(),
-            kind: CopyKind::Disk,
-            end: None,
-            standing: CopyStanding::Unknown,
-        })
-        .collect()
+        let unsaved =
+            common.members.iter().filter(|member| !(is_saved && member.reachable) && has_files(&member.name));
+        unsaved
+            .map(|member| PlannedCopy {
+                name: member.label(),
+                kind: if member.reachable { CopyKind::Running } else { CopyKind::Disk },
+                end: None,
+                standing: CopyStanding::Unknown,
+            })
+            .collect()
     }
 
     fn describe_member_copy(&self, member: &Member, source: &DataCopy<'_>, used: &UsedData) -> PlannedCopy {
@@ -119,7 +121,8 @@ impl Situation {
             Some(DiskContent::Empty) if site.is_some_and(Site::is_container) => CopyStanding::Unread,
             Some(DiskContent::Empty) => CopyStanding::Empty,
             Some(DiskContent::Damaged(_)) => CopyStanding::Damaged,
-            Some(DiskContent::Unread(_)) | None if !member.reachable => CopyStanding::Unread,
+            Some(DiskContent::Unread(_)) if !member.reachable => CopyStanding::Unknown,
+            None if !member.reachable => CopyStanding::Unread,
             _ => to_standing(&self.relate_copies(source, &copy)),
         };
         let runs = member.reachable || site.is_some_and(|site| site.has_process == Some(true));
@@ -131,13 +134,20 @@ impl Situation {
         }
     }
 
+    /// A member that runs on a sound disk has been ranked as a source.
+    fn is_out_of_election(&self, name: &str, site: &Site) -> bool {
+        site.running.known().is_some_and(|runs| {
+            !runs || site.is_in_crash_loop() || matches!(self.judge_disk(name, site), DiskContent::Damaged(_))
+        })
+    }
+
     /// The stopped member that goes furthest beyond the source is a hazard. Only the end of a damaged log is known.
     fn weigh_unused_disks(&self, plan: &mut Plan, source: &DataCopy<'_>, used: Option<Position>) {
         let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss else { return };
         let backend = self.facts.common.backend;
         let mut hazards = Vec::new();
         for (name, copy) in &self.copies {
-            let Some(site) = self.sites.get(name).filter(|site| site.running.known() == Some(&false)) else {
+            let Some(site) = self.sites.get(name).filter(|site| self.is_out_of_election(name, site)) else {
                 continue;
             };
             let dir = copy.at.dir.display();
@@ -208,8 +218,14 @@ mod tests {
 
     #[test]
     fn a_disk_that_goes_further_is_a_hazard() {
-        for (index, is_hazard) in [(19, false), (20, false), (21, true)] {
-            let hazards = plan_recovery(&build_situation(index)).expect("a plan").open_hazards;
+        for (index, is_in_crash_loop, is_hazard) in
+            [(19, false, false), (20, false, false), (21, false, true), (20, true, false), (21, true, true)]
+        {
+            let mut situation = build_situation(index);
+            if let Some(site) = situation.sites.get_mut("n2").filter(|_| is_in_crash_loop) {
+                (site.running, site.has_process) = (Observed::Known(true), Some(false));
+            }
+            let hazards = plan_recovery(&situation).expect("a plan").open_hazards;
             let names: Vec<HazardName> = hazards.iter().map(Hazard::name).collect();
             assert_eq!(names, Vec::from_iter(is_hazard.then_some(HazardName::NewerDisk)), "{index}");
             for advice in hazards.iter().map(|one| one.safe_way.to_string()) {

@@ -1,6 +1,7 @@
 //! Why members that do not answer are not taken for lost.
 
 use super::disks::DiskContent;
+use super::expected_loss::have_every_write;
 use super::situation::is_called;
 use super::situation::{Replacement, Situation};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
@@ -19,7 +20,11 @@ pub(super) const STARTED_EMPTY: &str = "has started without its data";
 pub(super) const HAS_OTHER_DATA: &str = "has the data of another cluster";
 
 /// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
-pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) -> Vec<Statement> {
+pub(super) fn describe_assumed_dead(
+    situation: &Situation,
+    assumed: &[&Member],
+    source: Option<&String>,
+) -> Vec<Statement> {
     let others =
         situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
@@ -28,6 +33,9 @@ pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) 
                 format!("{name} {HAS_OTHER_DATA} or history, which is set aside (--assume-dead)")
             }
             true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
+            false if source == Some(&name) => {
+                format!("{name} cannot bring the old quorum back (--assume-dead)")
+            }
             false => format!("{name} is dead and will not start again (--assume-dead)"),
         };
         Statement { member: Some(name), says }
@@ -314,7 +322,11 @@ fn describe_election(situation: &Situation, old: &CommonFacts) -> String {
     });
     match situation.suspect_later_writes() {
         Some(why) => format!("continue with their data. It may lack writes: {why}"),
-        None if contains_all => "no data is lost".to_owned(),
+        None if contains_all
+            && have_every_write(left.len(), old.voters().count(), quorum::assess_quorum(old).needed) =>
+        {
+            "no data is lost".to_owned()
+        }
         None => "continue with the log that goes furthest".to_owned(),
     }
 }

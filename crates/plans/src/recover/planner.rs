@@ -68,26 +68,26 @@ pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
     etcd::refuse_several_clusters(situation, common)?;
     check_hosts(situation, common, &destination)?;
     let classify = |destination: &Destination| classify_members(situation, common, destination);
-    let (draft, left) = match backend {
+    let (draft, assumed) = match backend {
+        BackendKind::Etcd if let Some(draft) = etcd::plan_restart(situation, common, &destination)? => {
+            (draft, Vec::new())
+        }
         BackendKind::Etcd => {
-            if let Some(plan) = etcd::plan_restart(situation, common, &destination)? {
-                return Ok(plan);
-            }
             check_quorum_state(situation, common)?;
             let cluster_id = etcd::identify_old_cluster(situation, common)?;
             let left = classify(&destination)?;
-            (etcd::draft_plan(situation, common, &mut destination, &cluster_id)?, left)
+            (etcd::draft_plan(situation, common, &mut destination, &cluster_id)?, left.assumed)
         }
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
             check_quorum_state(situation, common)?;
             // Before the members: while the kubelet pauses, the server that is left looks lost.
             reseed::check_liveness_probes(situation)?;
             let left = classify(&destination)?;
-            (reseed::draft_plan(situation, common, &mut destination, &left)?, left)
+            (reseed::draft_plan(situation, common, &mut destination, &left)?, left.assumed)
         }
     };
     let Draft { mut plan, used } = draft;
-    plan.statements = describe_assumed_dead(situation, &left.assumed);
+    plan.statements = describe_assumed_dead(situation, &assumed, used.member.as_ref());
     // The hazards about the data come before those of a system.
     let of_system =
         std::mem::replace(&mut plan.open_hazards, situation.other_disks.hazard.iter().cloned().collect());

@@ -201,10 +201,13 @@ impl Situation {
     fn refuse_rivals(&self, best: &str, rivals: &[String]) -> Refusal {
         let has = if rivals.len() == 1 { "has" } else { "have" };
         let why = format!("{} {has} begun again without the data that {best} has", rivals.join(" and "));
-        // Nothing else shows which of two clusters was there first.
+        // A higher position does not show which of two clusters was there first.
+        let old = self.read_member_copy(best);
         let is_shown = |name: &String| {
+            let copy = self.read_member_copy(name);
             self.has_begun_again(name, best)
-                || self.read_member_copy(name).end < self.read_member_copy(best).end
+                || copy.is_without_data()
+                || copy.log_id.is_some() && copy.log_id == old.log_id && copy.end < old.end
         };
         let why = if rivals.iter().any(is_shown) {
             why

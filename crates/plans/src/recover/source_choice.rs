@@ -48,18 +48,9 @@ pub fn choose_plan(
     let mut planner = Planner { target, request, replacements, here, work, dead, refusal: None };
     let place =
         target.snapshots.as_deref().filter(|_| request.snapshot.is_none() && !request.ignores_repository);
-    let (RecoveryPlan { mut plan, situation }, mut fetched) =
-        planner.plan_with(request.snapshot).map_err(|failure| {
-            let stopped = planner
-                .refusal
-                .iter()
-                .flat_map(Refusal::list_reasons)
-                .find_map(|reason| reason.stopped.as_ref());
-            let newer = stopped.zip(place).and_then(|(stopped, place)| {
-                refuse_to_start(target.backend, stopped, planner.read_backup_ends(place))
-            });
-            newer.map_or(failure, Failure::from)
-        })?;
+    let (RecoveryPlan { mut plan, situation }, mut fetched) = planner
+        .plan_with(request.snapshot)
+        .map_err(|failure| planner.review_advice_to_start(failure, place))?;
     if let Some(place) = place {
         let mut unused = UnusedBackups::default();
         let mut newer =
@@ -129,6 +120,25 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
+    /// Members that only have to be started lose nothing, unless a backup in `place` has later writes.
+    fn review_advice_to_start(&mut self, failure: Failure, place: Option<&Path>) -> Failure {
+        let stopped =
+            self.refusal.iter().flat_map(Refusal::list_reasons).find_map(|reason| reason.stopped.clone());
+        let Some((stopped, place)) = stopped.zip(place) else { return failure };
+        let ends = self.read_backup_ends(place);
+        let unread = ends.iter().find_map(|(place, end)| {
+            Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?.message))
+        });
+        match (refuse_to_start(self.target.backend, &stopped, ends), unread) {
+            (Some(refusal), _) => refusal.into(),
+            (None, None) => failure,
+            (None, Some(unread)) => {
+                self.request.ignores_repository = true;
+                self.plan_with(None).err().unwrap_or(failure).hint(unread)
+            }
+        }
+    }
+
     /// Of the repository, and of the newest backup that another program has saved beside it.
     fn read_backup_ends(&self, place: &Path) -> Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)> {
         let read_file = |file: &Path| {

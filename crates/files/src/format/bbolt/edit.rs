@@ -129,8 +129,9 @@ impl<'s> EditedDatabase<'s> {
         for page in path.iter().rev() {
             child = match page.kind {
                 PageKind::Leaf => {
-                    let others =
-                        (0..page.count).filter_map(|at| page.leaf_element(at)).filter(|other| other.key != key);
+                    let others = (0..page.count)
+                        .filter_map(|at| page.leaf_element(at))
+                        .filter(|other| other.key != key);
                     let mut elements: Vec<_> =
                         others.map(|other| (u32::from(other.is_bucket), other.key, other.value)).collect();
                     if let Some((flags, value)) = record {
@@ -140,7 +141,8 @@ impl<'s> EditedDatabase<'s> {
                     self.append_page(|id, overflow| leaf_page(id, &elements, overflow))
                 }
                 PageKind::Branch => {
-                    let mut children: Vec<_> = (0..page.count).filter_map(|at| page.branch_element(at)).collect();
+                    let mut children: Vec<_> =
+                        (0..page.count).filter_map(|at| page.branch_element(at)).collect();
                     children[find_child(page, key)] = (first_key, child);
                     first_key = children[0].0;
                     self.append_page(|id, overflow| branch_page(id, &children, overflow))

@@ -4,7 +4,8 @@ use super::entries::{EntryTally, RAFT_KEYS};
 use super::snapshot::read_records;
 use crate::facts::{ConsulStoredServer, VaultData};
 use crate::format::bbolt::{
-    AppendError, BucketVisitor, Cursor, Database, EditedDatabase, GrowingDatabase, Patch, TreeBuilder, TreeItem, build_database_file,
+    AppendError, BucketVisitor, Cursor, Database, EditedDatabase, GrowingDatabase, Patch, TreeBuilder,
+    TreeItem, build_database_file,
 };
 use crate::format::raft::archive::read_state_file;
 use crate::format::raft::streams::HashingReader;

@@ -13,7 +13,8 @@ mod tests;
 pub use super::raft::configuration::read_last_configuration;
 pub use access::{StoredAccess, read_archive_access};
 pub use database::{
-    AppliedPosition, DATABASE_FILE, build_database, is_database, read_database, read_position, remove_raft_keys,
+    AppliedPosition, DATABASE_FILE, build_database, is_database, read_database, read_position,
+    remove_raft_keys,
 };
 pub use entries::{AUDIT_TABLES, PROBE_KEY, is_housekeeping};
 pub use log::{add_log_trail, append_empty_command, play_back_entries, read_log_writes, scan_recent_entries};

@@ -1,14 +1,19 @@
 //! Old data that a run has set aside although the cluster lacks some of its writes.
 
 use crate::hazard::{Hazard, HazardName};
-use crate::plan::{CopyStanding, Plan, Purpose};
+use crate::plan::{CopyKind, CopyStanding, Plan, PlannedCopy, Purpose};
 
 pub fn find_only_copies(plan: &Plan) -> Option<Hazard> {
-    let has_more = |standing| match standing {
+    let is_from_backup =
+        plan.copies.iter().any(|copy| (copy.kind, copy.standing) == (CopyKind::Backup, CopyStanding::Source));
+    let has_more = |copy: &&PlannedCopy| match copy.standing {
         CopyStanding::Forked | CopyStanding::Unrelated | CopyStanding::Further | CopyStanding::Unknown => {
             true
         }
-        CopyStanding::Damaged => plan.has_accepted(HazardName::NewerDisk),
+        // A salvage may still find the writes since the backup, or those of a log whose end is not known.
+        CopyStanding::Damaged => {
+            is_from_backup || copy.end.is_none() || plan.has_accepted(HazardName::NewerDisk)
+        }
         CopyStanding::Unread => plan.has_accepted(HazardName::ForeignDisk),
         CopyStanding::Source
         | CopyStanding::Contained
@@ -21,7 +26,7 @@ pub fn find_only_copies(plan: &Plan) -> Option<Hazard> {
         plan.purpose == Purpose::Members
             || plan.members.iter().any(|member| member.name == *name && plan.uses_member(member))
     };
-    let names = plan.copies.iter().filter(|copy| has_more(copy.standing)).map(|copy| copy.name.as_str());
+    let names = plan.copies.iter().filter(has_more).map(|copy| copy.name.as_str());
     let names = names.filter(is_set_aside).collect::<Vec<_>>().join(", ");
     (!names.is_empty()).then(|| {
         Hazard::new(
@@ -31,4 +36,37 @@ pub fn find_only_copies(plan: &Plan) -> Option<Hazard> {
             "Copy those directories elsewhere first; `quorate inspect` shows what each has.",
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::recover::plan_recovery;
+    use crate::recover::testing::consul_situation;
+
+    #[test]
+    fn old_data_is_deleted_unasked_only_if_the_cluster_is_known_to_have_its_writes() {
+        let plan = plan_recovery(&consul_situation(false)).expect("a plan");
+        let row = |name: &str, kind, end: Option<&str>, standing| PlannedCopy {
+            name: name.into(),
+            kind,
+            end: end.map(str::to_owned),
+            standing,
+        };
+        for (source, end, standing, is_hazard) in [
+            (CopyKind::Running, Some("index 5"), CopyStanding::Contained, false),
+            (CopyKind::Running, Some("index 5"), CopyStanding::Forked, true),
+            (CopyKind::Running, None, CopyStanding::Unknown, true),
+            (CopyKind::Running, Some("index 5"), CopyStanding::Damaged, false),
+            (CopyKind::Running, None, CopyStanding::Damaged, true),
+            (CopyKind::Backup, Some("index 5"), CopyStanding::Damaged, true),
+        ] {
+            let copies =
+                vec![row("n1", source, None, CopyStanding::Source), row("n2", CopyKind::Disk, end, standing)];
+            for purpose in [plan.purpose, Purpose::Members] {
+                let found = find_only_copies(&Plan { purpose, copies: copies.clone(), ..plan.clone() });
+                assert_eq!(found.is_some(), is_hazard, "{source:?} {end:?} {standing:?}");
+            }
+        }
+    }
 }

@@ -15,6 +15,8 @@ use std::path::Path;
 /// What the volumes of the named members have, by member.
 #[derive(Debug, Clone, Default)]
 pub(super) struct NamedVolumes {
+    /// All that have writes, also those that are not read.
+    pub(super) with_data: Vec<String>,
     pub(super) sites: BTreeMap<String, Site>,
     pub(super) server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
 }
@@ -30,7 +32,9 @@ impl NamedVolumes {
         let named = given_up.iter().filter(|one| one.data.is_some() && !one.serves);
         let copies: BTreeMap<String, SeenCopy> =
             named.map(|one| (one.member.clone(), one.seen.clone())).collect();
-        let mut found = NamedVolumes { sites: sites.clone(), ..NamedVolumes::default() };
+        let with_data =
+            given_up.iter().filter(|one| one.data.is_some()).map(|one| one.member.clone()).collect();
+        let mut found = NamedVolumes { with_data, sites: sites.clone(), ..NamedVolumes::default() };
         found.sites.retain(|name, _| copies.contains_key(name));
         match found.sites.values().next().map(|site| site.backend) {
             None | Some(BackendKind::Etcd) => {}
@@ -47,6 +51,9 @@ impl NamedVolumes {
 
     /// Completes their rows in the table of copies. A volume of this cluster with writes that the source lacks is a hazard.
     pub(super) fn weigh(&self, plan: &mut Plan, planned: &Situation) {
+        for row in plan.copies.iter_mut().filter(|row| self.with_data.contains(&row.name)) {
+            row.standing = CopyStanding::Unknown;
+        }
         let Some(used) = plan.copies.iter().find(|copy| copy.standing == CopyStanding::Source).cloned()
         else {
             return;

@@ -10,8 +10,10 @@ use crate::facts::{CommonFacts, Member};
 use crate::offline::SnapshotAhead;
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 use crate::quorum::{self, QuorumState};
+use crate::recover::copy_table::UsedData;
 use crate::recover::destination::Destination;
 use crate::recover::lost_members::check_no_unmanaged_server;
+use crate::recover::planner::Draft;
 use crate::site::startable::check_startable;
 
 /// What is decided.
@@ -39,7 +41,7 @@ pub(in crate::recover) fn plan_restart(
     situation: &Situation,
     common: &CommonFacts,
     destination: &Destination,
-) -> Result<Option<Plan>, Refusal> {
+) -> Result<Option<Draft>, Refusal> {
     let quorum = quorum::assess_quorum(common);
     let [cluster_id] = common.cluster_ids.as_slice() else { return Ok(None) };
     if quorum.state != QuorumState::Lost || situation.etcd.backup.is_some() || destination.is_reshaped() {
@@ -61,7 +63,13 @@ pub(in crate::recover) fn plan_restart(
     }
     check_no_unmanaged_server(situation, common)?;
     check_startable(restart.members_to_start(), &situation.facts.common)?;
-    Ok(Some(restart.build_plan()))
+    // The member that wins the election is compared with the backups, and with what quorate has seen.
+    let voters = restart.members_to_start().map(|(member, _)| member).chain(restart.running.iter().copied());
+    let winner = voters.min_by_key(|member| situation.rank_source(member, destination));
+    let member = winner.map(|member| member.name.clone());
+    let end = member.as_ref().and_then(|name| situation.find_position(name));
+    let position = end.map(|end| end.describe(common.backend)).unwrap_or_default();
+    Ok(Some(Draft { plan: restart.build_plan(), used: UsedData { member, end, position } }))
 }
 
 impl<'a> RestartChoice<'a> {
@@ -111,10 +119,8 @@ impl<'a> RestartChoice<'a> {
             source,
             rollback_limit,
             notes: self.notes(),
-            open_hazards: self.situation.other_disks.hazard.iter().cloned().collect(),
             ..self.situation.new_plan(id, id, loss, steps)
         }
-        .with_hash()
     }
 
     fn member_plan(&self, member: &Member) -> MemberPlan {

@@ -9,9 +9,9 @@ use crate::plan::FetchTree;
 use crate::plan::SendTree;
 use crate::plan::run_files::{RESTORED, run_path};
 use crate::plan::{
-    AnyCondition, AnyOperation, AwaitUnseal, CopyVaultDatabase, LOCAL_HOST, MakeVaultLog, NoClientWrite, Ownership,
-    Phase, QuorumServes, RestoreVaultDatabase, SaveBackup, StartService, Step, StepList, VerifyQuorum,
-    WriteFile,
+    AnyCondition, AnyOperation, AwaitUnseal, CopyVaultDatabase, LOCAL_HOST, MakeVaultLog, NoClientWrite,
+    Ownership, Phase, QuorumServes, RestoreVaultDatabase, SaveBackup, StartService, Step, StepList,
+    VerifyQuorum, WriteFile,
 };
 use crate::recover::fetched_files::SourceFiles;
 use crate::recover::reseed::ReseedChoice;
@@ -223,7 +223,11 @@ impl VaultSteps<'_> {
             );
         } else {
             let copy = CopyVaultDatabase { host: site.host.clone(), from, to: database };
-            self.make_database((member, site), copy.into(), format!("Copy {paths}, without the keys of Raft"));
+            self.make_database(
+                (member, site),
+                copy.into(),
+                format!("Copy {paths}, without the keys of Raft"),
+            );
         }
         let from = backup.is_none().then(|| self.run_path(&raft, suffix));
         let log = if from.is_some() { "a copy of its log" } else { "an empty log" };
