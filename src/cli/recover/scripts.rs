@@ -2,6 +2,7 @@
 
 use super::planning::PlannedRecovery;
 use crate::cli::Context;
+use crate::cli::runs::describe_planned_edit;
 use crate::failure::Failure;
 use crate::plan::MemberOutcome;
 use crate::private;
@@ -24,6 +25,7 @@ pub(super) fn print_script(made: &PlannedRecovery, context: &Context) -> Result<
         return Err(Failure::usage(format!("the plan is for {} hosts: {}", all.len(), hosts.join(", ")))
             .hint("write a script for each with `-o script --to DIR`"));
     };
+    announce_config_edit(made, context);
     // A shell needs each name as it is.
     let text = script.text.as_bytes();
     Ok(if context.stdout_terminal { context.print(text) } else { context.print_raw(text) }?)
@@ -53,7 +55,14 @@ pub(super) fn write_scripts(made: &PlannedRecovery, dir: &Path, context: &Contex
         file.write_all(bytes).and_then(|()| file.sync_all())?;
         context.print(format!("{}\n", escape(&path.display().to_string())).as_bytes())?;
     }
+    announce_config_edit(made, context);
     Ok(())
+}
+
+fn announce_config_edit(made: &PlannedRecovery, context: &Context) {
+    if let Some(text) = describe_planned_edit(&made.plan, &made.target, context) {
+        context.notify(&text);
+    }
 }
 
 fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {

@@ -64,6 +64,28 @@ pub(in crate::cli) fn update_config_file(
     }
 }
 
+/// For a recovery that scripts carry out, without quorate. `None` if the file needs no change. Not yet escaped.
+pub(in crate::cli) fn describe_planned_edit(
+    plan: &Plan,
+    target: &Target,
+    context: &Context,
+) -> Option<String> {
+    let (text, path) = read_declaring_file(target, context)?;
+    let name = path.display().to_string();
+    let change = match edit_config((&text, &path), &target.name, &MemberChanges::from_plan(plan, target)) {
+        Ok(edit) => format!("make this change:\n{}", format_patch(&name, &text, &edit?.text)),
+        Err(failure) => {
+            format!("correct its members and endpoints. It cannot be edited: {}\n", failure.message)
+        }
+    };
+    Some(format!("The scripts do not update {name}. When they have finished, {change}"))
+}
+
+fn format_patch(name: &str, old: &str, new: &str) -> String {
+    let (old, new) = (old.replace("\r\n", "\n"), new.replace("\r\n", "\n"));
+    similar::TextDiff::from_lines(&old, &new).unified_diff().context_radius(2).header(name, name).to_string()
+}
+
 /// `None` also for a pipe, which cannot be read again.
 fn read_declaring_file(target: &Target, context: &Context) -> Option<(String, PathBuf)> {
     let path = find_config_file(context).filter(|path| path.is_file())?;
@@ -117,10 +139,10 @@ fn write_edit((text, path): (&str, &Path), edit: &ConfigEdit) -> String {
         Ok(()) if edit.summary.is_empty() => format!("Updated {name}.\n"),
         Ok(()) => format!("Updated {name}: {}.\n", edit.summary.join(", ")),
         Err(obstacle) => {
-            let (old, new) = (text.replace("\r\n", "\n"), edit.text.replace("\r\n", "\n"));
-            let lines = similar::TextDiff::from_lines(&old, &new);
-            let change = lines.unified_diff().context_radius(2).header(&name, &name).to_string();
-            format!("{name} is not updated: {obstacle}. Make this change:\n{change}")
+            format!(
+                "{name} is not updated: {obstacle}. Make this change:\n{}",
+                format_patch(&name, text, &edit.text)
+            )
         }
     }
 }

@@ -9,7 +9,7 @@ mod upkeep;
 
 pub(super) use crate::plan::session::{RunSession, name_consent};
 pub(super) use crate::plan::ways_on::{RunMode, journal_failure, offer_on_run};
-pub(super) use config_file::update_config_file;
+pub(super) use config_file::{describe_planned_edit, update_config_file};
 pub(super) use copies::{encrypt_plain_copies, has_encrypted_backups};
 pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 

@@ -72,6 +72,12 @@ impl MemberChanges {
         Some(MemberChanges { run: plan.run_id.clone(), is_undone, members, silent_endpoints: Vec::new() })
     }
 
+    /// What a recovery changes if it is finished as planned.
+    pub fn from_plan(plan: &Plan, target: &Target) -> MemberChanges {
+        let members = list_recovered_members(plan, &[], target);
+        MemberChanges { run: plan.run_id.clone(), is_undone: false, members, silent_endpoints: Vec::new() }
+    }
+
     /// Adds new members for which the plan has no step, because their servers join when the operator starts them.
     #[must_use]
     pub fn with_additions(mut self, changes: &[MembershipChange]) -> MemberChanges {

@@ -41,12 +41,11 @@ pub fn find_only_copies(plan: &Plan) -> Option<Hazard> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recover::plan_recovery;
-    use crate::recover::testing::consul_situation;
+    use crate::recover::testing::SampleLayout;
 
     #[test]
     fn old_data_is_deleted_unasked_only_if_the_cluster_is_known_to_have_its_writes() {
-        let plan = plan_recovery(&consul_situation(false)).expect("a plan");
+        let plan = SampleLayout::Whole.plan();
         let row = |name: &str, kind, end: Option<&str>, standing| PlannedCopy {
             name: name.into(),
             kind,
