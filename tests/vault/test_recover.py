@@ -190,7 +190,7 @@ class Recover(VaultTest):
     def test_old_servers_cannot_overwrite_a_restored_server(self):
         self.start_cluster()
         self.quorate("snapshot", "save", "--to", "a.snap")
-        self.return_old_majority("--snapshot", "a.snap", "--replace-data")
+        self.return_old_majority("--snapshot", "a.snap", "--replace-data", "--skip-trial")
 
     def restore_twice(self):
         self.quorate("snapshot", "save", "--to", "a.snap")

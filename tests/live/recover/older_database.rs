@@ -99,7 +99,9 @@ fn a_restart_does_not_pass_over_a_newer_backup() {
     std::fs::rename(&dir, dir.with_extension("later")).expect("renamed");
     std::fs::rename(&image, &dir).expect("renamed");
 
-    let run = with(&cluster, &config, &["recover", "run", "--yes"]).exits(0);
+    let refusal = with(&cluster, &config, &["recover", "run", "--yes"]).exits(4);
+    refusal.says(&["the backup has writes that the disks lack", "Do not start", "--assume-dead=n1"]);
+    let run = with(&cluster, &config, &["recover", "run", "--yes", "--assume-dead=n1"]).exits(0);
     run.prints_phrase("A backup is newer than every disk, and is used");
     assert_eq!(Ctl::new(&cluster, 0).keys("w/"), wrote);
 }

@@ -12,7 +12,7 @@ use crate::backend::last_run;
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
 use crate::plan::Plan;
-use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::refusal::{Refusal, RefusalRule, StoppedMembers};
 use crate::repository::{FetchedBackup, NewestMoment};
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::target::Target;
@@ -64,6 +64,10 @@ pub fn choose_plan(
                     (RecoveryPlan { plan, .. }, fetched) = planned;
                     backup.describe_use(&mut plan);
                     break;
+                }
+                // The refusal with the backup would advise a start of the members that lack its writes.
+                Err(failure) if planner.find_stopped_members().is_some() => {
+                    return Err(planner.review_advice_to_start(failure, Some(place)));
                 }
                 Err(failure) => {
                     backup.pass_over(&situation, &mut unused, failure, planner.refusal.take().as_ref())?
@@ -120,11 +124,14 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
+    /// Those that the last refusal asks the operator to start.
+    fn find_stopped_members(&self) -> Option<Box<StoppedMembers>> {
+        self.refusal.iter().flat_map(Refusal::list_reasons).find_map(|reason| reason.stopped.clone())
+    }
+
     /// Members that only have to be started lose nothing, unless a backup in `place` has later writes.
     fn review_advice_to_start(&mut self, failure: Failure, place: Option<&Path>) -> Failure {
-        let stopped =
-            self.refusal.iter().flat_map(Refusal::list_reasons).find_map(|reason| reason.stopped.clone());
-        let Some((stopped, place)) = stopped.zip(place) else { return failure };
+        let Some((stopped, place)) = self.find_stopped_members().zip(place) else { return failure };
         let ends = self.read_backup_ends(place);
         let unread = ends.iter().find_map(|(place, end)| {
             Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?.message))
