@@ -101,6 +101,12 @@ fn the_only_zookeeper_that_runs_is_salvaged_if_its_log_is_damaged() {
     cluster.home.run(&["snapshot", "salvage", &dir, &rescued]).exits(1);
     let restore = ["recover", "run", "--yes", "--snapshot", &rescued, "--replace-data"];
     cluster.run(&restore).exits(4).says(&["hazard incomplete-backup"]);
+    let packed = format!("{rescued}-packed.tar.gz");
+    let mut tar = Command::new("tar");
+    tar.args(["-czf", &packed, "-C"]).arg(cluster.home.path(".")).args(["rescued", "rescued.json"]);
+    assert!(tar.status().expect("tar").success());
+    let from_packed = ["recover", "run", "--yes", "--snapshot", &packed, "--replace-data"];
+    cluster.run(&from_packed).exits(4).says(&["hazard incomplete-backup"]);
     cluster.run(&[&restore[..], &["--accept=incomplete-backup"]].concat()).exits(0);
     has_keys(&cluster, &[]);
 }

@@ -4,7 +4,7 @@
 use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
-use crate::facts::{FileFacts, Member, MembershipSource};
+use crate::facts::{FileFacts, Member, MembershipSource, SalvageMark};
 use crate::hazard::{Hazard, HazardName};
 use crate::offline::{ClusterOrigin, OriginMatch};
 use crate::plan::Plan;
@@ -26,9 +26,14 @@ pub struct BackupOrigin {
     pub may_be_foreign: bool,
     /// By name, as its manifest has them.
     pub member_ids: BTreeMap<String, String>,
+    pub salvaged: Option<SalvageMark>,
 }
 
 impl Situation {
+    pub(super) fn find_salvage_mark(&self) -> Option<&SalvageMark> {
+        self.backup_origin.as_ref()?.salvaged.as_ref()
+    }
+
     pub(super) fn is_own_backup(&self, origin: &BackupOrigin) -> bool {
         compare_origins(&origin.cluster, &ClusterOrigin::from_facts(&self.facts, &self.machine))
             == OriginMatch::Same

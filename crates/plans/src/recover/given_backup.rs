@@ -75,6 +75,7 @@ impl ReadBackup {
             others.chain([(manifest.member.clone(), manifest.member_id.clone())])
         });
         let member_ids = member_ids.collect();
+        let salvaged = manifest.as_ref().and_then(|manifest| manifest.salvaged.clone());
         let (cluster, time) = match manifest {
             Some(manifest) => (ClusterOrigin::from_manifest(&manifest), Some(manifest.taken_at)),
             None => match find_saving_plan(saved) {
@@ -90,6 +91,7 @@ impl ReadBackup {
             taken_at: time.and_then(|text| text.parse().ok()),
             may_be_foreign,
             member_ids,
+            salvaged,
         });
         Ok(backup)
     }

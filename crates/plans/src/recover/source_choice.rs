@@ -100,10 +100,9 @@ fn find_passed_backup(given: &Path, unlisted: Option<PathBuf>) -> Option<Hazard>
 /// A salvage does not know the addresses of its cluster, but records the directory that it has read. Other clusters can have the
 /// same path, so that is not enough to stop one that serves.
 fn is_rescued_from_member(situation: &Situation) -> bool {
-    let manifest = situation.find_backup_path().and_then(|path| offline::read_manifest(path).ok()?);
     let is_of_member =
         |source: &String| situation.sites.values().any(|site| site.data_dir == Path::new(source));
-    manifest.and_then(|manifest| manifest.salvaged).is_some_and(|mark| mark.sources.iter().any(is_of_member))
+    situation.find_salvage_mark().is_some_and(|mark| mark.sources.iter().any(is_of_member))
         && situation.find_present_source(&situation.facts.common).is_none()
         && !situation.is_copy()
 }

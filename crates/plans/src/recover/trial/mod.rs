@@ -32,7 +32,7 @@ use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::servers::ServerSearch;
 use crate::lab::trial::TrialEnd;
-use crate::offline::{EtcdFiles, read_manifest};
+use crate::offline::EtcdFiles;
 use crate::plan::{DataLoss, Plan, Statement};
 use crate::quote::command_line;
 use crate::snapshot::{ClearTextDir, OpenedBackup};
@@ -98,7 +98,7 @@ impl Trial<'_> {
     pub async fn run(&self) -> Result<TrialReport, Failure> {
         let mut report = TrialReport::default();
         let Some(path) = self.situation.find_backup_path() else { return Ok(report) };
-        let salvaged = read_manifest(path).ok().flatten().and_then(|manifest| manifest.salvaged);
+        let salvaged = self.situation.find_salvage_mark();
         let is_salvaged = salvaged.is_some();
         if let Some(mark) = salvaged {
             report.notes.push(mark.describe());

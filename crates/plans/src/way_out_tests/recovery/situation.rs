@@ -202,6 +202,7 @@ impl World {
             taken_at: None,
             may_be_foreign,
             member_ids: Default::default(),
+            salvaged: None,
         };
         if [BACKUP, REPOSITORY].map(Path::new).contains(&path) {
             let voters = || replica.voters.iter().flatten();
