@@ -98,6 +98,25 @@ cases!(a_restore_of_older_data_stays_critical {
     consul(BackendKind::Consul, SMALL),
 });
 
+fn a_restore_that_only_undoes_deletions_is_a_loss(backend: BackendKind) {
+    let mut watched = Watched::begin(backend, SMALL);
+    let older = watched.history.save_backup();
+    watched.history.change(Delete, name_keys("key", 0..3));
+    watched.back_up(&[]);
+    watched.run_elsewhere(&CHECK).exits(0);
+    watched.history.restore_by_hand(&older);
+    watched.run_elsewhere(&CHECK).exits(2).prints(&[BEHIND]);
+    watched.overtake();
+    watched.history.compact();
+    watched.run_elsewhere(&CHECK).exits(2).prints(&[BEHIND]);
+}
+
+cases!(a_restore_that_only_undoes_deletions_is_a_loss {
+    etcd(BackendKind::Etcd),
+    zookeeper(BackendKind::Zookeeper),
+    consul(BackendKind::Consul),
+});
+
 fn a_restore_of_the_lost_backup_ends_a_remembered_loss(backend: BackendKind) {
     let mut watched = Watched::begin(backend, SMALL);
     let older = watched.history.save_backup();

@@ -31,7 +31,7 @@ pub struct ServingCluster<'a> {
     /// That of its leader; `None` if the leader has not answered.
     pub(crate) position: Option<u64>,
     pub(crate) remembered_loss: Option<RememberedLoss>,
-    /// These two are the same for all backups, and are asked for only where the keys of a backup leave a doubt.
+    /// These two are the same for all backups.
     last_write: OnceCell<Option<u64>>,
     listed: OnceCell<Option<KeyListing>>,
 }
@@ -71,16 +71,18 @@ impl<'a> ServingCluster<'a> {
     ) -> Verdict {
         let mut pairs = summary.map(|summary| self.read_pairs(summary, saved)).unwrap_or_default();
         let has_keys = saved.last_write.is_some_and(|write| write > 0);
-        let is_open = has_keys && (pairs.is_empty() || pairs.iter().any(KeyPair::is_unexplained));
+        let is_open = pairs.is_empty() || pairs.iter().any(KeyPair::is_unexplained);
         if let Some((own, theirs)) = self.find_birth().zip(manifest.and_then(find_birth)) {
             pairs.push(KeyPair::from_births(theirs, own));
         }
         let verdict = relate_pairs(saved, self.position, &pairs);
-        if verdict.forward.is_no() || !is_open {
+        if verdict.forward.is_no() || !has_keys {
             return verdict;
         }
         // A restore of Consul raises its index, but not that of its last write.
-        let verdict = relate_pairs(saved, self.read_last_write().or(self.position), &pairs);
+        let last_write = is_open.then(|| self.read_last_write()).flatten();
+        let verdict = relate_pairs(saved, last_write.or(self.position), &pairs);
+        // Also if it has all keys of the backup: a restore can have brought back deleted ones.
         let listed = (!verdict.forward.is_no() && is_sample_dense(saved)).then(|| self.list_keys()).flatten();
         // These keys need not include any that both have, so they say nothing about kinship.
         let lack = listed.and_then(|listed| relate_listed(saved, listed)).filter(|has| has.is_no());

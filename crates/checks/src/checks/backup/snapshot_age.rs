@@ -50,7 +50,7 @@ const COMPARE: &str =
 pub(in crate::checks) const CHECK: Check = Check {
     slug: "snapshot-age",
     family: Family::Backup,
-    question: "Is there a recent, sound snapshot, and does the cluster still have its data?",
+    question: "Is there a recent, sound snapshot, and no sign that the cluster has lost its data?",
     why: "If every disk is lost, or someone deletes the wrong keys, you can only go back to the newest \
           snapshot. If the backup job has stopped, this check reports it before you need the snapshot.",
     runbook: None,
