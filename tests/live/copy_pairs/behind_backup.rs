@@ -220,6 +220,21 @@ fn a_later_copy_of_an_older_zookeeper_snapshot_is_no_loss() {
     watched.run_elsewhere(&CHECK).exits(0);
 }
 
+#[test]
+fn an_old_backup_of_another_zookeeper_is_no_wipe() {
+    let mut other = History::begin(BackendKind::Zookeeper, 1, Logs::Whole);
+    other.fill(&name_keys("other", 0..SMALL));
+    let foreign = other.save_backup().path;
+    wait_for_next_second();
+    let mut watched = Watched::begin(BackendKind::Zookeeper, SMALL);
+    let moved = watched.history.cluster.home.path("backups").join(foreign.file_name().expect("a name"));
+    std::fs::rename(foreign, moved).expect("moved");
+    watched.back_up_by_hand("monday");
+    watched.run_elsewhere(&CHECK).exits(0);
+    assert!(!watched.back_up(&[]).stderr.contains("lacks data"));
+    watched.run_elsewhere(&CHECK).exits(0);
+}
+
 fn an_older_disk_stays_reported_when_it_has_caught_up(backend: BackendKind) {
     let mut watched = Watched::begin(backend, SMALL);
     let position = ["check", "--only=revision-divergence", "--fail-on=warning"];

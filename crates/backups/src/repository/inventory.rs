@@ -98,8 +98,9 @@ impl BackupInventory<'_> {
             }
         }
         if let Some(serving) = &mut self.serving {
-            let here =
-                found.iter().find(|one| one.is_unplaced() || one.locate(cluster, Some(serving)).is_here());
+            let here = found
+                .iter()
+                .find(|one| one.is_unplaced(serving) || one.locate(cluster, Some(serving)).is_here());
             if let Some(newest) = here.filter(|newest| newest.find_position() > serving.position) {
                 serving.ask_position_again(newest.backup.taken_at);
             }
@@ -197,7 +198,7 @@ impl BackupInventory<'_> {
             let further = moments.iter().filter(|(_, seen)| *seen > own).map(|(time, _)| *time);
             // Servers of ZooKeeper write their snapshots at different moments, so a later copy can have older data.
             let is_ahead = |other: &&FoundBackup| {
-                other.is_unplaced()
+                self.serving.as_ref().is_some_and(|serving| other.is_unplaced(serving))
                     && other.backup.taken_at <= one.backup.taken_at
                     && other.find_position().is_some_and(|at| own < at && Some(at) <= position)
             };

@@ -135,13 +135,21 @@ impl<'a> ServingCluster<'a> {
             BackendKind::Etcd | BackendKind::Consul => true,
             BackendKind::Zookeeper | BackendKind::Vault => false,
         };
-        if summary.members.is_empty() {
+        let is_at_address = has_member(&|member, _, address| is_at(member, address));
+        let says_nothing = match self.target.backend {
+            // Many ensembles have the same lines. So these only rule one out, and only one that reports its own.
+            BackendKind::Zookeeper => {
+                is_at_address || !has_member(&|member, _, _| !member.peer_urls.is_empty())
+            }
+            BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => summary.members.is_empty(),
+        };
+        if says_nothing {
             BackupPlace::Unknown
         } else if has_member(&|member, id, address| {
             member.id == *id && (are_ids_unique || is_at(member, address))
         }) {
             BackupPlace::Same
-        } else if has_member(&|member, _, address| is_at(member, address)) {
+        } else if is_at_address {
             BackupPlace::AtAddress("its members have other ids, as after a recovery or a wipe".to_owned())
         } else {
             BackupPlace::Elsewhere(OriginMatch::Different(
@@ -214,7 +222,7 @@ pub(crate) enum BackupPlace {
     Elsewhere(OriginMatch),
     /// It has another name too. A copy of a cluster has the past of its original, and its backups still do not count for that.
     OtherCluster(OriginMatch),
-    /// A backup of ZooKeeper without a manifest has none of these.
+    /// A backup of ZooKeeper without a manifest, unless it lists only other servers.
     Unknown,
 }
 

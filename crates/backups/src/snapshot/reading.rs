@@ -6,6 +6,7 @@ use crate::value::format_bytes;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 /// The result of reading a backup whole.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -46,7 +47,7 @@ pub struct BackupSummary {
     pub keys: Vec<NamedKey>,
     /// Only a snapshot of Consul records it.
     pub taken_at: Option<Timestamp>,
-    /// The peer address of each member, by its id. Those of ZooKeeper are not read.
+    /// The peer address of each member, by its id. ZooKeeper lists none in its first snapshot, or if it is standalone.
     pub members: BTreeMap<String, String>,
 }
 
@@ -126,7 +127,10 @@ impl BackupSummary {
                 )
             }
             FileFacts::Vault(files) => (list_servers(&files.data.as_ref()?.servers), None),
-            FileFacts::Zookeeper(_) => (BTreeMap::new(), None),
+            FileFacts::Zookeeper(files) => {
+                let lines = files.tree.iter().flat_map(|tree| &tree.config);
+                (lines.filter_map(|line| parse_quorum_address(line)).collect(), None)
+            }
         };
         let summary = BackupSummary::from_landmarks(files.contents().landmarks?);
         Some(BackupSummary { members, taken_at, ..summary })
@@ -138,6 +142,36 @@ impl BackupSummary {
         match addresses.is_empty() {
             true => "an unknown cluster".to_owned(),
             false => format!("the cluster of {}", addresses.join(", ")),
+        }
+    }
+}
+
+/// The id and `HOST:QUORUM` of a line `server.N=HOST:QUORUM:ELECTION:ROLE;CLIENT`. A server can list itself without a host.
+fn parse_quorum_address(line: &str) -> Option<(String, String)> {
+    let (id, addresses) = line.strip_prefix("server.")?.split_once('=')?;
+    let first = addresses.split([';', '|']).next()?;
+    let (quorum, _) =
+        first.trim_end_matches(":participant").trim_end_matches(":observer").rsplit_once(':')?;
+    let host = quorum.rsplit_once(':')?.0.trim_matches(['[', ']']);
+    let is_wildcard = host.parse().is_ok_and(|address: IpAddr| address.is_unspecified());
+    (!is_wildcard).then(|| (id.to_owned(), quorum.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_line_gives_its_quorum_address() {
+        for (line, expected) in [
+            ("server.1=zk1:2888:3888:participant;0.0.0.0:2181", Some("zk1:2888")),
+            ("server.1=[fd00::1]:2888:3888|zk1:2889:3889:observer", Some("[fd00::1]:2888")),
+            ("server.1=0.0.0.0:2888:3888:participant", None),
+            ("server.1=[0:0:0:0:0:0:0:0]:2888:3888:participant", None),
+            ("version=100000000", None),
+        ] {
+            let expected = expected.map(|address| ("1".to_owned(), address.to_owned()));
+            assert_eq!(parse_quorum_address(line), expected, "{line}");
         }
     }
 }

@@ -1,8 +1,8 @@
-//! Backups that name no member: those of ZooKeeper without a manifest. Only their data and their times show whether they are from
-//! before a loss of this cluster, or of another cluster that shares the directory.
+//! Backups of ZooKeeper without a manifest, unless they list only other servers. Only their data and their times show whether they
+//! are from before a loss of this cluster, or of another cluster that shares the directory.
 
 use super::backups::FoundBackup;
-use super::live::ServingCluster;
+use super::live::{BackupPlace, ServingCluster};
 use crate::copies::Kinship;
 use crate::facts::BackendKind;
 
@@ -10,8 +10,11 @@ use crate::facts::BackendKind;
 const MOST_OUTSIDERS: usize = 8;
 
 impl FoundBackup {
-    pub(crate) fn is_unplaced(&self) -> bool {
-        self.manifest.is_none() && self.find_summary().is_some_and(|summary| summary.members.is_empty())
+    pub(crate) fn is_unplaced(&self, serving: &ServingCluster<'_>) -> bool {
+        self.manifest.is_none()
+            && self
+                .find_summary()
+                .is_some_and(|summary| serving.locate_members(summary) == BackupPlace::Unknown)
     }
 
     pub(crate) fn is_kin_of(&self, other: &FoundBackup, backend: BackendKind) -> bool {
@@ -32,7 +35,7 @@ pub(super) fn select_predecessors<'f>(
         newest_own.is_some_and(|newest| std::ptr::eq(newest, *one) || newest.is_kin_of(one, backend))
     };
     let (mut own, others): (Vec<_>, Vec<_>) =
-        oldest_first.iter().filter(|one| one.is_unplaced()).partition(is_own);
+        oldest_first.iter().filter(|one| one.is_unplaced(serving)).partition(is_own);
     let Some(created_at) = others.first().and_then(|_| serving.find_first_creation()) else { return own };
     let began_at = own.iter().map(|one| one.written_at).fold(created_at, Ord::min);
     let (earlier, outsiders): (Vec<_>, Vec<_>) =
