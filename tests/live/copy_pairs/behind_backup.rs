@@ -84,6 +84,9 @@ fn a_restore_of_older_data_stays_critical(backend: BackendKind, size: usize) {
     watched.history.compact();
     watched.run(&CHECK).exits(2).prints(&[BEHIND]);
     watched.back_up(&[]).says(&["lacks data of its backup"]);
+    let place = watched.history.cluster.home.path("backups").display().to_string();
+    let to_newest = ["recover", "plan", "--replace-data", "--snapshot", &place];
+    watched.run(&to_newest).exits(4).says(&["after a loss of data", "went back"]);
     watched.run_elsewhere(&CHECK).exits(2).prints(&[BEHIND]);
     watched.back_up(&["--accept-data-loss"]);
     watched.run(&CHECK).exits(0);

@@ -194,6 +194,16 @@ fn follow_loss<'a>(
     older.is_lost_in(&next).then_some(*older)
 }
 
+/// Whether a cluster has gone on from data before the backup `file`, at any position. A recovery does that on purpose.
+pub(crate) fn has_forked(file: &str, older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+    let copies = DatedCopy::from_manifest(file, older).zip(DatedCopy::from_manifest(&newer.file, newer));
+    copies.is_some_and(|(older, newer)| {
+        let is_recorded = newer.find_standing().is_some_and(|own| own.behind.as_deref() == Some(file));
+        let next = newer.succeed(&older);
+        !next.is_unrelated && (is_recorded || older.is_lost_in(&next))
+    })
+}
+
 /// For a new snapshot, whose manifest is complete but for this. `None` if no earlier one can be seen, as by a writer that may not read.
 /// `lost_backup` is what the cluster itself has shown, which can be more than the samples of two manifests do.
 pub(super) fn choose_standing(

@@ -1,5 +1,5 @@
 use super::descent::choose_lineage;
-use super::loss::choose_standing;
+use super::loss::{choose_standing, has_forked};
 use super::store::StoredSnapshot;
 use super::store::testing::sample_manifest;
 use crate::format::landmarks::testing::ModelStore;
@@ -77,6 +77,24 @@ fn older_data_is_a_loss_also_when_its_position_has_caught_up() {
     assert_eq!(ModelPlace::save_all(&[&late, &early]).as_deref(), Some("0"));
     assert_eq!(ModelPlace::save_all(&[&late, &early, &overtaken]).as_deref(), Some("0"));
     assert_eq!(ModelPlace::save_all(&[&late, &overtaken]).as_deref(), Some("0"));
+}
+
+#[test]
+fn a_fork_shows_at_a_higher_position_and_a_recovery_is_none() {
+    let (early, late) = (fill("k", 20), fill("k", 20).with_keys("k", 10, "w"));
+    for (case, next, expected) in [
+        ("a fork", early.clone().with_keys("other", 30, "v"), true),
+        ("more writes", late.clone().with_keys("other", 30, "v"), false),
+        ("a recovery", recover(&early), false),
+    ] {
+        let mut place = ModelPlace::default();
+        place.save(&late);
+        place.save(&next);
+        let [mut newer, older] = [0, 1].map(|at| place.0[at].manifest.clone().expect("a manifest"));
+        // As from a writer that may not read the repository.
+        newer.standing = None;
+        assert_eq!(has_forked("0", &older, &newer), expected, "{case}");
+    }
 }
 
 #[test]

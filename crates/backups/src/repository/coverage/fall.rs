@@ -3,7 +3,7 @@
 use super::{Base, Coverage, Point, SpanEnd};
 use crate::offline::SnapshotManifest;
 use crate::profile::SnapshotFormat;
-use crate::snapshot::{BUILT_IN_ZNODES, SavedCopy, Step, has_other_lineage};
+use crate::snapshot::{BUILT_IN_ZNODES, SavedCopy, Step, has_forked, has_other_lineage};
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -88,10 +88,14 @@ impl<'s> Coverage<'s> {
 
     /// From where a snapshot and its changes have got.
     fn judge_step(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Step {
-        let before = SavedCopy::from_manifest(self.bases()[older].manifest)
+        let base = &self.bases()[older];
+        let before = SavedCopy::from_manifest(base.manifest)
             .extend_to(reached.position.cast_unsigned(), self.find_last_write(older));
         let now = SavedCopy::from_manifest(newer.manifest);
-        now.extend_to(newer.point.position.cast_unsigned(), now.last_write).judge_step_from(&before)
+        match now.extend_to(newer.point.position.cast_unsigned(), now.last_write).judge_step_from(&before) {
+            Step::Onward if has_forked(base.file, base.manifest, newer.manifest) => Step::WentBack,
+            step => step,
+        }
     }
 
     fn compare_data(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Option<String> {
@@ -118,6 +122,9 @@ impl<'s> Coverage<'s> {
             (Some(lost_keys), _) => lost_keys,
             (None, Some((before, now))) if !has_gone_back => {
                 format!("it had {before} keys, and then {now} others")
+            }
+            (None, _) if newer.point.position >= reached.position => {
+                format!("at {to}, it lacks writes that it had at {from}")
             }
             (None, _) => format!("its position fell from {from} to {to}"),
         };
