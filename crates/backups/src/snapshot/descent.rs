@@ -4,18 +4,12 @@
 use super::copy::{SavedCopy, Step, lacked_quorum};
 use super::fall::list_earlier;
 use super::store::StoredSnapshot;
-use crate::copies::{Kinship, RECOVERY_JUMP, is_recovery_jump, relate};
+use crate::copies::{AppliedEntry, DataCopy, Kinship, RECOVERY_JUMP, Rebirth, is_recovery_jump, relate};
 use crate::facts::{BackendKind, Landmarks};
 use crate::format::sha256::Sha256;
 use crate::offline::{ClusterOrigin, Lineage, SnapshotManifest, StoredLandmarks};
 use crate::profile::SnapshotFormat;
 use crate::value::format_hex;
-
-/// A new etcd has its first write, revision 2, at raft index 4 or later. No entry adds more than one revision.
-const FIRST_SPARE_ENTRIES: i64 = 2;
-
-/// Below this revision, a few entries that write no key hide a restore.
-const RESTORE_SHOWS_FROM: i64 = 100;
 
 /// How a snapshot is related to an earlier one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,12 +71,16 @@ fn has_moved(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
 fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Landmarks) -> Descent {
     let before = SavedCopy::from_manifest(old);
     let now = SavedCopy { last_write: landmarks.last_write, ..SavedCopy::from_manifest(new) };
-    let verdict = relate(&now.to_later(Some(landmarks)), &before.to_earlier(before.parse_keys().as_ref()));
+    let old_keys = before.parse_keys();
+    let verdict = relate(
+        &DataCopy { applied: find_applied(new), ..now.to_later(Some(landmarks)) },
+        &DataCopy { applied: find_applied(old), ..before.to_earlier(old_keys.as_ref()) },
+    );
     let step = now.judge_step_from(&before);
     let was_raised = is_recovery_jump(before.backend, before.least_end.saturating_sub(now.cluster_end));
     let is_restored = was_restored(old, new)
         || step == Step::RolledBack && (was_raised || old.cluster_id != new.cluster_id);
-    let has_begun_again = step != Step::Onward || has_other_log(old, new);
+    let has_begun_again = step != Step::Onward || verdict.rebirth == Rebirth::First;
     let is_contradicted = verdict.contradicted_keys > 0;
     match verdict.kin {
         Kinship::Foreign => Descent::Unrelated,
@@ -103,36 +101,25 @@ fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Lan
     }
 }
 
-/// Entries in the raft log of etcd that added no revision. A restore keeps the revision, and begins a new log.
-fn count_spare_entries(manifest: &SnapshotManifest) -> Option<i64> {
+fn find_applied(manifest: &SnapshotManifest) -> Option<AppliedEntry> {
     let content = &manifest.content;
     let index = match content.backend {
-        // Only its revision counts apart from the index of the log.
         BackendKind::Etcd => content.raft_index.filter(|index| *index > 0)?,
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => return None,
     };
-    i64::try_from(index).ok()?.checked_sub(content.revision)
+    Some(AppliedEntry { index, revision: content.revision.cast_unsigned() })
 }
 
 /// Whether the new data has certainly been through a restore.
 fn was_restored(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
     match new.content.backend.profile().backups.format {
-        SnapshotFormat::Database => count_spare_entries(new).is_some_and(|spare| spare < FIRST_SPARE_ENTRIES),
+        SnapshotFormat::Database => find_applied(new).is_some_and(AppliedEntry::is_after_restore),
         SnapshotFormat::RaftArchive => {
             new.content.revision.cast_unsigned().saturating_sub(old.content.revision.cast_unsigned())
                 >= RECOVERY_JUMP
         }
         SnapshotFormat::ServerFiles => false,
     }
-}
-
-/// Whether etcd has begun a new raft log without a restore. In one log, the spare entries never become fewer.
-fn has_other_log(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
-    let Some((before, now)) = count_spare_entries(old).zip(count_spare_entries(new)) else { return false };
-    let is_later = new.content.revision > old.content.revision;
-    // Early versions of 3.5 can store the index of an entry apart from its effect.
-    let has_fewer = now.saturating_add(1) < before;
-    is_later && has_fewer && old.content.revision >= RESTORE_SHOWS_FROM && !was_restored(old, new)
 }
 
 fn derive_id(parts: &[String]) -> String {

@@ -18,7 +18,7 @@ mod rebirth;
 mod remembered;
 mod verdict;
 
-pub use rebirth::{DatedEntry, LogTimes, MemberList};
+pub use rebirth::{AppliedEntry, DatedEntry, LogTimes, MemberList};
 pub use remembered::lacks_remembered;
 pub use verdict::{Has, Kinship, Lack, Proof, Rebirth, Relation, Verdict};
 
@@ -99,6 +99,7 @@ pub struct DataCopy<'a> {
     /// The terms of its whole log, oldest first.
     pub terms: &'a [TermRun],
     pub times: LogTimes,
+    pub applied: Option<AppliedEntry>,
     /// Whether it leads a quorum, and its `log_end` was read after that of the other copy.
     pub leads: bool,
     pub members: MemberList<'a>,
@@ -123,6 +124,7 @@ impl<'a> DataCopy<'a> {
             seams: &[],
             terms: &[],
             times: LogTimes::default(),
+            applied: None,
             leads: false,
             members: MemberList::Unread,
             started_as: None,

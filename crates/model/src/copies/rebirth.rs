@@ -7,6 +7,41 @@ use crate::facts::{EtcdMembership, Member};
 /// By how much the clocks of two leaders may differ.
 const CLOCK_SKEW_MS: i64 = 60_000;
 
+/// A new etcd has its first write, revision 2, at raft index 4 or later. No entry adds more than one revision.
+const FIRST_SPARE_ENTRIES: i128 = 2;
+
+/// Below this revision, a few entries that write no key hide a restore.
+const RESTORE_SHOWS_FROM: u64 = 100;
+
+/// The last entry in a database of etcd. Only its revision counts apart from the index of the log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AppliedEntry {
+    pub index: u64,
+    pub revision: u64,
+}
+
+impl AppliedEntry {
+    /// Those that added no revision.
+    fn count_spare_entries(self) -> i128 {
+        i128::from(self.index) - i128::from(self.revision)
+    }
+
+    /// Whether that is certain. A restore keeps the revision, and begins a new log.
+    pub fn is_after_restore(self) -> bool {
+        self.count_spare_entries() < FIRST_SPARE_ENTRIES
+    }
+
+    /// Whether its log has begun again without a restore. In one log, the spare entries never become fewer.
+    fn is_of_new_log(self, old: AppliedEntry) -> bool {
+        // Early versions of 3.5 can store the index of an entry apart from its effect.
+        let has_fewer = self.count_spare_entries() + 1 < old.count_spare_entries();
+        self.revision > old.revision
+            && has_fewer
+            && old.revision >= RESTORE_SHOWS_FROM
+            && !self.is_after_restore()
+    }
+}
+
 /// A transaction of ZooKeeper, with the time of the leader that has made it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DatedEntry {
@@ -56,7 +91,8 @@ pub(super) fn has_begun_again(new: &DataCopy<'_>, old: &DataCopy<'_>) -> bool {
         && old.started_as.is_some_and(|id| new.members.has_started(id) == Some(false));
     let is_younger =
         new.times.first.zip(old.times.last).is_some_and(|(first, last)| is_out_of_order(first, last));
-    is_behind_follower || has_forgotten || is_younger
+    let is_new_log = new.applied.zip(old.applied).is_some_and(|(new, old)| new.is_of_new_log(old));
+    is_behind_follower || has_forgotten || is_younger || is_new_log
 }
 
 /// In one history, a transaction with a lower zxid is not younger.
