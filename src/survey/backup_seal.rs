@@ -2,7 +2,9 @@
 
 use crate::backend::open_backend;
 use crate::backend::snapshots::SnapshotSource;
-use crate::facts::{BackendKind, Backups, Facts, Observed, SnapshotSeal, StoredSeal, VaultSeal, VaultState};
+use crate::facts::{
+    BackendKind, Backups, Facts, KeyMatch, Observed, SnapshotSeal, StoredSeal, VaultSeal, VaultState,
+};
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::offline::verify_archive;
@@ -43,7 +45,8 @@ pub async fn compare_root_keys(target: &Target, facts: &mut Facts, timeout: Dura
         _ if active.seal.is_automatic => None,
         None => Some(Observed::unknown("its manifest does not record its seal")),
         Some(saved) => Some(match fetch_seal(target, &active.endpoint, timeout).await {
-            Ok(present) => Observed::Known(present.root_key_sha256 != saved.root_key_sha256),
+            Ok(present) if present.root_key_sha256.is_none() => Observed::unknown("Vault stores no root key"),
+            Ok(present) => Observed::Known(saved.compare_keys(&present) == KeyMatch::Other),
             Err(failure) => Observed::unknown(failure.message),
         }),
     };

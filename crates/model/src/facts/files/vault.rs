@@ -79,6 +79,34 @@ pub struct SnapshotSeal {
     pub root_key_sha256: Option<String>,
 }
 
+/// Whether the present keys open a snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum KeyMatch {
+    Same,
+    /// After a rotation of the service's key, Vault encrypts its root key again. The service keeps the older versions.
+    SameService,
+    Other,
+}
+
+impl VaultData {
+    pub fn describe_seal(&self) -> Option<SnapshotSeal> {
+        let root_key_sha256 = self.root_key_hash.map(|hash| crate::value::format_hex(&hash));
+        Some(SnapshotSeal { settings: self.seal.clone()?, root_key_sha256 })
+    }
+}
+
+impl SnapshotSeal {
+    pub fn compare_keys(&self, present: &SnapshotSeal) -> KeyMatch {
+        if self.root_key_sha256.is_some() && self.root_key_sha256 == present.root_key_sha256 {
+            KeyMatch::Same
+        } else if self.settings.is_automatic() && self.settings.kind == present.settings.kind {
+            KeyMatch::SameService
+        } else {
+            KeyMatch::Other
+        }
+    }
+}
+
 impl StoredSeal {
     pub fn is_automatic(&self) -> bool {
         self.kind != "shamir"

@@ -6,7 +6,9 @@ use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, limit_for, un
 use super::{ClearTextDir, RestoredKeys, ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::vault::Vault;
-use crate::facts::{CommonFacts, ConsulLogStore, ConsulStoredServer, FileFacts, Role, VaultData, VaultState};
+use crate::facts::{
+    CommonFacts, ConsulLogStore, ConsulStoredServer, FileFacts, KeyMatch, Role, VaultData, VaultState,
+};
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
@@ -47,7 +49,7 @@ impl Trial<'_> {
         let present = dir.path().join("present");
         self.receive_from(active, dir.path()).await?.save_at(&present)?;
         let present = read_data(&present)?;
-        Ok(files.data.as_ref().is_none_or(|backup| compare_keys(backup, &present) == KeyMatch::Other))
+        Ok(files.data.as_ref().is_none_or(|backup| compare_seals(backup, &present) == KeyMatch::Other))
     }
 
     pub(super) async fn try_vault(
@@ -91,7 +93,7 @@ impl Trial<'_> {
             Err(why) => report.hazards.extend(self.doubt_access(why.as_ref())),
         }
         report.changes.push(format!("The cluster has {}.", describe_data(&present)));
-        match compare_keys(&backup, &present) {
+        match compare_seals(&backup, &present) {
             KeyMatch::Same => Ok(()),
             KeyMatch::SameService => {
                 report.doubt_backup(
@@ -194,23 +196,9 @@ fn find_renewed_leases(backup: &StoredAccess, present: &StoredAccess) -> Option<
     })
 }
 
-#[derive(Debug, PartialEq, Eq)]
-enum KeyMatch {
-    Same,
-    /// After a rotation of the service's key, Vault encrypts its root key again. The service keeps the older versions.
-    SameService,
-    Other,
-}
-
-fn compare_keys(backup: &VaultData, present: &VaultData) -> KeyMatch {
-    let seals = backup.seal.as_ref().zip(present.seal.as_ref());
-    if backup.root_key_hash.is_some() && backup.root_key_hash == present.root_key_hash {
-        KeyMatch::Same
-    } else if seals.is_some_and(|(old, new)| old.is_automatic() && old.kind == new.kind) {
-        KeyMatch::SameService
-    } else {
-        KeyMatch::Other
-    }
+fn compare_seals(backup: &VaultData, present: &VaultData) -> KeyMatch {
+    let seals = backup.describe_seal().zip(present.describe_seal());
+    seals.map_or(KeyMatch::Other, |(saved, present)| saved.compare_keys(&present))
 }
 
 fn read_data(path: &Path) -> Result<VaultData, String> {
