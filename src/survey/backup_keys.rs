@@ -3,8 +3,8 @@
 use crate::drill::kubernetes_keys::{ApiServerKeys, list_needed_keys, list_nodes};
 use crate::facts::{Backups, Facts, Observed};
 use crate::failure::Failure;
-use crate::offline::read_etcd_files;
 use crate::repository::is_bucket;
+use crate::snapshot::OpenedBackup;
 use crate::target::Target;
 use crate::transport::block_on;
 use std::collections::BTreeSet;
@@ -24,7 +24,14 @@ pub fn add_missing_backup_key(
     };
     let keys = match &backups.kubernetes_keys {
         Some(keys) => keys.iter().cloned().collect(),
-        None if deep => read_needed_keys(target, backups).unwrap_or_default(),
+        None if deep && backups.newest.is_some() => {
+            let Some(keys) = read_needed_keys(target, backups) else {
+                let why = "it has no manifest, and is in a bucket or cannot be read";
+                backups.missing_key = Some(Observed::unknown(why));
+                return Ok(());
+            };
+            keys
+        }
         None => BTreeSet::new(),
     };
     if keys.is_empty() {
@@ -41,10 +48,10 @@ pub fn add_missing_backup_key(
     Ok(())
 }
 
-/// `None` unless the newest backup is a plain snapshot in a directory.
+/// `None` unless the newest backup is in a directory, and can be read.
 fn read_needed_keys(target: &Target, backups: &Backups) -> Option<BTreeSet<String>> {
     let dir = target.snapshots.as_deref().filter(|place| !is_bucket(place))?;
-    let files = read_etcd_files(&dir.join(&backups.newest.as_ref()?.file), None).ok()?;
+    let files = OpenedBackup::open(&dir.join(&backups.newest.as_ref()?.file)).ok()?.read_as_etcd().ok()?;
     files.database.as_ref().map(list_needed_keys)
 }
 
@@ -52,7 +59,7 @@ fn read_needed_keys(target: &Target, backups: &Backups) -> Option<BTreeSet<Strin
 mod tests {
     use super::*;
     use crate::checks::testing::etcd_cluster;
-    use crate::facts::{BackendKind, MissingKey};
+    use crate::facts::{BackendKind, Backup, MissingKey};
     use crate::host::HostSpec;
     use crate::service::ServiceManager;
     use crate::target::DeclaredMember;
@@ -89,5 +96,13 @@ mod tests {
         assert_eq!(find_missing("aescbc:v1:new"), None);
         let missing = MissingKey { key: "aescbc:v1:old".into(), member: "n1".into() };
         assert_eq!(find_missing("aescbc:v1:old"), Some(Observed::Known(missing)));
+
+        let mut facts = etcd_cluster(3).0;
+        let (file, taken_at) = ("unread.db".to_owned(), facts.taken_at);
+        let newest = Some(Backup { file, taken_at, bytes: 1, bytes_before: None, fall: None });
+        facts.common.backups = Some(Observed::Known(Backups { newest, ..Backups::default() }));
+        assert!(add_missing_backup_key(&target, &mut facts, true, Duration::from_secs(60)).is_ok());
+        let unread = facts.common.backups.and_then(|backups| backups.known()?.missing_key.clone());
+        assert!(unread.is_some_and(|unread| unread.reason().is_some()));
     }
 }
