@@ -84,6 +84,9 @@ fn a_restore_of_older_data_stays_critical(backend: BackendKind, size: usize) {
     watched.history.compact();
     watched.run(&CHECK).exits(2).prints(&[BEHIND]);
     watched.back_up(&[]).says(&["lacks data of its backup"]);
+    let place = watched.history.cluster.home.path("backups").display().to_string();
+    let to_newest = ["recover", "plan", "--replace-data", "--snapshot", &place];
+    watched.run(&to_newest).exits(4).says(&["after a loss of data", "went back"]);
     watched.run_elsewhere(&CHECK).exits(2).prints(&[BEHIND]);
     watched.back_up(&["--accept-data-loss"]);
     watched.run(&CHECK).exits(0);
@@ -96,6 +99,25 @@ cases!(a_restore_of_older_data_stays_critical {
     zookeeper(BackendKind::Zookeeper, SMALL),
     large_zookeeper(BackendKind::Zookeeper, LARGE),
     consul(BackendKind::Consul, SMALL),
+});
+
+fn a_restore_that_only_undoes_deletions_is_a_loss(backend: BackendKind) {
+    let mut watched = Watched::begin(backend, SMALL);
+    let older = watched.history.save_backup();
+    watched.history.change(Delete, name_keys("key", 0..3));
+    watched.back_up(&[]);
+    watched.run_elsewhere(&CHECK).exits(0);
+    watched.history.restore_by_hand(&older);
+    watched.run_elsewhere(&CHECK).exits(2).prints(&[BEHIND]);
+    watched.overtake();
+    watched.history.compact();
+    watched.run_elsewhere(&CHECK).exits(2).prints(&[BEHIND]);
+}
+
+cases!(a_restore_that_only_undoes_deletions_is_a_loss {
+    etcd(BackendKind::Etcd),
+    zookeeper(BackendKind::Zookeeper),
+    consul(BackendKind::Consul),
 });
 
 fn a_restore_of_the_lost_backup_ends_a_remembered_loss(backend: BackendKind) {
@@ -198,6 +220,21 @@ fn a_later_copy_of_an_older_zookeeper_snapshot_is_no_loss() {
     watched.back_up_by_hand("n1");
     let copy = watched.history.cluster.home.path("backups").join(older.path.file_name().expect("a name"));
     std::fs::copy(&older.path, copy).expect("copied");
+    watched.run_elsewhere(&CHECK).exits(0);
+}
+
+#[test]
+fn an_old_backup_of_another_zookeeper_is_no_wipe() {
+    let mut other = History::begin(BackendKind::Zookeeper, 1, Logs::Whole);
+    other.fill(&name_keys("other", 0..SMALL));
+    let foreign = other.save_backup().path;
+    wait_for_next_second();
+    let mut watched = Watched::begin(BackendKind::Zookeeper, SMALL);
+    let moved = watched.history.cluster.home.path("backups").join(foreign.file_name().expect("a name"));
+    std::fs::rename(foreign, moved).expect("moved");
+    watched.back_up_by_hand("monday");
+    watched.run_elsewhere(&CHECK).exits(0);
+    assert!(!watched.back_up(&[]).stderr.contains("lacks data"));
     watched.run_elsewhere(&CHECK).exits(0);
 }
 

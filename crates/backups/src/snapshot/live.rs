@@ -31,7 +31,7 @@ pub struct ServingCluster<'a> {
     /// That of its leader; `None` if the leader has not answered.
     pub(crate) position: Option<u64>,
     pub(crate) remembered_loss: Option<RememberedLoss>,
-    /// These two are the same for all backups, and are asked for only where the keys of a backup leave a doubt.
+    /// These two are the same for all backups.
     last_write: OnceCell<Option<u64>>,
     listed: OnceCell<Option<KeyListing>>,
 }
@@ -71,16 +71,18 @@ impl<'a> ServingCluster<'a> {
     ) -> Verdict {
         let mut pairs = summary.map(|summary| self.read_pairs(summary, saved)).unwrap_or_default();
         let has_keys = saved.last_write.is_some_and(|write| write > 0);
-        let is_open = has_keys && (pairs.is_empty() || pairs.iter().any(KeyPair::is_unexplained));
+        let is_open = pairs.is_empty() || pairs.iter().any(KeyPair::is_unexplained);
         if let Some((own, theirs)) = self.find_birth().zip(manifest.and_then(find_birth)) {
             pairs.push(KeyPair::from_births(theirs, own));
         }
         let verdict = relate_pairs(saved, self.position, &pairs);
-        if verdict.forward.is_no() || !is_open {
+        if verdict.forward.is_no() || !has_keys {
             return verdict;
         }
         // A restore of Consul raises its index, but not that of its last write.
-        let verdict = relate_pairs(saved, self.read_last_write().or(self.position), &pairs);
+        let last_write = is_open.then(|| self.read_last_write()).flatten();
+        let verdict = relate_pairs(saved, last_write.or(self.position), &pairs);
+        // Also if it has all keys of the backup: a restore can have brought back deleted ones.
         let listed = (!verdict.forward.is_no() && is_sample_dense(saved)).then(|| self.list_keys()).flatten();
         // These keys need not include any that both have, so they say nothing about kinship.
         let lack = listed.and_then(|listed| relate_listed(saved, listed)).filter(|has| has.is_no());
@@ -133,13 +135,21 @@ impl<'a> ServingCluster<'a> {
             BackendKind::Etcd | BackendKind::Consul => true,
             BackendKind::Zookeeper | BackendKind::Vault => false,
         };
-        if summary.members.is_empty() {
+        let is_at_address = has_member(&|member, _, address| is_at(member, address));
+        let says_nothing = match self.target.backend {
+            // Many ensembles have the same lines. So these only rule one out, and only one that reports its own.
+            BackendKind::Zookeeper => {
+                is_at_address || !has_member(&|member, _, _| !member.peer_urls.is_empty())
+            }
+            BackendKind::Etcd | BackendKind::Consul | BackendKind::Vault => summary.members.is_empty(),
+        };
+        if says_nothing {
             BackupPlace::Unknown
         } else if has_member(&|member, id, address| {
             member.id == *id && (are_ids_unique || is_at(member, address))
         }) {
             BackupPlace::Same
-        } else if has_member(&|member, _, address| is_at(member, address)) {
+        } else if is_at_address {
             BackupPlace::AtAddress("its members have other ids, as after a recovery or a wipe".to_owned())
         } else {
             BackupPlace::Elsewhere(OriginMatch::Different(
@@ -212,7 +222,7 @@ pub(crate) enum BackupPlace {
     Elsewhere(OriginMatch),
     /// It has another name too. A copy of a cluster has the past of its original, and its backups still do not count for that.
     OtherCluster(OriginMatch),
-    /// A backup of ZooKeeper without a manifest has none of these.
+    /// A backup of ZooKeeper without a manifest, unless it lists only other servers.
     Unknown,
 }
 
