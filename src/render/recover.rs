@@ -24,7 +24,8 @@ const REPEATED_ENTRIES: usize = 2;
 /// The plan as text: what will be lost first. With `--verbose`, also the steps with what a person would type.
 pub fn write_plan(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
-    write_line(page, "", &format!("Recovery of {}, cluster {}", plan.cluster, plan.cluster_id));
+    let id = plan.find_shown_old_id().map_or(String::new(), |id| format!(", cluster {id}"));
+    write_line(page, "", &format!("Recovery of {}{id}", plan.cluster));
     write_loss(plan, usize::MAX, page);
     write_hazards(plan, page);
     if let Some(sentence) = &plan.source {

@@ -169,7 +169,7 @@ class Recover(VaultTest):
         self.declare([n3])
         n1.kill()
         n2.kill()
-        self.quorate(*RECOVER, "--assume-dead=n1,n2", *options)
+        self.quorate(*RECOVER, "--assume-dead=n1,n2", *options, says=["Backup:"])
         self.servers = [n3]
         self.write()
         self.servers = [n1, n2]
@@ -185,7 +185,21 @@ class Recover(VaultTest):
 
     def test_old_servers_cannot_overwrite_the_survivor(self):
         self.start_cluster()
+        n1, n2, n3 = self.servers
         self.return_old_majority()
+        n3.kill()
+        self.servers = [n1, n2]
+        self.written.clear()
+        for _ in range(100):
+            self.administer("secret/of-the-old-servers", {"value": "old"})
+        self.quorate("check", "--only=snapshot-age", "--timeout=8s", codes=[2], says=["fallen behind"])
+        self.quorate("backup", codes=(0, 2))
+        n1.kill()
+        n2.kill()
+        self.servers = [n3]
+        n3.start()
+        self.write()
+        self.quorate("check", "--only=snapshot-age", "--timeout=8s")
 
     def test_old_servers_cannot_overwrite_a_restored_server(self):
         self.start_cluster()

@@ -395,8 +395,11 @@ fn explain_unreachable_voters(facts: &CommonFacts, seen: &VoterCounts) -> String
         }
         return format!("none of the {voters} {} voters {fails}", membership_source_word(facts));
     }
+    // The config file can also have hosts that are not members yet.
+    let declared =
+        if facts.membership.known() == Some(&MembershipSource::Declared) { "declared " } else { "" };
     format!(
-        "only {answering} of {voters} voters can be reached from this machine; the others may still be running, and {}",
+        "only {answering} of {voters} {declared}voters can be reached from this machine; the others may still be running, and {}",
         describe_needed_votes(facts, voters)
     )
 }

@@ -275,8 +275,12 @@ fn compare_with_cluster(
             find(lost).and_then(|one| one.find_summary()).filter(|_| !relate_to(lost).forward.is_no());
         summary.is_some_and(|summary| serving.has_newest_write(&lost.saved, summary))
     };
-    let lost = series.find_lost_in_cluster(serving.position, &relate_to).or_else(|| {
-        let lost = series.follow_remembered(serving.remembered_loss.as_ref()?, serving.position, &relate_to);
+    let lost = series.find_lost_in_cluster(serving.describe_leader(), &relate_to).or_else(|| {
+        let lost = series.follow_remembered(
+            serving.remembered_loss.as_ref()?,
+            serving.describe_leader(),
+            &relate_to,
+        );
         lost.filter(|lost| !is_restored(lost))
     });
     backups.loss = lost.map(|lost| lost.describe_loss());

@@ -1,7 +1,7 @@
 //! A backup as a copy of the data, for [`relate`].
 
 use super::reading::BackupSummary;
-use crate::copies::{DataCopy, Verdict, relate};
+use crate::copies::{DataCopy, Verdict, is_recovery_term, relate};
 use crate::facts::{BackendKind, Landmarks};
 use crate::offline::{SnapshotManifest, StoredLandmarks};
 use crate::quorum::QuorumState;
@@ -18,6 +18,8 @@ pub(crate) struct SavedCopy<'a> {
     /// `None` if unknown, as for a rebuilt snapshot: its landmarks are those of its full snapshot.
     pub(crate) last_write: Option<u64>,
     pub(crate) landmarks: Option<&'a StoredLandmarks>,
+    /// 0 if unknown.
+    pub(crate) term: u64,
 }
 
 /// What the position of a cluster has done between two backups.
@@ -44,6 +46,7 @@ impl<'a> SavedCopy<'a> {
                 .filter(|sample| sample.position >= own)
                 .and_then(|sample| sample.last_write),
             landmarks,
+            term: manifest.content.raft_term,
         }
     }
 
@@ -55,6 +58,7 @@ impl<'a> SavedCopy<'a> {
             cluster_end: sample.position,
             last_write: sample.last_write,
             landmarks: Some(sample),
+            term: 0,
         }
     }
 
@@ -90,6 +94,8 @@ impl<'a> SavedCopy<'a> {
     pub(crate) fn judge_step_from(&self, older: &SavedCopy<'_>) -> Step {
         match () {
             () if self.cluster_end >= older.least_end => Step::Onward,
+            // Old servers that have returned can pass the position of the recovered cluster.
+            () if is_recovery_term(self.backend, self.term, older.term) => Step::Onward,
             () if self.relate_to(older).forward.is_no() => Step::WentBack,
             () => Step::RolledBack,
         }

@@ -2,7 +2,7 @@
 
 use super::copy::SavedCopy;
 use super::live_keys::{KeyPair, is_sample_dense, read_pairs, relate_listed, relate_pairs};
-use super::loss::RememberedLoss;
+use super::loss::{LeaderState, RememberedLoss};
 use super::reading::BackupSummary;
 use crate::backend::key_store::KeyStore;
 use crate::backend::{ObserveOptions, choose_voter, open_backend};
@@ -49,6 +49,12 @@ impl<'a> ServingCluster<'a> {
             last_write: OnceCell::new(),
             listed: OnceCell::new(),
         })
+    }
+
+    pub(crate) fn describe_leader(&self) -> LeaderState {
+        let leaders = self.facts.common.members.iter().filter(|member| member.names_itself_leader());
+        let term = leaders.filter_map(|leader| leader.term.known().copied()).max();
+        LeaderState { position: self.position, term: term.unwrap_or_default() }
     }
 
     /// A backup can have been saved since the cluster was asked. Without an answer, the first position then says nothing about it.

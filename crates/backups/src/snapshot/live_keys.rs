@@ -150,7 +150,13 @@ pub fn relate_keys<'k>(
         now: live.state().and_then(|now| mark_key(name, now)),
         then: Past::Unknown,
     });
-    let saved =
-        SavedCopy { backend, least_end: position, cluster_end: position, last_write: None, landmarks: None };
+    let saved = SavedCopy {
+        backend,
+        least_end: position,
+        cluster_end: position,
+        last_write: None,
+        landmarks: None,
+        term: 0,
+    };
     relate_pairs(&saved, None, &pairs.collect::<Vec<_>>())
 }

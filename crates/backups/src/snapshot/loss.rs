@@ -5,7 +5,7 @@ use super::copy::{SavedCopy, lacked_quorum};
 use super::descent::has_other_lineage;
 use super::live::BackupPlace;
 use super::store::{StoredSnapshot, taken_at};
-use crate::copies::{Kinship, Verdict, find_restore_position, is_recovery_jump};
+use crate::copies::{Kinship, Verdict, find_restore_position, is_recovery_jump, is_recovery_term};
 use crate::facts::LostBackup;
 use crate::offline::{ClusterOrigin, SnapshotManifest, Standing};
 use crate::profile::SnapshotFormat;
@@ -31,9 +31,18 @@ pub(crate) struct DatedCopy<'a> {
     pub(crate) manifest: Option<&'a SnapshotManifest>,
 }
 
+/// How far the leader of a cluster is.
+#[derive(Clone, Copy)]
+pub(crate) struct LeaderState {
+    pub(crate) position: Option<u64>,
+    /// 0 if unknown.
+    pub(crate) term: u64,
+}
+
 /// What came after a backup: another one, or the cluster itself.
 struct Successor {
     end: Option<u64>,
+    term: u64,
     /// To that backup.
     verdict: Verdict,
     is_unrelated: bool,
@@ -66,7 +75,7 @@ impl<'a> DatedCopy<'a> {
         let lineages =
             older.manifest.zip(self.manifest).is_some_and(|(old, new)| has_other_lineage(old, new));
         let is_unrelated = lineages || verdict.kin == Kinship::Foreign;
-        Successor { end: Some(self.saved.cluster_end), verdict, is_unrelated }
+        Successor { end: Some(self.saved.cluster_end), term: self.saved.term, verdict, is_unrelated }
     }
 
     /// Consul and Vault have more than keys.
@@ -85,18 +94,32 @@ impl<'a> DatedCopy<'a> {
         self.saved.last_write.is_none() && !next.is_unrelated && is_recovery_jump(self.saved.backend, fall)
     }
 
+    /// Whether old servers have gone on without the recovery that this backup is of. A raised position shows that by itself.
+    fn is_missed_by(&self, next: &Successor) -> bool {
+        let fall = next.end.map_or(0, |end| self.saved.least_end.saturating_sub(end));
+        is_recovery_term(self.saved.backend, self.saved.term, next.term)
+            && !is_recovery_jump(self.saved.backend, fall)
+    }
+
+    /// Whether `next` has other data than this backup, or has been recovered since.
+    fn is_replaced_in(&self, next: &Successor) -> bool {
+        next.is_unrelated || is_recovery_term(self.saved.backend, next.term, self.saved.term)
+    }
+
     fn is_lost_in(&self, next: &Successor) -> bool {
         // A recovery goes back on purpose. One that follows another raises the position by little.
         let restored = find_restore_position(self.saved.backend, self.taken_at);
         let is_recovered =
             self.is_raised_to(next.end) || self.saved.least_end <= restored && next.end > Some(restored);
-        !self.is_empty() && (next.is_unrelated || next.verdict.forward.is_no() && !is_recovered)
+        !self.is_empty()
+            && (next.is_unrelated || self.is_missed_by(next) || next.verdict.forward.is_no() && !is_recovered)
     }
 
     /// `has_other_data`: whether the data has been replaced since the backup before `next`.
     fn is_repaired_in(&self, next: &Successor, has_other_data: bool) -> bool {
         let forward = next.verdict.forward;
         !next.is_unrelated
+            && !self.is_missed_by(next)
             && (self.is_raised_to(next.end) || forward.is_yes() || has_other_data && !forward.is_no())
     }
 
@@ -145,10 +168,10 @@ impl<'a> BackupSeries<'a> {
     /// The backup whose data the cluster lacks. `relate_to` gives the verdict of the cluster to a backup.
     pub(crate) fn find_lost_in_cluster(
         &self,
-        position: Option<u64>,
+        leader: LeaderState,
         relate_to: &dyn Fn(&DatedCopy<'_>) -> Verdict,
     ) -> Option<DatedCopy<'a>> {
-        let succeed = |older: &DatedCopy<'_>| succeed_by_cluster(position, relate_to(older));
+        let succeed = |older: &DatedCopy<'_>| succeed_by_cluster(leader, relate_to(older));
         follow_loss(self.find_lost(), &self.copies, &succeed).or_else(|| {
             // Two backups cannot tell a lost key from a deleted one, but the cluster may.
             let steps = self.copies.array_windows().rev().take(MOST_EARLIER_ASKED);
@@ -164,19 +187,24 @@ impl<'a> BackupSeries<'a> {
     pub(crate) fn follow_remembered(
         &self,
         seen: &RememberedLoss,
-        position: Option<u64>,
+        leader: LeaderState,
         relate_to: &dyn Fn(&DatedCopy<'_>) -> Verdict,
     ) -> Option<DatedCopy<'a>> {
         let mut lost = *self.copies.iter().find(|copy| copy.file == seen.file)?;
         for (at, next) in self.copies.iter().enumerate().filter(|(_, next)| next.taken_at > seen.seen_at) {
             lost = follow_loss(Some(lost), &self.copies[..at], &|older| next.succeed(older))?;
         }
-        follow_loss(Some(lost), &self.copies, &|older| succeed_by_cluster(position, relate_to(older)))
+        follow_loss(Some(lost), &self.copies, &|older| succeed_by_cluster(leader, relate_to(older)))
     }
 }
 
-fn succeed_by_cluster(position: Option<u64>, verdict: Verdict) -> Successor {
-    Successor { end: position, verdict, is_unrelated: verdict.kin == Kinship::Foreign }
+fn succeed_by_cluster(leader: LeaderState, verdict: Verdict) -> Successor {
+    Successor {
+        end: leader.position,
+        term: leader.term,
+        verdict,
+        is_unrelated: verdict.kin == Kinship::Foreign,
+    }
 }
 
 /// The backup that is lost after one more step. `succeed` compares the end of that step with an earlier backup.
@@ -186,7 +214,7 @@ fn follow_loss<'a>(
     succeed: &dyn Fn(&DatedCopy<'_>) -> Successor,
 ) -> Option<DatedCopy<'a>> {
     if let Some(lost) = lost {
-        let has_other_data = earlier.last().is_some_and(|last| succeed(last).is_unrelated);
+        let has_other_data = earlier.last().is_some_and(|last| last.is_replaced_in(&succeed(last)));
         return Some(lost).filter(|lost| !lost.is_repaired_in(&succeed(lost), has_other_data));
     }
     let mut steps = earlier.iter().rev().map(|older| (older, succeed(older)));

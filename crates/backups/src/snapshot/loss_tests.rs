@@ -134,3 +134,30 @@ fn deletions_a_rollback_and_a_lagging_member_are_no_loss() {
         assert_eq!(place.save(&late), None);
     }
 }
+
+#[test]
+fn old_servers_that_pass_the_position_of_a_recovered_cluster_are_behind_its_backup() {
+    let old: fn(&mut SnapshotManifest) = |manifest| {
+        (manifest.content.backend, manifest.content.raft_term) = (crate::facts::BackendKind::Vault, 3);
+    };
+    let recovered: fn(&mut SnapshotManifest) = |manifest| {
+        (manifest.content.backend, manifest.content.raft_term) =
+            (crate::facts::BackendKind::Vault, 300_000_000);
+    };
+    let at = |position| {
+        let mut store = fill("k", 20);
+        store.position = position;
+        store
+    };
+    let mut place = ModelPlace::default();
+    let steps = [
+        (100, old, None),
+        (110, recovered, None),
+        (500, old, Some("1")),
+        (600, old, Some("1")),
+        (120, recovered, None),
+    ];
+    for (position, side, behind) in steps {
+        assert_eq!(place.save_as(&at(position), false, side).as_deref(), behind, "{position}");
+    }
+}

@@ -13,7 +13,8 @@ const IS_FROM_RECOVERY: &str = "The other cluster was made by a recovery: its re
     `quorate recover status`, where the recovery ran, shows whether that run is finished. If it is, the members that answer in the \
     table are the old cluster: stop them with the commands that it prints. If it was abandoned, stop the other cluster.";
 
-const START_NOTHING: &str = "Start no member while two clusters serve: see split-brain.";
+const START_NOTHING: &str =
+    "Start and stop no member until you know which of the two clusters to keep: see split-brain.";
 
 /// A recovery raises revisions by a billion, less what the old cluster has written since.
 const RAISED_BY: u64 = 900_000_000;
@@ -33,13 +34,18 @@ const ABOUT_THE_MEMBER: [&str; 7] = [
 ];
 
 pub(super) fn fit_remedies(findings: &mut [Finding], facts: &Facts) {
-    if !facts.common.foreign_servers.is_empty() {
-        let is_meant = |slug| slug != "split-brain" && ABOUT_THE_MEMBER.contains(&slug);
+    let leaders = facts.common.reachable_members().filter(|member| member.names_itself_leader()).count();
+    let is_split =
+        findings.iter().any(|finding| finding.check.slug == "split-brain" && finding.remedy.is_some());
+    let of_etcd = choose_remedy(facts);
+    if !facts.common.foreign_servers.is_empty() || is_split && leaders > 1 && of_etcd.is_none() {
+        let is_meant =
+            |slug| slug != "split-brain" && (ABOUT_THE_MEMBER.contains(&slug) || slug == "leader-agreement");
         let failed =
             findings.iter_mut().filter(|finding| finding.remedy.is_some() && is_meant(finding.check.slug));
         return failed.for_each(|finding| super::way_out::replace_remedy(finding, START_NOTHING));
     }
-    let Some((remedy, other)) = choose_remedy(facts) else { return };
+    let Some((remedy, other)) = of_etcd else { return };
     let is_meant = |slug: &str| {
         if remedy == STARTED_ALONE { slug == "split-brain" } else { ABOUT_THE_MEMBER.contains(&slug) }
     };

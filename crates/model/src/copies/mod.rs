@@ -73,6 +73,17 @@ pub fn is_recovery_jump(backend: BackendKind, distance: u64) -> bool {
     }
 }
 
+/// Whether a recovery lies between two terms. From a survivor of Consul or Vault, it raises only the term, and not the position.
+pub fn is_recovery_term(backend: BackendKind, term: u64, earlier: u64) -> bool {
+    match backend {
+        BackendKind::Etcd | BackendKind::Zookeeper => false,
+        // Autopilot reports term 0 for a server that it has not yet asked.
+        BackendKind::Consul | BackendKind::Vault => {
+            earlier > 0 && term.saturating_sub(earlier) >= RECOVERY_TERMS
+        }
+    }
+}
+
 /// What is known of one copy. A position is a revision of etcd, a zxid, or a raft index of Consul and Vault.
 #[derive(Debug, Clone, Copy)]
 pub struct DataCopy<'a> {

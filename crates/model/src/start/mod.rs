@@ -213,7 +213,8 @@ fn judge_history(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartP
         _ if starter.data == ExpectedData::Replaced => return None,
         later if !later.is_empty() => {
             format!(
-                "it has the data from before {later} started empty, and one side would overwrite the other"
+                "it has writes that {later} cannot have, because they started empty or with older data, and one side would \
+                 overwrite the other"
             )
         }
         _ if scene.is_behind_backup && scene.is_serving && is_stopped_with_data => {
@@ -224,7 +225,7 @@ fn judge_history(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartP
     let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
     let instead = format!(
         "It may have the only copy. To continue with its data: `quorate recover run`, which asks before it sets theirs aside. To \
-         continue with theirs: `{replace}`."
+         continue with theirs, and give up its writes: `{replace}`."
     );
     Some(problem(StartFault::LosesData, why, instead))
 }

@@ -39,10 +39,21 @@ pub fn identify_cluster(common: &CommonFacts) -> String {
 }
 
 impl Plan {
-    /// That of the recovered cluster. `None` if it has an id of its own, which its sealed servers did not tell.
+    /// That of the old cluster. `None` if no server has told it.
+    pub fn find_shown_old_id(&self) -> Option<&str> {
+        Some(self.cluster_id.as_str()).filter(|id| self.is_id_of_servers(id))
+    }
+
+    /// That of the recovered cluster. `None` if no server has told it.
     pub fn find_shown_cluster_id(&self) -> Option<&str> {
-        let starts_sealed = BackendKind::from_name(&self.backend)
-            .is_some_and(|backend| backend.profile().members.starts_sealed);
-        self.new_cluster_id.as_deref().filter(|id| !(starts_sealed && id.len() == ID_DIGITS))
+        self.new_cluster_id.as_deref().filter(|id| self.is_id_of_servers(id))
+    }
+
+    /// One that [`identify_cluster`] has made of the member list means nothing to the operator.
+    fn is_id_of_servers(&self, id: &str) -> bool {
+        match BackendKind::from_name(&self.backend) {
+            Some(BackendKind::Etcd) | None => true,
+            Some(BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault) => id.len() != ID_DIGITS,
+        }
     }
 }

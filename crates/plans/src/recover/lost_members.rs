@@ -20,11 +20,7 @@ pub(super) const STARTED_EMPTY: &str = "has started without its data";
 pub(super) const HAS_OTHER_DATA: &str = "has the data of another cluster";
 
 /// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
-pub(super) fn describe_assumed_dead(
-    situation: &Situation,
-    assumed: &[&Member],
-    source: Option<&String>,
-) -> Vec<Statement> {
+pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) -> Vec<Statement> {
     let others =
         situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
@@ -33,7 +29,7 @@ pub(super) fn describe_assumed_dead(
                 format!("{name} {HAS_OTHER_DATA} or history, which is set aside (--assume-dead)")
             }
             true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
-            false if source == Some(&name) => {
+            false if situation.sites.get(&name).is_some_and(|site| site.running.known().is_some()) => {
                 format!("{name} cannot bring the old quorum back (--assume-dead)")
             }
             false => format!("{name} is dead and will not start again (--assume-dead)"),

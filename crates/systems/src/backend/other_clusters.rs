@@ -178,7 +178,8 @@ fn is_foreign((server, leader): &Sighting, seen: &[Sighting], common: &CommonFac
     let own_leader = common.members.iter().find(|member| member.names_itself_leader());
     let own_epoch = own_leader.and_then(|member| member.term.known().copied());
     let has_own_epoch = leader.epoch.is_some() && leader.epoch == own_epoch;
-    if leader.is_reporter && own_epoch.is_some() && !has_own_epoch {
+    let is_outsider = leader.is_reporter || server.is_retired && leader.epoch.is_some();
+    if is_outsider && own_epoch.is_some() && !has_own_epoch {
         return true;
     }
     if leader.candidates.iter().any(is_listed) || has_own_epoch && leader.peers.iter().any(is_listed) {
@@ -262,6 +263,16 @@ mod tests {
                 "{leader:?}"
             );
         }
+    }
+
+    #[test]
+    fn a_retired_follower_in_another_epoch_is_of_a_second_cluster() {
+        let retired = ForeignServer { is_retired: true, ..ForeignServer::default() };
+        let count = |epoch| {
+            let leader = ReportedLeader { epoch: Some(epoch), ..follow(&["a1:8300", "b1:8300"]) };
+            select_foreign(&[(retired.clone(), leader)], &build_cluster()).len()
+        };
+        assert_eq!([7, 2].map(count), [0, 1]);
     }
 
     #[test]

@@ -47,7 +47,7 @@ pub(super) const CHECK: Check = Check {
             judge: |vault, facts, policy| add_foreign_servers(judge_vault(vault, facts, policy), facts),
             remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which has the data \
                     that you want to keep. Save a snapshot of the other, stop its servers before clients write to it, \
-                    and keep their data directories.",
+                    and keep their data directories. After a recovery, `quorate recover status` names the old servers.",
         },
     ],
 };

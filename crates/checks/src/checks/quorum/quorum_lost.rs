@@ -186,9 +186,18 @@ fn has_no_contact(facts: &CommonFacts) -> bool {
     let is_absent = |kind: TroubleKind| {
         kind.means_out_of_reach() || kind.proves_down() || kind == TroubleKind::DnsFailure
     };
+    // A request over HTTP only shows that its time is up. The other ports of that member show why.
+    let is_member_absent = |url: &String| {
+        let mut there = facts.members.iter().filter(|member| member.endpoint.as_ref() == Some(url));
+        there.any(|member| member.trouble.as_ref().is_some_and(|trouble| is_absent(trouble.kind)))
+    };
     !facts.endpoints.is_empty()
         && facts.reachable_members().next().is_none()
-        && facts.endpoints.iter().all(|at| at.reach.trouble().is_some_and(|trouble| is_absent(trouble.kind)))
+        && facts.endpoints.iter().all(|at| {
+            at.reach.trouble().is_some_and(|trouble| {
+                is_absent(trouble.kind) || trouble.kind == TroubleKind::NoAnswer && is_member_absent(&at.url)
+            })
+        })
 }
 
 /// Whether the cluster is named by hosts that are on and run no server, while the voters of an earlier check are out of reach.

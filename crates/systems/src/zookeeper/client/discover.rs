@@ -184,9 +184,13 @@ fn admin_address(zookeeper: &Zookeeper, address: &Address) -> AdminAddress {
     }
 }
 
-/// What the config file has for the servers in a server's member list.
+/// What the config file has for the servers in a server's member list. Without a quorum, a server may report none: then all count.
 fn declared_addresses(zookeeper: &Zookeeper, server: &ServerResponse) -> Vec<(Address, EndpointOrigin)> {
     let list = super::response::own_member_list(server).known().copied().or(server.local.list.as_ref());
+    if list.is_none() && matches!(server.state, Ok(ServingState::NotServing { .. })) {
+        let parse = |url: &str| zookeeper.member_address(url).map_err(|error| error.to_string());
+        return zookeeper.connection.fallback_addresses(None, parse);
+    }
     let ids = list.into_iter().flat_map(|list| list.servers.keys());
     ids.filter_map(|id| zookeeper.connection.find_declared_endpoint(&format!("server.{id}")))
         .filter_map(|endpoint| Some((zookeeper.member_address(endpoint).ok()?, EndpointOrigin::Discovered)))
