@@ -19,6 +19,7 @@ MACHINE = str(ROOT / "scripts/machines/machine")
 bench = types.ModuleType("bench")
 bench.__file__ = str(ROOT / "scripts/bench")
 sys.modules["bench"] = bench
+sys.path.append(str(ROOT / "scripts"))
 importlib.machinery.SourceFileLoader("bench", bench.__file__).exec_module(bench)
 
 

@@ -84,9 +84,10 @@ pub(super) async fn observe_situation(
         gather::find_data_dirs(hosts, &mut sites, members).await;
         gather::find_logs(hosts, &mut sites, members, scratch).await;
     }
-    // The members that serve may have started empty beside one that has the data.
-    let lacks_member =
-        !operator.replaces_data && quorum::assess_quorum(&facts.common).state != QuorumState::Healthy;
+    // The members that serve may have started empty beside one that has the data, or have dropped it from their list.
+    let is_whole = quorum::assess_quorum(&facts.common).state == QuorumState::Healthy
+        && sites.keys().all(|name| members.iter().any(|member| member.name == *name));
+    let lacks_member = !operator.replaces_data && !is_whole;
     let copies = if lacks_member || reads_data(&facts) {
         gather::read_copies(hosts, &mut sites).await
     } else {

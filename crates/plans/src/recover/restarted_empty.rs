@@ -8,10 +8,11 @@
 use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{Advice, QuorateCommand};
-use crate::copies::{DataCopy, Kinship, Rebirth, Relation};
+use crate::copies::{DataCopy, Kinship, Rebirth, Relation, is_recovery_term};
 use crate::facts::{BackendKind, EtcdFiles, LogPosition, NativeFacts, Observed, Trouble, TroubleKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{assess_quorum, list_serving_voters};
+use crate::service::ServiceVerb;
 use crate::site::Site;
 
 impl Situation {
@@ -33,6 +34,7 @@ impl Situation {
             return self.find_other_disks().map(|other_disks| Situation { other_disks, ..situation });
         }
         let serving = self.list_serving_names();
+        self.check_no_recovered_outsider(&serving)?;
         if let Some((best, rivals)) = self.find_rivals(&serving) {
             let answers = |name: &&String| {
                 self.sites[*name].has_process != Some(false)
@@ -69,6 +71,34 @@ impl Situation {
         let is_decided =
             self.facts.common.reachable_members().next().is_some() || rivals.iter().all(has_begun_again);
         (is_decided && !rivals.is_empty()).then_some((best, rivals))
+    }
+
+    /// Old servers that have returned drop the survivor of a recovery from their list while it is stopped. It only has to start again.
+    fn check_no_recovered_outsider(&self, serving: &[&String]) -> Result<(), Refusal> {
+        let common = &self.facts.common;
+        let term = serving.iter().filter_map(|name| Some(self.find_position(name)?.term)).max();
+        let is_recovered = |name: &&String| {
+            let terms = self.find_position(name).zip(term);
+            common.members.iter().all(|member| member.name != **name)
+                && terms.is_some_and(|(own, theirs)| is_recovery_term(common.backend, own.term, theirs))
+        };
+        let Some(name) = self.sites.keys().find(is_recovered) else { return Ok(()) };
+        let stops =
+            serving.iter().filter_map(|old| Some(self.sites.get(*old)?.service_command(ServiceVerb::Stop)));
+        let begin =
+            Advice::from(format!("To continue with the data of {name}, stop the others, and start it: "));
+        let instead = stops.fold(begin, |advice, stop| advice.then(stop).say(", "));
+        Err(Refusal::new(
+            RefusalRule::HasQuorum,
+            format!(
+                "{name} has the data of a recovery, and the members that serve are old servers from before it"
+            ),
+            instead
+                .then(self.sites[name].start_command())
+                .say(". To keep their data instead: ")
+                .then(QuorateCommand::new("member add").operand(name))
+                .say("."),
+        ))
     }
 
     fn list_serving_names(&self) -> Vec<&String> {
