@@ -81,7 +81,7 @@ fn older_data_is_a_loss_also_when_its_position_has_caught_up() {
 
 #[test]
 fn a_fork_shows_at_a_higher_position_and_a_recovery_is_none() {
-    let (early, late) = (fill("k", 20), fill("k", 20).with_keys("k", 10, "w"));
+    let (early, late) = (fill("k", 20), fill("k", 20).with_keys("k", 3, "w"));
     for (case, next, expected) in [
         ("a fork", early.clone().with_keys("other", 30, "v"), true),
         ("more writes", late.clone().with_keys("other", 30, "v"), false),
@@ -89,7 +89,7 @@ fn a_fork_shows_at_a_higher_position_and_a_recovery_is_none() {
     ] {
         let mut place = ModelPlace::default();
         place.save(&late);
-        place.save(&next);
+        place.save_as(&next, false, |restored| restored.content.raft_index = Some(5));
         let [mut newer, older] = [0, 1].map(|at| place.0[at].manifest.clone().expect("a manifest"));
         // As from a writer that may not read the repository.
         newer.standing = None;
