@@ -112,7 +112,7 @@ pub fn verify_archive(
         BackendKind::Consul => consul::verify_archive(source)
             .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, None, read.landmarks))?,
         BackendKind::Vault => vault::verify_archive(source).map(|read| {
-            (Some(read.index), read.term, read.entries.total.count, read.describe_seal(), read.landmarks)
+            (Some(read.index), read.term, read.entries.total.count, describe_seal(&read), read.landmarks)
         })?,
         BackendKind::Etcd | BackendKind::Zookeeper => {
             return Err("this system has no such archives".to_owned());
@@ -128,6 +128,11 @@ pub fn verify_archive(
         },
         landmarks,
     ))
+}
+
+pub fn describe_seal(data: &crate::facts::VaultData) -> Option<crate::facts::SnapshotSeal> {
+    let root_key_sha256 = data.root_key_hash.map(|hash| crate::value::format_hex(&hash));
+    Some(crate::facts::SnapshotSeal { settings: data.seal.clone()?, root_key_sha256 })
 }
 
 /// The same for two such archives between which no client has changed anything; `None` if it cannot be read.

@@ -88,13 +88,6 @@ pub enum KeyMatch {
     Other,
 }
 
-impl VaultData {
-    pub fn describe_seal(&self) -> Option<SnapshotSeal> {
-        let root_key_sha256 = self.root_key_hash.map(|hash| crate::value::format_hex(&hash));
-        Some(SnapshotSeal { settings: self.seal.clone()?, root_key_sha256 })
-    }
-}
-
 impl SnapshotSeal {
     pub fn compare_keys(&self, present: &SnapshotSeal) -> KeyMatch {
         if self.root_key_sha256.is_some() && self.root_key_sha256 == present.root_key_sha256 {

@@ -20,6 +20,7 @@ use crate::format::vault::{
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::member::MemberLocation;
 use crate::lab::trial::{MEMBER_NAME, TrialEnd};
+use crate::offline::describe_seal;
 use crate::offline::vault::verify_archive;
 use crate::private;
 use crate::transport::Deadline;
@@ -197,7 +198,7 @@ fn find_renewed_leases(backup: &StoredAccess, present: &StoredAccess) -> Option<
 }
 
 fn compare_seals(backup: &VaultData, present: &VaultData) -> KeyMatch {
-    let seals = backup.describe_seal().zip(present.describe_seal());
+    let seals = describe_seal(backup).zip(describe_seal(present));
     seals.map_or(KeyMatch::Other, |(saved, present)| saved.compare_keys(&present))
 }
 
