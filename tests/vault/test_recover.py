@@ -199,7 +199,11 @@ class Recover(VaultTest):
         self.servers = [n3]
         n3.start()
         self.write()
-        self.quorate("check", "--only=snapshot-age", "--timeout=8s")
+        self.quorate("check", "--only=snapshot-age,revision-divergence", "--fail-on=warning", "--timeout=8s")
+        self.quorate("backup")
+        n3.lose_disk()
+        self.quorate(*RECOVER, "--assume-dead=n1,n2", "--snapshot", "backups")
+        self.assertNotIn("of-the-old-servers", self.administer("secret/?list=true")["data"]["keys"])
 
     def test_old_servers_cannot_overwrite_a_restored_server(self):
         self.start_cluster()
@@ -219,7 +223,9 @@ class Recover(VaultTest):
         self.lose_quorum(self.servers[2:])
         self.servers[1].start()
         shutil.rmtree(self.dir / "state")
-        self.quorate(*RECOVER, "--snapshot", "a.snap")
+        # The first restore has saved a backup, and nothing shows that no client has written before it.
+        self.quorate(*RECOVER, "--snapshot", "a.snap", codes=[4], says=["hazard newer-backup"])
+        self.quorate(*RECOVER, "--snapshot", "a.snap", "--accept=newer-backup")
         self.write()
         self.assert_whole()
         self.assertEqual(hashlib.sha256((self.dir / "a.snap").read_bytes()).digest(), digest)

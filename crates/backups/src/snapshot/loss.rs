@@ -109,8 +109,9 @@ impl<'a> DatedCopy<'a> {
     fn is_lost_in(&self, next: &Successor) -> bool {
         // A recovery goes back on purpose. One that follows another raises the position by little.
         let restored = find_restore_position(self.saved.backend, self.taken_at);
-        let is_recovered =
-            self.is_raised_to(next.end) || self.saved.least_end <= restored && next.end > Some(restored);
+        let is_recovered = self.is_raised_to(next.end)
+            || is_recovery_term(self.saved.backend, next.term, self.saved.term)
+            || self.saved.least_end <= restored && next.end > Some(restored);
         !self.is_empty()
             && (next.is_unrelated || self.is_missed_by(next) || next.verdict.forward.is_no() && !is_recovered)
     }

@@ -2,7 +2,7 @@
 //! rates and remembered members.
 
 use super::samples::Sample;
-use crate::copies::{is_recovery_jump, lacks_remembered};
+use crate::copies::{is_recovery_jump, is_recovery_term, lacks_remembered};
 use crate::facts::{
     BackendKind, DepartedServer, EtcdMetrics, ListedMember, Member, MembershipSource, RememberedPosition,
     VoteRule, ZookeeperMetrics,
@@ -63,7 +63,12 @@ impl LastRun {
     }
 
     /// `None` if no member is where one was then: two config files can have the same name for different clusters.
-    pub fn remember_position(&self, members: &[Member]) -> Option<RememberedPosition> {
+    /// Also after a recovery that has raised only the term: its position may be lower than that of the old servers.
+    pub fn remember_position(&self, backend: BackendKind, members: &[Member]) -> Option<RememberedPosition> {
+        let term = members.iter().filter_map(|member| member.term.known().copied()).max();
+        if term.zip(self.term).is_some_and(|(now, then)| is_recovery_term(backend, now, then)) {
+            return None;
+        }
         let is_in_place = |member: &Member| {
             self.members.values().any(|old| match member.peer_urls.is_empty() {
                 true => member.endpoint.as_ref().is_some_and(|url| old.client_urls.contains(url)),
@@ -92,7 +97,7 @@ pub(crate) fn carry_position(
     members: &[Member],
     now: Option<u64>,
 ) -> impl FnOnce(LastRun) -> LastRun + use<> {
-    let remembered = last.and_then(|last| last.remember_position(members));
+    let remembered = last.and_then(|last| last.remember_position(backend, members));
     let before = last.and_then(|last| last.before_recovery).filter(|_| remembered.is_some());
     let (raft_index, position_seen_at, before_recovery) = match (remembered, now) {
         (None, now) => (now.unwrap_or_default(), None, None),
@@ -224,7 +229,10 @@ mod tests {
             ..run("")
         };
         let remember = |url: &str| {
-            last.remember_position(&[Member { peer_urls: vec![url.into()], ..Member::default() }])
+            last.remember_position(
+                BackendKind::Consul,
+                &[Member { peer_urls: vec![url.into()], ..Member::default() }],
+            )
         };
         assert_eq!((remember("a:8300").map(|earlier| earlier.position), remember("b:8300")), (Some(9), None));
     }
@@ -239,12 +247,27 @@ mod tests {
                 let run = LastRun { taken_at, members: [("1".into(), listed.clone())].into(), ..run("") };
                 Some(carry_position(BackendKind::Consul, last.as_ref(), &members, Some(*now))(run))
             });
-            runs?.remember_position(&members).map(|kept| (kept.position, kept.seen_at.as_second()))
+            runs?
+                .remember_position(BackendKind::Consul, &members)
+                .map(|kept| (kept.position, kept.seen_at.as_second()))
         };
         assert_eq!(follow(&[100, 200]), Some((200, 1)));
         assert_eq!(follow(&[100, 200, 5, 9]), Some((200, 1)));
         assert_eq!(follow(&[200, 1 << 40, 1 << 40, 201]), Some((201, 3)));
         assert_eq!(follow(&[200, 1 << 40, 5]), Some((1 << 40, 1)));
+    }
+
+    #[test]
+    fn the_position_of_old_servers_says_nothing_about_the_recovered_cluster() {
+        let listed = ListedMember { peer_urls: vec!["a:8300".into()], ..ListedMember::default() };
+        let (taken_at, members) = (Some(Timestamp::UNIX_EPOCH), [("1".into(), listed)].into());
+        let last = LastRun { taken_at, members, raft_index: 272, term: Some(3), ..run("") };
+        let is_remembered = |term| {
+            let term = crate::facts::Observed::Known(term);
+            let member = Member { peer_urls: vec!["a:8300".into()], term, ..Member::default() };
+            last.remember_position(BackendKind::Vault, &[member]).is_some()
+        };
+        assert_eq!([4, 300_000_000].map(is_remembered), [true, false]);
     }
 
     #[test]

@@ -230,6 +230,8 @@ impl<'s> Coverage<'s> {
         for (older, newer) in self.list_steps(self.bases().len().saturating_sub(1)) {
             let (own, theirs) = (self.describe_base(older), self.describe_base(newer));
             begins_again[newer] = has_other_lineage(own.manifest, theirs.manifest)
+                || SavedCopy::from_manifest(theirs.manifest).cluster_end
+                    < SavedCopy::from_manifest(own.manifest).least_end
                 || self.judge_step(older, self.find_reached(older, self.bases()[newer].taken_at), &theirs)
                     != Step::Onward;
         }

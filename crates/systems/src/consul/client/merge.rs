@@ -56,7 +56,8 @@ pub(super) fn merge_facts(
         member.own_peer_url = advertised.filter(|own| !own.is_empty() && !member.peer_urls.contains(own));
     }
     if common.unconfirmed_membership_reason().is_none() {
-        native.remembered = last.as_ref().and_then(|last| last.remember_position(&common.members));
+        native.remembered =
+            last.as_ref().and_then(|last| last.remember_position(common.backend, &common.members));
         let committed =
             native.leader(&common).and_then(|(_, leader)| Some(leader.raft.known()?.commit_index));
         let add_position = carry_position(common.backend, last.as_ref(), &common.members, committed);

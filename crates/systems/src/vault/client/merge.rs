@@ -38,7 +38,8 @@ pub(super) fn merge_facts(
     };
     if common.unconfirmed_membership_reason().is_none() {
         drop_outvoted_leader(&mut common);
-        native.remembered = last.as_ref().and_then(|last| last.remember_position(&common.members));
+        native.remembered =
+            last.as_ref().and_then(|last| last.remember_position(common.backend, &common.members));
         let applied = native.find_active(&common).and_then(|(_, active)| active.applied_index);
         let add_position = carry_position(common.backend, last.as_ref(), &common.members, applied);
         let last = last.filter(|last| common.cluster_ids.first() == Some(&last.cluster_id));

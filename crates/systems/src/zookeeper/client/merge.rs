@@ -66,7 +66,10 @@ pub(super) fn merge_facts(
         root_open: first_known(|session| &session.root_open),
         root_digest: first_known(|session| &session.root_digest),
         quorum_port: responses.quorum_port.clone(),
-        remembered: responses.last.as_ref().and_then(|last| last.remember_position(&common.members)),
+        remembered: responses
+            .last
+            .as_ref()
+            .and_then(|last| last.remember_position(common.backend, &common.members)),
     };
     if common.unconfirmed_membership_reason().is_none() {
         let zxid = native.find_leader_position(&common);
