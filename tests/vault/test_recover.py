@@ -199,7 +199,8 @@ class Recover(VaultTest):
         self.servers = [n3]
         n3.start()
         self.write()
-        self.quorate("check", "--only=snapshot-age,revision-divergence", "--fail-on=warning", "--timeout=8s")
+        for check in ("snapshot-age", "revision-divergence"):
+            self.quorate("check", f"--only={check}", "--fail-on=warning", "--timeout=8s")
         self.quorate("backup")
         n3.lose_disk()
         self.quorate(*RECOVER, "--assume-dead=n1,n2", "--snapshot", "backups")
@@ -208,7 +209,7 @@ class Recover(VaultTest):
     def test_old_servers_cannot_overwrite_a_restored_server(self):
         self.start_cluster()
         self.quorate("snapshot", "save", "--to", "a.snap")
-        self.return_old_majority("--snapshot", "a.snap", "--replace-data", "--skip-trial")
+        self.return_old_majority("--snapshot", "a.snap", "--replace-data", "--skip-trial", "--accept=open-access")
 
     def restore_twice(self):
         self.quorate("snapshot", "save", "--to", "a.snap")
@@ -309,6 +310,8 @@ class Recover(VaultTest):
         self.restore_twice()
         self.quorate("restart", "--yes")
         self.servers[1].lose_disk()
+        # It may have been the active one.
+        self.write()
         self.quorate("member", "replace", "n2", "--yes")
         self.assert_whole()
 
