@@ -6,6 +6,7 @@ import os
 import random
 import shutil
 import signal
+import time
 import tomllib
 
 from harness import VaultTest, until
@@ -201,6 +202,8 @@ class Recover(VaultTest):
         self.write()
         for check in ("snapshot-age", "revision-divergence"):
             self.quorate("check", f"--only={check}", "--fail-on=warning", "--timeout=8s")
+        # Backups are dated in whole seconds.
+        time.sleep(1)
         self.quorate("backup")
         n3.lose_disk()
         self.quorate(*RECOVER, "--assume-dead=n1,n2", "--snapshot", "backups")
