@@ -119,7 +119,7 @@ fn no_write_is_lost(system: &str, seed: u8) {
     // Another member may lead by now, so a step is known by its number.
     let number = format!("{:02}-", 1 + dice[0] % steps.len());
     kill_when_it_says(
-        people.on_new_laptop(&people.with_config(&format!("{work} --yes"))),
+        people.on_new_laptop(&people.with_config(&format!("{work} --yes -v"))),
         &format!("{}{number}", if number == "01-" { "" } else { "\n" }),
     );
 

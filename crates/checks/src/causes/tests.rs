@@ -161,6 +161,18 @@ fn a_routine_error_counts_only_until_the_server_serves() {
 }
 
 #[test]
+fn a_client_that_came_just_before_zookeeper_served_is_no_error() {
+    let lines = [
+        "2026-01-01 01:18:15,676 - INFO  [QuorumPeer[myid=1]:o.a.z.s.q.QuorumPeer@920] - Peer state changed: following - broadcast",
+        "2026-01-01 01:18:15,676 - WARN  [NIOWorkerThread-1:o.a.z.s.NIOServerCnxn@380] - Close of session 0x0",
+        "java.io.IOException: ZooKeeperServer not running",
+    ];
+    let count_errors =
+        |lines: &[&str]| read_log(lines.join("\n").as_bytes(), BackendKind::Zookeeper).errors.len();
+    assert_eq!([count_errors(&lines), count_errors(&lines[1..])], [0, 1]);
+}
+
+#[test]
 fn a_closed_connection_is_no_error_of_a_zookeeper_that_serves() {
     let serves = "12:00 - INFO  [QuorumPeer@1] - Peer state changed: leading - broadcast";
     for (exception, errors) in [

@@ -1,7 +1,7 @@
 //! Which snapshot, and which changes after it, come closest to a moment; and what they lack of it. They never go beyond it.
 
 use super::{Base, Coverage, CoveredSpan, Point, SpanKind, count_positions};
-use crate::copies::is_recovery_jump;
+use crate::copies::{is_recovery_jump, is_recovery_term};
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -117,8 +117,10 @@ impl Coverage<'_> {
             _ if newer.earliest > older.reach.time => false,
             // Their times cannot be told apart.
             _ => {
-                let find_id = |way: &Way| &self.bases()[way.base].manifest.cluster_id;
-                older.reach.position > newer.reach.position && find_id(&older) == find_id(&newer)
+                let [old, new] = [&older, &newer].map(|way| self.bases()[way.base].manifest);
+                older.reach.position > newer.reach.position
+                    && old.cluster_id == new.cluster_id
+                    && !is_recovery_term(new.content.backend, new.content.raft_term, old.content.raft_term)
             }
         };
         if is_older_closer { older } else { newer }

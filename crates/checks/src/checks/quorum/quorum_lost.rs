@@ -99,8 +99,8 @@ const START_AND_UNSEAL: LossRemedy = loss_remedy!(
 );
 
 const CONNECT_UNSEALED: &str = "Enough voters are unsealed, and have their data. `quorate inspect LOGFILE` says why none stays \
-    active. Each must reach the others at the addresses that `quorate inspect DATA_DIR` lists; the runbook has the steps if those \
-    have changed.";
+    active. Each must reach the others at the addresses that `quorate inspect DATA_DIR` lists. If those have changed, \
+    `quorate recover run` shows the plan and asks first.";
 
 /// Whether this remedy of the check offers a recovery.
 pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {
