@@ -7,8 +7,8 @@ use super::situation::{Replacement, Situation};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::format::consul::explain_refused_start;
-use crate::plan::Statement;
 use crate::plan::refusal::{Refusal, RefusalRule, StoppedMembers};
+use crate::plan::{MemberOutcome, Plan, Statement};
 use crate::quorum::{self, QuorumState};
 use crate::service::ServiceState;
 use crate::site::Site;
@@ -20,7 +20,11 @@ pub(super) const STARTED_EMPTY: &str = "has started without its data";
 pub(super) const HAS_OTHER_DATA: &str = "has the data of another cluster";
 
 /// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
-pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) -> Vec<Statement> {
+pub(super) fn describe_assumed_dead(
+    situation: &Situation,
+    assumed: &[&Member],
+    plan: &Plan,
+) -> Vec<Statement> {
     let others =
         situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
@@ -29,7 +33,12 @@ pub(super) fn describe_assumed_dead(situation: &Situation, assumed: &[&Member]) 
                 format!("{name} {HAS_OTHER_DATA} or history, which is set aside (--assume-dead)")
             }
             true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
-            false if situation.sites.get(&name).is_some_and(|site| site.running.known().is_some()) => {
+            false
+                if plan
+                    .members
+                    .iter()
+                    .any(|member| member.name == name && member.becomes != MemberOutcome::LeftOut) =>
+            {
                 format!("{name} cannot bring the old quorum back (--assume-dead)")
             }
             false => format!("{name} is dead and will not start again (--assume-dead)"),

@@ -87,7 +87,7 @@ pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
         }
     };
     let Draft { mut plan, used } = draft;
-    plan.statements = describe_assumed_dead(situation, &assumed);
+    plan.statements = describe_assumed_dead(situation, &assumed, &plan);
     // The hazards about the data come before those of a system.
     let of_system =
         std::mem::replace(&mut plan.open_hazards, situation.other_disks.hazard.iter().cloned().collect());
