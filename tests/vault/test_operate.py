@@ -158,7 +158,7 @@ class Advice(VaultTest):
             server.start()
         self.declare(self.servers)
         until("all are unsealed", lambda: all(server.ask("sys/leader") for server in self.servers))
-        self.quorate("check", codes=[2], says=["if those have changed"])
+        self.quorate("check", codes=[2], says=["If those have changed, `quorate recover run"])
         self.quorate("inspect", str(self.servers[0].data), says=["term"])
         self.quorate("recover", "run", "--yes", says=["LOSS: none", "n3 moves from"])
         self.assert_whole()
