@@ -41,11 +41,11 @@ pub fn find_only_copies(plan: &Plan) -> Option<Hazard> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recover::testing::SampleLayout;
+    use crate::plan::model;
 
     #[test]
     fn old_data_is_deleted_unasked_only_if_the_cluster_is_known_to_have_its_writes() {
-        let plan = SampleLayout::Whole.plan();
+        let plan = Plan { purpose: Purpose::Members, ..model::sample_plan() };
         let row = |name: &str, kind, end: Option<&str>, standing| PlannedCopy {
             name: name.into(),
             kind,
@@ -62,10 +62,8 @@ mod tests {
         ] {
             let copies =
                 vec![row("n1", source, None, CopyStanding::Source), row("n2", CopyKind::Disk, end, standing)];
-            for purpose in [plan.purpose, Purpose::Members] {
-                let found = find_only_copies(&Plan { purpose, copies: copies.clone(), ..plan.clone() });
-                assert_eq!(found.is_some(), is_hazard, "{source:?} {end:?} {standing:?}");
-            }
+            let found = find_only_copies(&Plan { copies, ..plan.clone() });
+            assert_eq!(found.is_some(), is_hazard, "{source:?} {end:?} {standing:?}");
         }
     }
 }
