@@ -206,7 +206,7 @@ class Recover(VaultTest):
         time.sleep(1)
         self.quorate("backup")
         n3.lose_disk()
-        self.quorate(*RECOVER, "--assume-dead=n1,n2", "--snapshot", "backups")
+        self.quorate(*RECOVER, "--snapshot", "backups")
         self.assertNotIn("of-the-old-servers", self.administer("secret/?list=true")["data"]["keys"])
 
     def test_old_servers_cannot_overwrite_a_restored_server(self):
