@@ -12,7 +12,7 @@ use crate::copies::{DataCopy, Kinship, Rebirth, Relation, is_recovery_term};
 use crate::facts::{BackendKind, EtcdFiles, LogPosition, NativeFacts, Observed, Trouble, TroubleKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{assess_quorum, list_serving_voters};
-use crate::service::ServiceVerb;
+use crate::service::{ServiceState, ServiceVerb};
 use crate::site::Site;
 
 impl Situation {
@@ -88,13 +88,19 @@ impl Situation {
         let begin =
             Advice::from(format!("To continue with the data of {name}, stop the others, and start it: "));
         let instead = stops.fold(begin, |advice, stop| advice.then(stop).say(", "));
+        // A start command of the config file can have a secret.
+        let instead = match &self.sites[name] {
+            site if site.service.standing == ServiceState::Commands => {
+                instead.say("then its `start` command of the config file")
+            }
+            site => instead.then(site.start_command()),
+        };
         Err(Refusal::new(
             RefusalRule::HasQuorum,
             format!(
                 "{name} has the data of a recovery, and the members that serve are old servers from before it"
             ),
             instead
-                .then(self.sites[name].start_command())
                 .say(". To keep their data instead: ")
                 .then(QuorateCommand::new("member add").operand(name))
                 .say("."),
