@@ -191,10 +191,14 @@ impl ClusterEditor<'_> {
     fn apply_run(&mut self) {
         let view = self.view;
         let ClusterView { declared, changes } = view;
-        // Alone, or beside all members, it is more likely a load balancer that is down. Certificates may have only its name.
+        // Alone, beside all members, or beside an unknown address that answers, it is more likely a load balancer that is down.
+        // Certificates may have only its name.
         let own = view.list_serving_endpoints();
-        let has_moved =
-            declared.endpoints.len() > 1 && !view.select_missing(own, &declared.endpoints).is_empty();
+        let has_moved = declared.endpoints.len() > 1
+            && !view.select_missing(own, &declared.endpoints).is_empty()
+            && list_strange_endpoints(declared, changes)
+                .iter()
+                .all(|url| changes.silent_endpoints.contains(url));
         let is_gone = |url: &String| has_moved && changes.silent_endpoints.contains(url);
         let (mut dropped, kept): (Vec<String>, Vec<String>) =
             declared.endpoints.iter().cloned().partition(|url| view.is_vacated(url) || is_gone(url));

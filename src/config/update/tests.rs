@@ -147,6 +147,18 @@ fn a_load_balancer_stays_also_if_the_removed_member_has_answered_there() {
 }
 
 #[test]
+fn a_silent_load_balancer_stays_beside_one_that_answers() {
+    let text =
+        "clusters.c = { backend = \"etcd\", endpoints = [\"http://lb1:2379\", \"http://lb2:2379\"] }\n";
+    let mut changes = in_run([on_host("n1", "h1", Fate::Stays)]);
+    changes.silent_endpoints = vec!["http://lb1:2379".into()];
+    assert_eq!(
+        apply(text, &changes).cluster.endpoints,
+        ["http://lb1:2379", "http://lb2:2379", "http://h1:2379"]
+    );
+}
+
+#[test]
 fn silent_addresses_of_members_that_have_moved_are_retired() {
     let text =
         "clusters.c = { backend = \"etcd\", endpoints = [\"http://old1:2379\", \"http://old2:2379\"] }\n";
