@@ -120,6 +120,20 @@ fn without_backups_a_fall_is_reported_until_it_is_accepted() {
 }
 
 #[test]
+fn data_safety_is_unknown_for_a_login_that_may_read_no_key() {
+    let saved = SavedCluster::start("etcd", versions::etcd(), 20);
+    saved.back_up(&[]);
+    let ctl = Ctl::new(&saved.cluster, 0);
+    for words in ["user add root:pw", "user grant-role root root", "user add monitor:pw", "auth enable"] {
+        ctl.does(&words.split(' ').collect::<Vec<_>>());
+    }
+    let password = saved.cluster.home.file("password", "pw").display().to_string();
+    let check = |user| saved.run(&["check", "--only=snapshot-age", user, "--password-file", &password]);
+    check("--user=root").exits(0).prints(&["data safety ok"]);
+    check("--user=monitor").prints_phrase("data safety unknown").prints_phrase("let this login read them");
+}
+
+#[test]
 fn a_backup_stays_the_clusters_after_a_recovery() {
     let saved = SavedCluster::start("etcd", versions::etcd(), 20);
     let first = saved.back_up(&[]).json();

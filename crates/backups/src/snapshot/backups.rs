@@ -284,6 +284,8 @@ fn compare_with_cluster(
         lost.filter(|lost| !is_restored(lost))
     });
     backups.loss = lost.map(|lost| lost.describe_loss());
+    let newest = here.first().filter(|_| lost.is_none()).and_then(|newest| newest.to_copy(backend));
+    backups.uncompared = newest.and_then(|newest| serving.find_unread_evidence(&newest));
     // The cluster has all its writes then, but a restore takes the newest backup for that of a cluster which was given up.
     let ahead = here.first().and_then(|newest| newest.find_position()).zip(serving.position);
     backups.is_of_other_history = backups.loss.is_none()

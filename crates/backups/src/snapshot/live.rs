@@ -6,8 +6,8 @@ use super::loss::{LeaderState, RememberedLoss};
 use super::reading::BackupSummary;
 use crate::backend::key_store::KeyStore;
 use crate::backend::{ObserveOptions, choose_voter, open_backend};
-use crate::copies::{Kinship, Verdict};
-use crate::facts::{BackendKind, Facts, Member, Trouble};
+use crate::copies::{Kinship, Verdict, is_recovery_term};
+use crate::facts::{BackendKind, Facts, Member, Trouble, UnreadEvidence};
 use crate::format::keys::KeyState;
 use crate::format::landmarks::is_birth;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
@@ -15,7 +15,7 @@ use crate::quorum::assess_quorum;
 use crate::target::Target;
 use crate::transport::{Deadline, block_on};
 use jiff::Timestamp;
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::time::Duration;
 
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -34,6 +34,8 @@ pub struct ServingCluster<'a> {
     /// These two are the same for all backups.
     last_write: OnceCell<Option<u64>>,
     listed: OnceCell<Option<KeyListing>>,
+    /// Whether it has let any key of a backup be read; `None` until it is asked for one.
+    shows_keys: Cell<Option<bool>>,
 }
 
 impl<'a> ServingCluster<'a> {
@@ -48,6 +50,7 @@ impl<'a> ServingCluster<'a> {
             remembered_loss: None,
             last_write: OnceCell::new(),
             listed: OnceCell::new(),
+            shows_keys: Cell::new(None),
         })
     }
 
@@ -93,6 +96,15 @@ impl<'a> ServingCluster<'a> {
         // These keys need not include any that both have, so they say nothing about kinship.
         let lack = listed.and_then(|listed| relate_listed(saved, listed)).filter(|has| has.is_no());
         lack.map_or(verdict, |forward| Verdict { forward, order: None, ..verdict })
+    }
+
+    /// After [`ServingCluster::relate_to`] for the newest backup: why its verdict may have missed a loss.
+    pub(crate) fn find_unread_evidence(&self, newest: &SavedCopy<'_>) -> Option<UnreadEvidence> {
+        if self.shows_keys.get() == Some(false) && self.find_birth().is_none() {
+            return Some(UnreadEvidence::Keys);
+        }
+        let hides_term = self.facts.common.members.iter().all(|member| member.term.known().is_none());
+        (hides_term && is_recovery_term(newest.backend, newest.term, 1)).then_some(UnreadEvidence::Term)
     }
 
     /// Whether the cluster shows that it has, or had, the last write of a backup.
@@ -182,8 +194,10 @@ impl<'a> ServingCluster<'a> {
         if summary.keys.is_empty() {
             return Vec::new();
         }
-        self.ask_store(async |store, deadline| read_pairs(store, summary, saved, deadline).await)
-            .unwrap_or_default()
+        let pairs = self.ask_store(async |store, deadline| read_pairs(store, summary, saved, deadline).await);
+        let pairs = pairs.unwrap_or_default();
+        self.shows_keys.update(|before| before.max(Some(!pairs.is_empty())));
+        pairs
     }
 
     fn read_last_write(&self) -> Option<u64> {

@@ -45,6 +45,9 @@ pub struct Backups {
     /// Set if the cluster lacks data of one of its backups, and that is neither repaired nor accepted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub loss: Option<LostBackup>,
+    /// Set if the cluster serves, and has not shown what would reveal such a loss.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uncompared: Option<UnreadEvidence>,
     /// When an operator last accepted the data of the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub loss_accepted_at: Option<Timestamp>,
@@ -78,6 +81,16 @@ pub struct Backups {
     /// The public keys of `encrypt_to` in the config file; `None` without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configured_keys: Option<Observed<Vec<String>>>,
+}
+
+/// What a cluster has not shown, and what its comparison with a backup needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum UnreadEvidence {
+    /// Its ids would be the same after a wipe.
+    Keys,
+    /// The backup is from after a recovery, and old servers can pass its position.
+    Term,
 }
 
 /// The newest moment that a repository can give back.

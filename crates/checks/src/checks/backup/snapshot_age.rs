@@ -1,5 +1,7 @@
 use crate::checks::finding_without_judgement;
-use crate::facts::{Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed, UnreadBackup};
+use crate::facts::{
+    Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed, UnreadBackup, UnreadEvidence,
+};
 use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quote::command_line;
@@ -154,6 +156,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         tally.add_problem(problem.with_value("damage", damage).with_remedy(SAVE_ANOTHER));
     }
     check_was_read(backups, policy, now, &mut tally);
+    check_was_compared(backups, &mut tally);
     check_missing_key(backups, &mut tally);
     check_newest_is_current(backups, &mut tally);
     if let Some(member) = &backups.lost_with {
@@ -200,6 +203,23 @@ fn check_was_read(backups: &Backups, policy: &Policy, now: Timestamp, tally: &mu
     let verify = command_line("quorate snapshot verify", arguments);
     let missing = format!("whether the newest snapshot is sound: {why}; add --deep, or run `{verify}`");
     tally.add_gap(missing, rate_damage(backups));
+}
+
+/// A warning at most, because the position of the cluster was compared, and the next `backup` compares the rest with its own login.
+fn check_was_compared(backups: &Backups, tally: &mut Tally) {
+    let why = match backups.uncompared {
+        None => return,
+        Some(UnreadEvidence::Keys) => {
+            "none of its keys could be read in the cluster; let this login read them"
+        }
+        Some(UnreadEvidence::Term) => {
+            "it is from after a recovery, and no server has reported its term; use a token with the policy for checks"
+        }
+    };
+    tally.add_gap(
+        format!("whether the cluster has the data of the newest snapshot: {why}"),
+        Severity::Warning,
+    );
 }
 
 fn age_in_days(taken_at: Timestamp, now: Timestamp) -> f64 {

@@ -130,4 +130,5 @@ fn a_recent_snapshot_may_not_bring_back_the_cluster() {
     assert_problems(&CHECK, &rekeyed, &[Severity::Critical]);
     let unread = change(|all| all.is_rekeyed = Some(Observed::unknown("no right")));
     assert_unknown(&CHECK, &unread, Severity::Critical);
+    assert_unknown(&CHECK, &change(|all| all.uncompared = Some(UnreadEvidence::Term)), Severity::Warning);
 }
