@@ -415,6 +415,19 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
 }
 
 impl StartProblem {
+    /// For a stopped member whose log could not be compared with those of the members that serve.
+    pub fn for_unread_history(name: &str) -> StartProblem {
+        let replace = crate::quote::command_line("quorate member replace", &[name]);
+        problem(
+            StartFault::LosesData,
+            "the logs could not be read, so it is not known whether the others have begun again without its data",
+            format!(
+                "Make the hosts and data directories of all members readable, and try again. If the others have the data that you \
+                 want: `{replace}`, which sets its data aside."
+            ),
+        )
+    }
+
     /// As a phrase, for the error of a step.
     pub fn describe_harm(&self, name: &str) -> String {
         format!("{name} must not start: {}. {}", self.why, self.instead.trim_end_matches('.'))

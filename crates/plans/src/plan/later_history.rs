@@ -75,8 +75,7 @@ async fn list_later_histories(
     };
     let read_end = async |name: &str| {
         let (host, at) = open(name)?;
-        let end = CopyReader { host: host.as_ref(), backend, at: &at }.read_position().await.ok()?;
-        Some(end.unwrap_or_default())
+        CopyReader { host: host.as_ref(), backend, at: &at }.read_position().await.ok()?
     };
     let others = || facts.reachable_members().filter(|member| member.label() != name);
     // Without a declared host, there is no disk that quorate could compare.

@@ -9,8 +9,9 @@ use super::{AnyOperation, StartService, journal};
 use crate::discovery::ServiceStart;
 use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::host::Host;
+use crate::quorum::assess_quorum;
 use crate::service::{RunStatus, ServiceManager};
-use crate::start::{ExpectedData, StartFault, StartScene, Starter, judge_start};
+use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
 use crate::transport::Deadline;
 use std::path::Path;
 
@@ -27,7 +28,8 @@ impl AnyOperation {
 }
 
 impl LiveDriver {
-    /// What cannot be read does not keep a member down. The start of a container was judged by its plan.
+    /// What cannot be read does not keep a member down, unless the others serve without it and may have another history. The start
+    /// of a container was judged by its plan.
     pub(super) async fn find_harm_of_start(
         &self,
         start: &StartService,
@@ -64,7 +66,11 @@ impl LiveDriver {
             if self.last_stopped.borrow().as_ref() != Some(service) && facts.has_data.known() == Some(&true) {
                 // The session of this look is in the log of a ZooKeeper ensemble that no client has used yet.
                 let cluster = self.observe_quorum().await;
+                let deadline = Deadline::after(self.limits.host);
                 compare_history(&mut facts, name, &cluster, (&self.target, &self.machines), deadline).await;
+                if facts.is_history_unread && assess_quorum(&cluster.common).state.is_serving() {
+                    return Some(StartProblem::for_unread_history(name).describe_harm(name));
+                }
             }
         }
         let starter = Starter::new(name, &facts, data);
