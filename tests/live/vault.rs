@@ -23,6 +23,7 @@ cases!(passes {} matrix {
     returned_cluster("test_recover.Recover.test_old_servers_that_return_are_a_split_brain"),
     old_majority("test_recover.Recover.test_old_servers_cannot_overwrite_the_survivor"),
     old_majority_and_backup("test_recover.Recover.test_old_servers_cannot_overwrite_a_restored_server"),
+    old_majority_and_newer_backup("test_recover.Recover.test_old_servers_are_not_preferred_to_the_backup_of_the_survivor"),
     backup("test_recover.Recover.test_restores_a_backup"),
     revoked_token("test_recover.Recover.test_a_revoked_token_does_not_return_unnamed"),
     renewed_lease("test_recover.Recover.test_a_renewed_lease_and_a_deleted_user_do_not_go_back_unnamed"),

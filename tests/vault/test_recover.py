@@ -209,6 +209,24 @@ class Recover(VaultTest):
         self.quorate(*RECOVER, "--snapshot", "backups")
         self.assertNotIn("of-the-old-servers", self.administer("secret/?list=true")["data"]["keys"])
 
+    def test_old_servers_are_not_preferred_to_the_backup_of_the_survivor(self):
+        self.start_cluster()
+        n1, n2, n3 = self.servers
+        self.return_old_majority()
+        self.declare([n3])
+        self.quorate("backup")
+        n3.lose_disk()
+        self.servers = [n1, n2]
+        for _ in range(100):
+            self.administer("secret/of-the-old-servers", {"value": "old"})
+        n1.kill()
+        n2.kill()
+        self.servers = [n1, n2, n3]
+        self.declare(self.servers)
+        self.quorate("recover", "plan", codes=[4], says=["a recovery that these members have missed", "Do not start"])
+        n2.lose_disk()
+        self.quorate("recover", "plan", codes=[4], says=["hazard newer-backup", "--replace-data"])
+
     def test_old_servers_cannot_overwrite_a_restored_server(self):
         self.start_cluster()
         self.quorate("snapshot", "save", "--to", "a.snap")

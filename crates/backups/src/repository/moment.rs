@@ -83,6 +83,8 @@ pub struct NewestMoment {
     pub end: SpanEnd,
     /// Where a client last created or changed a key; `None` if unknown.
     pub last_write: Option<u64>,
+    /// The raft term of its full snapshot; 0 if unknown.
+    pub term: u64,
 }
 
 pub(super) struct MomentRequest<'a> {
@@ -140,6 +142,7 @@ impl Repository {
         Ok(coverage.choose_way(Moment::Newest).map(|way| NewestMoment {
             end: SpanEnd::new(cluster.backend, way.reach),
             last_write: coverage.find_last_write(way.base),
+            term: coverage.find_term(way.base),
         }))
     }
 

@@ -216,7 +216,7 @@ impl<'a> DataCopy<'a> {
         }
     }
 
-    fn find_last_term(&self) -> Option<u64> {
+    pub fn find_last_term(&self) -> Option<u64> {
         match self.backend.profile().consensus {
             Consensus::Zab => self.log_end.map(|end| end.term).or(self.end.map(|zxid| zxid >> 32)),
             Consensus::Raft => self.log_end.or_else(|| self.find_trail()?.find_end()).map(|end| end.term),

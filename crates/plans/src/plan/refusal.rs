@@ -23,6 +23,8 @@ pub struct Refusal {
 pub struct StoppedMembers {
     /// The highest position that any member has; `None` if that is not known.
     pub end: Option<u64>,
+    /// The highest term in which the log of any member ends; 0 if that is not known.
+    pub term: u64,
     /// The same command, with these members called dead.
     pub as_dead: crate::advice::Repeat,
 }

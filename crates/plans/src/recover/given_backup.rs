@@ -103,6 +103,7 @@ impl ReadBackup {
             position: copy.end?,
             last_write: copy.last_write,
             time: self.origin.as_ref()?.taken_at,
+            term: copy.find_last_term().unwrap_or_default(),
         })
     }
 

@@ -381,8 +381,10 @@ pub(super) fn check_startable_members(
 ) -> Result<(), Refusal> {
     let refuse = |why: String, names: &[&String]| {
         let end = old.voters().filter_map(|member| situation.read_member_copy(&member.name).end).max();
+        let ends = old.voters().filter_map(|member| situation.find_position(&member.name));
         let stopped = Some(Box::new(StoppedMembers {
             end,
+            term: ends.map(|end| end.term).max().unwrap_or_default(),
             as_dead: situation.repeat_with_dead(names.iter().copied()),
         }));
         Err(Refusal {

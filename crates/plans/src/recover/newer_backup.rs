@@ -4,7 +4,7 @@
 use super::copy_table::describe_end;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
-use crate::copies::{DataCopy, relate};
+use crate::copies::{DataCopy, is_recovery_term, relate};
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::hazard::{Hazard, HazardName};
@@ -31,11 +31,23 @@ pub(super) struct BackupEnd {
     /// `None` if unknown.
     pub(super) last_write: Option<u64>,
     pub(super) time: Option<Timestamp>,
+    /// 0 if unknown.
+    pub(super) term: u64,
 }
 
+impl BackupEnd {
+    /// Old servers of Consul and Vault that have returned can pass the position of the recovered cluster.
+    fn follows_recovery_missed_by(&self, backend: BackendKind, term: u64) -> bool {
+        is_recovery_term(backend, self.term, term)
+    }
+}
+
+const MISSED_RECOVERY: &str =
+    "is of a recovery that these members have missed, and may have writes that they lack";
+
 impl From<NewestMoment> for BackupEnd {
-    fn from(NewestMoment { end, last_write }: NewestMoment) -> BackupEnd {
-        BackupEnd { position: end.revision.cast_unsigned(), last_write, time: Some(end.time) }
+    fn from(NewestMoment { end, last_write, term }: NewestMoment) -> BackupEnd {
+        BackupEnd { position: end.revision.cast_unsigned(), last_write, time: Some(end.time), term }
     }
 }
 
@@ -115,8 +127,17 @@ impl Situation {
             return newer;
         };
         let newest = self.read_member_copy(&source.name).end;
+        let term = self.find_position(&source.name).map_or(0, |end| end.term);
         for (place, read) in found {
             match read {
+                Ok(Some(end))
+                    if Some(end.position) <= newest
+                        && end.follows_recovery_missed_by(self.facts.common.backend, term) =>
+                {
+                    unused.add_copy(&place, describe_end(&self.to_copy(end)), CopyStanding::Unknown);
+                    let evidence = format!("{} {MISSED_RECOVERY}", place.display());
+                    unused.hazards.push(describe_other_data(&place, evidence));
+                }
                 Ok(Some(end)) => newer.extend(self.weigh_backup(place, end, newest, unused)),
                 Ok(None) => {}
                 // Every acknowledged write is on the disks, unless all of them were put back in time.
@@ -208,19 +229,35 @@ pub(super) fn refuse_to_start(
 ) -> Option<Refusal> {
     let members = DataCopy::at_position(backend, stopped.end?);
     let mut ends = found.into_iter().filter_map(|(place, end)| Some((place, end.ok()??)));
-    let (place, end) = ends.find(|(_, end)| {
+    let why = ends.find_map(|(place, end)| {
         let backup = DataCopy { last_write: end.last_write, ..DataCopy::at_position(backend, end.position) };
-        relate(&members, &backup).forward.is_no()
+        let [reached, own] = [end.position, stopped.end?].map(|at| format_position(backend, at.cast_signed()));
+        let place = place.display();
+        if relate(&members, &backup).forward.is_no() {
+            Some(format!(
+                "{place} goes up to {reached}, and no member beyond {own}: the backup has writes that the disks lack"
+            ))
+        } else {
+            let is_passed = Some(end.position) <= stopped.end;
+            (is_passed && end.follows_recovery_missed_by(backend, stopped.term))
+                .then(|| format!("{place} {MISSED_RECOVERY}"))
+        }
     })?;
-    let [reached, own] = [end.position, stopped.end?].map(|at| format_position(backend, at.cast_signed()));
-    let why = format!(
-        "{} goes up to {reached}, and no member beyond {own}: the backup has writes that the disks lack",
-        place.display()
-    );
     let restore =
         Advice::offer("Do not start the members. To recover from the newest copy: ", stopped.as_dead.clone());
     let start = Advice::offer("To continue with the disks: ", Repeat::with_switch("--ignore-repository"));
     Some(Refusal::new(RefusalRule::Undecided, why, restore.say(".").and(start).say(".")))
+}
+
+fn offer_restore(place: &Path) -> Repeat {
+    Repeat::with("--snapshot", [place.display().to_string()]).and_switch("--replace-data")
+}
+
+/// For a backup that does not continue the data of the members.
+fn describe_other_data(place: &Path, evidence: String) -> Hazard {
+    let restore =
+        Advice::offer("If the backup has the data that you want, restore it: ", offer_restore(place));
+    Hazard::new(HazardName::NewerBackup, HARM, evidence, restore)
 }
 
 pub(super) fn describe_unused(backup: &Path, evidence: String) -> Hazard {
@@ -266,13 +303,10 @@ impl NewerBackup {
             self.leave_unused(situation, unused);
             return Ok(());
         }
-        let options =
-            Repeat::with("--snapshot", [self.place.display().to_string()]).and_switch("--replace-data");
         if let Some(other) = find(RefusalRule::OtherLineage).or_else(|| find(RefusalRule::OtherCluster)) {
             unused.add_copy(&self.place, describe_end(&situation.to_copy(self.end)), CopyStanding::Unrelated);
             let evidence = format!("{}. It is not used, because {}", self.comparison, other.why);
-            let restore = Advice::offer("If the backup has the data that you want, restore it: ", options);
-            unused.hazards.push(Hazard::new(HazardName::NewerBackup, HARM, evidence, restore));
+            unused.hazards.push(describe_other_data(&self.place, evidence));
             return Ok(());
         }
         let mut ways = vec![offer_members_data()];
@@ -280,7 +314,10 @@ impl NewerBackup {
             // After a rollback, the later writes are those of the members.
             ways.insert(
                 usize::from(self.follows_undone_run),
-                Advice::offer("to replace the data of the members by the backup: ", options),
+                Advice::offer(
+                    "to replace the data of the members by the backup: ",
+                    offer_restore(&self.place),
+                ),
             );
         }
         let failure = ways.into_iter().fold(failure, Failure::advise);

@@ -126,6 +126,10 @@ impl<'s> Coverage<'s> {
         Coverage { backups, histories: histories.into_iter().map(with_chains).collect() }
     }
 
+    pub(super) fn find_term(&self, base: usize) -> u64 {
+        self.bases()[base].manifest.content.raft_term
+    }
+
     pub(super) fn bases(&self) -> &[Base<'s>] {
         &self.backups.bases
     }
