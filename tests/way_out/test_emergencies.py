@@ -11,6 +11,7 @@ import subprocess
 import threading
 import time
 import unittest
+from pathlib import Path
 
 from hosts import Host, QUORATE, bench, forget_neighbours, list_variables, on_each, until, write_config
 from systems import Consul, Etcd, Vault, Zookeeper
@@ -192,6 +193,7 @@ class Emergencies:
     def prepare(self, *words, codes=(0,)):
         code, text = Operator(self.machines, self.knowledge).type_command(words)
         self.assertIn(code, codes, text)
+        return text
 
     def write(self, host):
         key = os.urandom(6).hex()
@@ -280,6 +282,16 @@ class OnEtcd(Emergencies, unittest.TestCase):
 class OnZookeeper(Emergencies, unittest.TestCase):
     kind = Zookeeper
 
+    def test_new_hosts_beside_the_lost_ones(self):
+        """The config file has five members, and the survivor reports no member list."""
+        survivor, *lost = self.start_cluster([1, 2, 3])
+        self.lose(lost)
+        survivor.kill()
+        survivor.start()
+        new = self.install([4, 5], beside=[survivor])
+        write_config(self.machines, self.system, {"prod": [survivor, *lost, *new]})
+        self.recover([survivor, *new])
+
 
 class OnConsul(Emergencies, unittest.TestCase):
     kind = Consul
@@ -301,6 +313,28 @@ class OnConsul(Emergencies, unittest.TestCase):
         self.operator.on_line = cut_after_preparation
         self.recover([kept], may_serve=[survivor, victim])
         self.assertIn(victim, self.knowledge.dead, "the run has ended before the cut")
+
+    def test_old_servers_that_have_dropped_the_survivor(self):
+        survivor, *old = hosts = self.start_cluster([1, 2, 3])
+        on_each(old, Host.cut)
+        until("the cluster is down", lambda: self.system.read(survivor) is None)
+        self.prepare("recover", "run", "prod", "--yes", "--assume-dead=m2,m3")
+        self.write(survivor)
+        survivor.kill()
+        on_each(old, Host.boot)
+        until("the old servers take a write", lambda: self.system.write(old[0], "unwanted"))
+        until("they drop the survivor", lambda: self.system.count_voters(old[0]) == 2, seconds=120)
+
+        write_config(self.machines, self.system, {"prod": hosts})
+        config = Path(self.machines.config)
+        declared = config.read_text()
+        config.write_text(declared.split('[clusters.prod.members."m2"]')[0])
+        self.assertIn("stop and disable m2 and m3", self.prepare("recover", "plan", "prod", codes=[4]))
+
+        config.write_text(declared)
+        self.assertIn("--assume-dead=m2,m3", self.prepare("recover", "plan", "prod", codes=[4]))
+        self.prepare("recover", "run", "prod", "--yes", "--assume-dead=m2,m3")
+        self.assert_one_cluster(hosts, [])
 
 
 class OnVault(Emergencies, unittest.TestCase):

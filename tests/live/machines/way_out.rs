@@ -1,4 +1,4 @@
-//! An operator who only types what quorate prints, in nine emergencies for each system (`tests/way_out/`).
+//! An operator who only types what quorate prints, in emergencies of each system (`tests/way_out/`).
 
 use std::process::Command;
 
@@ -44,6 +44,16 @@ mod only_etcd {
 #[test]
 fn consul_loses_a_host_while_its_new_voters_have_no_leader_as_root() {
     ends_as_root("OnConsul", "host_cut_while_the_new_voters_have_no_leader");
+}
+
+#[test]
+fn consul_recovers_a_survivor_that_old_servers_have_dropped_as_root() {
+    ends_as_root("OnConsul", "old_servers_that_have_dropped_the_survivor");
+}
+
+#[test]
+fn zookeeper_gets_new_hosts_beside_the_lost_ones_as_root() {
+    ends_as_root("OnZookeeper", "new_hosts_beside_the_lost_ones");
 }
 
 emergencies!(etcd: "OnEtcd", zookeeper: "OnZookeeper", consul: "OnConsul", vault: "OnVault");

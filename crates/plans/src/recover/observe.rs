@@ -88,6 +88,9 @@ pub(super) async fn observe_situation(
     let is_whole = quorum::assess_quorum(&facts.common).state == QuorumState::Healthy
         && sites.keys().all(|name| members.iter().any(|member| member.name == *name));
     let lacks_member = !operator.replaces_data && !is_whole;
+    if lacks_member && quorum::assess_quorum(&facts.common).state.is_serving() {
+        gather::read_lists_of_outsiders(hosts, &mut sites, members).await;
+    }
     let copies = if lacks_member || reads_data(&facts) {
         gather::read_copies(hosts, &mut sites).await
     } else {

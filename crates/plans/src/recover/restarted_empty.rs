@@ -12,7 +12,6 @@ use crate::copies::{DataCopy, Kinship, Rebirth, Relation, is_recovery_term};
 use crate::facts::{BackendKind, EtcdFiles, LogPosition, NativeFacts, Observed, Trouble, TroubleKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{assess_quorum, list_serving_voters};
-use crate::service::{ServiceState, ServiceVerb};
 use crate::site::Site;
 
 impl Situation {
@@ -34,7 +33,6 @@ impl Situation {
             return self.find_other_disks().map(|other_disks| Situation { other_disks, ..situation });
         }
         let serving = self.list_serving_names();
-        self.check_no_recovered_outsider(&serving)?;
         if let Some((best, rivals)) = self.find_rivals(&serving) {
             let answers = |name: &&String| {
                 self.sites[*name].has_process != Some(false)
@@ -47,6 +45,8 @@ impl Situation {
                 situation.forget_answers();
             }
             rivals.iter().for_each(|name| situation.give_up(name));
+        } else {
+            self.check_no_recovered_outsider(&serving)?;
         }
         let other_disks = situation.find_other_disks()?;
         other_disks.names.iter().for_each(|name| situation.give_up(name));
@@ -73,36 +73,32 @@ impl Situation {
         (is_decided && !rivals.is_empty()).then_some((best, rivals))
     }
 
-    /// Old servers that have returned drop the survivor of a recovery from their list while it is stopped. It only has to start again.
+    /// Old servers that have returned drop the members of a recovered cluster from their list while those are stopped. This is for
+    /// old servers whose hosts are not declared, so that no plan can stop them.
     fn check_no_recovered_outsider(&self, serving: &[&String]) -> Result<(), Refusal> {
         let common = &self.facts.common;
-        let term = serving.iter().filter_map(|name| Some(self.find_position(name)?.term)).max();
+        let members = common.members.iter().filter(|member| serving.contains(&&member.name));
+        let term = members.filter_map(|member| member.term.known().copied()).max();
         let is_recovered = |name: &&String| {
             let terms = self.find_position(name).zip(term);
             common.members.iter().all(|member| member.name != **name)
                 && terms.is_some_and(|(own, theirs)| is_recovery_term(common.backend, own.term, theirs))
         };
-        let Some(name) = self.sites.keys().find(is_recovered) else { return Ok(()) };
-        let stops =
-            serving.iter().filter_map(|old| Some(self.sites.get(*old)?.service_command(ServiceVerb::Stop)));
-        let begin =
-            Advice::from(format!("To continue with the data of {name}, stop the others, and start it: "));
-        let instead = stops.fold(begin, |advice, stop| advice.then(stop).say(", "));
-        // A start command of the config file can have a secret.
-        let instead = match &self.sites[name] {
-            site if site.service.standing == ServiceState::Commands => {
-                instead.say("then its `start` command of the config file")
-            }
-            site => instead.then(site.start_command()),
-        };
+        let outsiders: Vec<&str> = self.sites.keys().filter(is_recovered).map(String::as_str).collect();
+        let Some(first) = outsiders.first() else { return Ok(()) };
+        let (recovered, old) = (outsiders.join(" and "), serving.iter().map(|name| name.as_str()));
+        let old = old.collect::<Vec<_>>().join(" and ");
+        let instead = Advice::from(format!(
+            "Each side may have writes that the other lacks. To continue with the data of {recovered}, stop and disable {old}, \
+             and keep their disks. Then run "
+        ));
         Err(Refusal::new(
             RefusalRule::HasQuorum,
-            format!(
-                "{name} has the data of a recovery, and the members that serve are old servers from before it"
-            ),
+            format!("the data of {recovered} is from a recovery that the members which serve have missed"),
             instead
-                .say(". To keep their data instead: ")
-                .then(QuorateCommand::new("member add").operand(name))
+                .then(QuorateCommand::new("check"))
+                .say(", which says how to start the others. To keep the data that is served now: ")
+                .then(QuorateCommand::new("member add").operand(*first))
                 .say("."),
         ))
     }

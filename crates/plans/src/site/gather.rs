@@ -21,7 +21,7 @@ pub use contained::declare_containers;
 pub use copies::read_copies;
 pub use logs::find_logs;
 pub use programs::{find_image_programs, find_local_program, restore_tool_names};
-pub use raft::read_raft_members;
+pub use raft::{read_lists_of_outsiders, read_raft_members};
 pub use rights::{check_sudo, list_missing_rights};
 pub use server::find_data_dirs;
 pub use stopped::{count_log_files, inspect_as_stopped};

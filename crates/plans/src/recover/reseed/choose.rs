@@ -10,6 +10,7 @@ use crate::quorum;
 use crate::recover::classify::LeftMembers;
 use crate::recover::destination::Destination;
 use crate::recover::no_survivor::refuse_no_survivor;
+use crate::recover::restarted_empty::show_as_silent;
 use crate::recover::situation::Situation;
 
 /// What has to be fenced: the members that are reported or remembered, and those of the backup that the operator has called dead.
@@ -28,6 +29,9 @@ pub(in crate::recover) fn list_old_members(situation: &Situation) -> CommonFacts
     {
         let undeclared = super::listed_ids::list_undeclared_voters(situation, &common.members);
         common.members.extend(undeclared);
+    }
+    if situation.ends_quorum {
+        add_stored_voters(situation, &mut common.members);
     }
     // A ZooKeeper server with data can have joined since quorate last saw the ensemble.
     if matches!(common.membership.known(), Some(MembershipSource::Remembered { .. })) {
@@ -50,6 +54,31 @@ pub(in crate::recover) fn list_old_members(situation: &Situation) -> CommonFacts
         }
     }
     common
+}
+
+/// Servers that are given up may never have met the members with the data, or have dropped them from their list.
+fn add_stored_voters(situation: &Situation, members: &mut Vec<Member>) {
+    let kept = situation.sites.iter().filter(|(name, _)| !situation.given_up.contains(name));
+    for (id, stored) in kept.flat_map(|(_, site)| &site.raft.stored_members) {
+        let own = situation.sites.iter().find(|(_, site)| site.identity.known() == Some(&Some(id.clone())));
+        let name = own.map_or(id, |(name, _)| name);
+        let is_listed = |member: &Member| {
+            member.id == *id || member.name == *name || member.peer_urls == stored.peer_urls
+        };
+        if stored.voter && !members.iter().any(is_listed) {
+            let mut member = Member {
+                id: id.clone(),
+                name: name.clone(),
+                voter: true,
+                started: true,
+                peer_urls: stored.peer_urls.clone(),
+                endpoint: own.and_then(|(_, site)| site.addresses.endpoint.clone()),
+                ..Member::default()
+            };
+            show_as_silent(&mut member, "the members that serve do not list it");
+            members.push(member);
+        }
+    }
 }
 
 pub(super) fn choose_members<'a>(

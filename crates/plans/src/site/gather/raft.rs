@@ -2,7 +2,7 @@
 
 use super::{Hosts, consul, vault};
 use crate::backend::membership::ListedMembers;
-use crate::facts::{BackendKind, ListedMember};
+use crate::facts::{BackendKind, ListedMember, Member};
 use crate::host::Host;
 use crate::site::Site;
 use crate::target::DeclaredMember;
@@ -60,6 +60,17 @@ pub async fn read_raft_members(
         }
     }
     Some(members).filter(|members| !members.is_empty())
+}
+
+/// Gives each site that is none of these members the list in its own files.
+pub async fn read_lists_of_outsiders(hosts: &Hosts, sites: &mut BTreeMap<String, Site>, members: &[Member]) {
+    let outsiders = sites
+        .iter_mut()
+        .filter(|(name, site)| site.may_have_log() && members.iter().all(|member| member.name != **name));
+    let reads = outsiders.map(async |(_, site)| {
+        site.raft.stored_members = read_stored_members(hosts, site).await.unwrap_or_default();
+    });
+    join_all(reads).await;
 }
 
 async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
