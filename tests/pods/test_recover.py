@@ -231,7 +231,10 @@ class Traps(Recovery):
         configs = {role: self.make_account(role) for role in ["operate", "recover"]}
         self.kubectl("label statefulset etcd helm.toolkit.fluxcd.io/name=shop helm.toolkit.fluxcd.io/namespace=flux")
         refusal = " ".join(self.recover("run", f"--yes --kubeconfig {configs['operate']}", codes=[4]).stderr.split())
-        for part in ["patch statefulsets.apps", "create pods", "patch helmrelease shop", "--assume-paused"]:
+        for part in ["patch statefulsets.apps", "create pods"]:
+            self.assertIn(part, refusal)
+        refusal = " ".join(self.recover("run", f"--yes --kubeconfig {configs['recover']}", codes=[4]).stderr.split())
+        for part in ["patch helmrelease shop", "--assume-paused"]:
             self.assertIn(part, refusal)
         self.assert_untouched()
         self.recover("run", f"--yes --assume-paused --kubeconfig {configs['recover']}")
@@ -299,13 +302,17 @@ class Traps(Recovery):
         keys = self.write()()
         options = self.lose_two()
         self.kubectl("exec zk-2 -- sh -c 'cd /volume/data/version-2 && echo x > log.200000fff'")
-        self.follow_salvage(self.recover("run", f"{options} --yes", codes=[4]).stderr)
+        self.assertIn("hazard incomplete-backup", self.follow_salvage(self.recover("run", f"{options} --yes", codes=[4]).stderr))
         self.assert_recovered(keys)
 
     def follow_salvage(self, refusal):
+        """Returns the hazards of the salvaged snapshot, which it accepts."""
         salvage, repeat = re.findall("`([^`]*quorate [^`]*)`", refusal)
         self.run_here(f"mkdir /var/tmp/{self.namespace} && cd /var/tmp/{self.namespace} && {salvage}", codes=[0, 1])
-        self.run_here(f"cd /var/tmp/{self.namespace} && {repeat}")
+        hazards = self.run_here(f"cd /var/tmp/{self.namespace} && {repeat}", codes=[4]).stderr
+        [accepting] = re.findall("accept (?:this hazard|these hazards): `([^`]*)`", hazards)
+        self.run_here(f"cd /var/tmp/{self.namespace} && {accepting}")
+        return hazards
 
     def test_a_claim_that_is_being_deleted_keeps_its_pod(self):
         self.start("etcd")
