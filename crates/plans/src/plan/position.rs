@@ -50,6 +50,14 @@ impl CopyReader<'_> {
         Ok(self.blame_files(read.await).await?.unwrap_or_else(|| UNLISTED.to_owned()))
     }
 
+    /// Whether its last log is seen to have no byte. etcd truncates a log whose first record is damaged, again at each start.
+    pub(crate) async fn has_empty_last_log(&self) -> bool {
+        let Some(log) = self.list_files().await.ok().and_then(|mut files| files.logs.pop()) else {
+            return false;
+        };
+        matches!(self.host.stat(&log, Deadline::after(QUERY_TIMEOUT)).await, Ok(Some(found)) if found.size == 0)
+    }
+
     /// `None` if the files are damaged. Fails if the host does not answer.
     pub(crate) async fn read_position(&self) -> Result<Option<Position>, String> {
         let read = async {

@@ -49,7 +49,7 @@ impl Unmoved {
     async fn check_copy(&self, copy: &SeenCopy, driver: &LiveDriver) -> Result<CheckResult, String> {
         let backend = driver.backend().kind();
         let reader = CopyReader { host: driver.find_host(&copy.at.host)?, backend, at: &copy.at };
-        if reader.read_stamp().await? == copy.stamp {
+        if reader.read_stamp().await? == copy.stamp || is_still_without_entries(copy, &reader).await {
             return Ok(CheckResult::Yes);
         }
         Ok(self.judge(copy, reader.read_position().await?, backend))
@@ -76,9 +76,28 @@ impl Unmoved {
     }
 }
 
+/// A server that crashes in a loop on a damaged log changes that file, and gains no data.
+async fn is_still_without_entries(copy: &SeenCopy, reader: &CopyReader<'_>) -> bool {
+    copy.position.is_none() && reader.has_empty_last_log().await
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::host::local::LocalHost;
+
+    #[tokio::test]
+    async fn a_damaged_log_that_its_server_truncates_has_not_moved() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let at = crate::plan::MemberDirs { host: "n3".into(), dir: dir.path().into(), wal_dir: None };
+        let reader = CopyReader { host: &LocalHost, backend: BackendKind::Etcd, at: &at };
+        let sound = Some(Position { term: 2, index: 9 });
+        for (position, bytes, expected) in [(None, "", true), (None, "entries", false), (sound, "", false)] {
+            std::fs::write(dir.path().join(format!("{0:016x}-{0:016x}.wal", 0)), bytes).expect("written");
+            let copy = SeenCopy { member: "n3".into(), at: at.clone(), position, stamp: String::new() };
+            assert_eq!(is_still_without_entries(&copy, &reader).await, expected, "{position:?} {bytes:?}");
+        }
+    }
 
     #[test]
     fn the_first_start_of_an_empty_server_writes_no_data() {
