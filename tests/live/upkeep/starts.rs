@@ -123,6 +123,26 @@ fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, ve
 cases!(old_data_is_not_started_beside_members_that_have_begun_again { etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()) });
 
 #[test]
+fn a_zookeeper_whose_log_cannot_be_compared_is_not_started_beside_a_quorum() {
+    let cluster = Cluster::of("zookeeper", versions::zookeeper(), 3, &[]);
+    cluster.wait_until_warm();
+    let clients = start_clients(&cluster);
+    clients.wait_for_writes();
+    cluster.lab("kill", &["n1"]);
+    cluster.wait_for_quorum_state("at-risk");
+    // No host answers at that port of this computer.
+    let text = std::fs::read_to_string(cluster.config()).expect("a config file");
+    let (first, others) = text.split_at(text.find("members.n2]").expect("n2 is declared"));
+    let others = others.replace("local = true", "ssh = \"ssh://127.0.0.1:1\"");
+    let config = cluster.home.file("unreached.toml", &format!("{first}{others}")).display().to_string();
+    let run = |words: &[&str]| with(&cluster, &config, &[words, &["--yes"]].concat());
+    run(&["restart", "--members=n1"]).exits(4).says(&["the logs could not be read", "member replace"]);
+    run(&["member", "replace", "n1"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    clients.verify_writes();
+}
+
+#[test]
 fn an_empty_voter_of_etcd_is_not_started() {
     let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.lab("kill", &["n1"]);

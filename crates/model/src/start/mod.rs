@@ -230,6 +230,22 @@ fn judge_history(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartP
     Some(problem(StartFault::LosesData, why, instead))
 }
 
+/// For a command that starts a stopped member. `check` has little time to read logs, and so sends the operator to such a command.
+pub fn judge_unread_history(name: &str, start: &StartFacts, cluster: &CommonFacts) -> Option<StartProblem> {
+    let has_data = start.has_data.known() == Some(&true);
+    (start.is_history_unread && has_data && assess_quorum(cluster).state.is_serving()).then(|| {
+        let replace = crate::quote::command_line("quorate member replace", &[name]);
+        problem(
+            StartFault::LosesData,
+            "the logs could not be read, so it is not known whether the others have begun again without its data",
+            format!(
+                "Make the hosts and data directories of all members readable, and try again. If the others have the data that you \
+                 want: `{replace}`, which sets its data aside."
+            ),
+        )
+    })
+}
+
 fn judge_member_list(settings: &StartSettings, scene: &StartScene<'_>) -> Option<StartProblem> {
     let place = &settings.place;
     let (cause, instead) = match scene.backend.profile().words.serves_alone {
@@ -415,19 +431,6 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
 }
 
 impl StartProblem {
-    /// For a stopped member whose log could not be compared with those of the members that serve.
-    pub fn for_unread_history(name: &str) -> StartProblem {
-        let replace = crate::quote::command_line("quorate member replace", &[name]);
-        problem(
-            StartFault::LosesData,
-            "the logs could not be read, so it is not known whether the others have begun again without its data",
-            format!(
-                "Make the hosts and data directories of all members readable, and try again. If the others have the data that you \
-                 want: `{replace}`, which sets its data aside."
-            ),
-        )
-    }
-
     /// As a phrase, for the error of a step.
     pub fn describe_harm(&self, name: &str) -> String {
         format!("{name} must not start: {}. {}", self.why, self.instead.trim_end_matches('.'))

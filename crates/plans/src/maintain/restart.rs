@@ -14,7 +14,7 @@ use crate::plan::{
 use crate::site::Site;
 use crate::site::declarations::{check_declarations, check_service_is_own};
 use crate::site::steps::list_command_variables;
-use crate::start::{ExpectedData, StartFault};
+use crate::start::{ExpectedData, StartFault, judge_unread_history};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -100,7 +100,8 @@ fn check_start(
 ) -> Result<(), Refusal> {
     let common = &upkeep.facts.common;
     let data = if member.started { ExpectedData::Own } else { ExpectedData::Any };
-    let Some(problem) = site.judge_start(member, data, common) else { return Ok(()) };
+    let unread = judge_unread_history(&member.label(), &site.start, common);
+    let Some(problem) = unread.or_else(|| site.judge_start(member, data, common)) else { return Ok(()) };
     let is_skipped = options.skipped.iter().any(|slug| slug == problem.fault.check(common.backend));
     let forbids = match problem.fault {
         _ if site.service.standing.prevents_start().is_some() => true,

@@ -9,9 +9,8 @@ use super::{AnyOperation, StartService, journal};
 use crate::discovery::ServiceStart;
 use crate::discovery::start::{StartPlace, Validation, read_start};
 use crate::host::Host;
-use crate::quorum::assess_quorum;
 use crate::service::{RunStatus, ServiceManager};
-use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
+use crate::start::{ExpectedData, StartFault, StartScene, Starter, judge_start, judge_unread_history};
 use crate::transport::Deadline;
 use std::path::Path;
 
@@ -68,8 +67,8 @@ impl LiveDriver {
                 let cluster = self.observe_quorum().await;
                 let deadline = Deadline::after(self.limits.host);
                 compare_history(&mut facts, name, &cluster, (&self.target, &self.machines), deadline).await;
-                if facts.is_history_unread && assess_quorum(&cluster.common).state.is_serving() {
-                    return Some(StartProblem::for_unread_history(name).describe_harm(name));
+                if let Some(problem) = judge_unread_history(name, &facts, &cluster.common) {
+                    return Some(problem.describe_harm(name));
                 }
             }
         }
