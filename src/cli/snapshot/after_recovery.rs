@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::plan::Plan;
 use crate::plan::journal::{JournalLine, JournalRecord};
 use crate::quote::command_line;
-use crate::repository::{Access, Repository, is_bucket};
+use crate::repository::{Access, Repository, UndoneRecovery, is_bucket};
 use crate::snapshot::sanitise_name;
 use crate::target::Target;
 use std::path::Path;
@@ -34,16 +34,16 @@ pub(in crate::cli) fn settle_backup(
     };
     let stem = name_backup(plan);
     let access = Access { time_limit: Some(STORE_TIMEOUT), ..context.repository_access() };
-    let is_undone =
-        crate::plan::journal::find_end(lines).is_some_and(|end| end.record == JournalRecord::RolledBack);
-    let line = match is_undone {
-        true => set_backups_aside(place, &stem, &access, consent, context).unwrap_or_else(|failure| {
+    let rollback =
+        crate::plan::journal::find_end(lines).filter(|end| end.record == JournalRecord::RolledBack);
+    let line = match rollback.map(|end| UndoneRecovery { stem: &stem, period: plan.made_at..=end.time }) {
+        Some(undone) => set_backups_aside(place, &undone, &access, consent, context).unwrap_or_else(|failure| {
             let (place, why) = (place.display(), failure.message);
             Some(format!(
                 "Move {stem}-* out of {place}: it is a backup of the cluster that was rolled back ({why})."
             ))
         }),
-        false => Some(save_backup(place, &stem, target, context).unwrap_or_else(|failure| {
+        None => Some(save_backup(place, &stem, target, context).unwrap_or_else(|failure| {
             let words = format!("The recovered cluster has no backup yet: {}. ", failure.message);
             let advice = match is_bucket(place) || place.exists() {
                 true => Advice::offer(words + "Save one: ", QuorateCommand::new("backup")),
@@ -77,11 +77,9 @@ fn save_backup(place: &Path, stem: &str, target: &Target, context: &Context) -> 
     Ok(format!("Backup: {}", paths.join(", ")))
 }
 
-/// The backup is ahead of the cluster that the rollback has brought back, so `check` and the next recovery would take it for the newest
-/// data. It has no write of a client: those forbid the rollback.
 fn set_backups_aside(
     place: &Path,
-    stem: &str,
+    undone: &UndoneRecovery<'_>,
     access: &Access,
     consent: &Consent,
     context: &Context,
@@ -89,11 +87,7 @@ fn set_backups_aside(
     if !is_bucket(place) && !place.exists() {
         return Ok(None);
     }
-    let repository = Repository::open(place, access)?;
-    let store = repository.read_snapshots(context.now())?;
-    let own = store.kept.iter().filter(|kept| kept.manifest.is_some() && kept.file.starts_with(stem));
-    let moved: Vec<String> =
-        own.map(|kept| repository.set_snapshot_aside(consent, &kept.file)).collect::<Result<_, _>>()?;
+    let moved = Repository::open(place, access)?.set_undone_aside(consent, undone, context.now())?;
     Ok((!moved.is_empty())
-        .then(|| format!("The backup of the recovered cluster is moved to {}", moved.join(", "))))
+        .then(|| format!("The backups of the recovered cluster are moved to {}", moved.join(", "))))
 }

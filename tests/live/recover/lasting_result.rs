@@ -139,6 +139,31 @@ fn a_rollback_takes_the_backup_of_its_run_out_of_the_way() {
     assert_eq!(count_backups(&cluster, &dir), 1);
 }
 
+/// A recovery from a survivor raises only the term, so the old servers can pass the position of its backups.
+#[test]
+fn consul_is_behind_no_backup_after_a_rollback() {
+    let cluster = Cluster::of("consul", versions::consul(), 3, &[]);
+    cluster.wait_for_quorum_state("healthy");
+    super::lineage::put_keys(&cluster, "before", 5);
+    let (config, dir) = declare_backups(&cluster);
+    let run = |words: &[&str]| with(&cluster, &config, words).exits(0);
+    run(&["backup"]);
+    cluster.lab("kill", &["n1", "n2", "n3"]);
+    let ran = run(&["recover", "run", "--yes", "--assume-dead=n1,n2", "-o", "json"]).json();
+    run(&["backup"]);
+    run(&[
+        "recover",
+        "rollback",
+        "--yes",
+        &format!("--run={}", ran["run"].as_str().expect("the id of the run")),
+    ]);
+    cluster.lab("start", &["n1", "n2", "n3"]);
+    cluster.wait_for_quorum_state("healthy");
+    super::lineage::put_keys(&cluster, "after", 100);
+    run(&["check", "--only=snapshot-age"]).prints(&["data safety ok"]);
+    assert_eq!(count_backups(&cluster, &dir), 1);
+}
+
 /// The config file of a cluster with a retired address, at which another cluster serves, and that cluster.
 fn reuse_retired_address(cluster: &Cluster, backend: &str, version: &str) -> (String, Cluster) {
     let other = Cluster::of(backend, version, 1, &[]);

@@ -51,6 +51,7 @@ pub use moment::{NewestMoment, RebuiltMoment, Tolerance};
 pub use prune::{ChangesFate, PrunePlan};
 pub use seal::{StoreOptions, decrypt_copy, encrypt_copy, write_sealed};
 pub use segment::parse_segment;
+pub use set_aside::UndoneRecovery;
 pub use survey::CoverageReport;
 pub use verification::BackupInUse;
 

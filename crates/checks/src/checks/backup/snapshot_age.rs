@@ -41,7 +41,7 @@ const AFTER_ROLLBACK: &str = "After a rollback, save a new one now: `quorate bac
                               this snapshot, and see the runbook.";
 
 const REPAIR_OR_ACCEPT: &str = "If this was not intended, stop the clients, and restore that snapshot: `quorate recover run \
-                                --snapshot FILE --replace-data`. If it was intended, accept it: `quorate backup --accept-data-loss`.";
+                                --snapshot FILE --replace-data`. If it was intended, as after a rollback, accept it: `quorate backup --accept-data-loss`.";
 
 const AFTER_REPAIR: &str =
     "When all members have the same data again (`quorate check --deep`), save a new one: `quorate backup`.";
