@@ -6,7 +6,7 @@ use crate::cli::Context;
 use crate::consent::Consent;
 use crate::failure::Failure;
 use crate::plan::Plan;
-use crate::plan::journal::{JournalLine, JournalRecord};
+use crate::plan::journal::{JournalLine, JournalRecord, find_end, list_lost_members};
 use crate::quote::command_line;
 use crate::repository::{Access, Repository, UndoneRecovery, is_bucket};
 use crate::snapshot::sanitise_name;
@@ -34,9 +34,8 @@ pub(in crate::cli) fn settle_backup(
     };
     let stem = name_backup(plan);
     let access = Access { time_limit: Some(STORE_TIMEOUT), ..context.repository_access() };
-    let rollback =
-        crate::plan::journal::find_end(lines).filter(|end| end.record == JournalRecord::RolledBack);
-    let line = match rollback.map(|end| UndoneRecovery { stem: &stem, period: plan.made_at..=end.time }) {
+    let rollback = find_end(lines).filter(|end| end.record == JournalRecord::RolledBack);
+    let line = match rollback.map(|end| UndoneRecovery { stem: &stem, period: plan.made_at..=end.time, has_lost_members: !list_lost_members(lines).is_empty() }) {
         Some(undone) => set_backups_aside(place, &undone, &access, consent, context).unwrap_or_else(|failure| {
             let (place, why) = (place.display(), failure.message);
             Some(format!(

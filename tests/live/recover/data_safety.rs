@@ -130,7 +130,14 @@ fn data_safety_is_unknown_for_a_login_that_may_read_no_key() {
     let password = saved.cluster.home.file("password", "pw").display().to_string();
     let check = |user| saved.run(&["check", "--only=snapshot-age", user, "--password-file", &password]);
     check("--user=root").exits(0).prints(&["data safety ok"]);
-    check("--user=monitor").prints_phrase("data safety unknown").prints_phrase("let this login read them");
+    check("--user=monitor").prints_phrase("data safety unknown").prints_phrase("let this login read some");
+    let ctl = ctl.user("root:pw");
+    for words in
+        ["role add some", "role grant-permission some --prefix read old1", "user grant-role monitor some"]
+    {
+        ctl.does(&words.split(' ').collect::<Vec<_>>());
+    }
+    check("--user=monitor").exits(0).prints(&["data safety ok"]);
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn a_zookeeper_whose_log_cannot_be_compared_is_not_started_beside_a_quorum() {
     let others = others.replace("local = true", "ssh = \"ssh://127.0.0.1:1\"");
     let config = cluster.home.file("unreached.toml", &format!("{first}{others}")).display().to_string();
     let run = |words: &[&str]| with(&cluster, &config, &[words, &["--yes"]].concat());
-    run(&["restart", "--members=n1"]).exits(4).says(&["the logs could not be read", "member replace"]);
+    run(&["restart", "--members=n1"]).exits(4).says(&["could not be read", "member replace"]);
     run(&["member", "replace", "n1"]).exits(0);
     cluster.wait_for_quorum_state("healthy");
     clients.verify_writes();

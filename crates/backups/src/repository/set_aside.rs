@@ -5,7 +5,7 @@ use crate::consent::Consent;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
 use crate::snapshot::store::taken_at;
-use crate::snapshot::{StoredSnapshot, sync_directory};
+use crate::snapshot::{SavedCopy, StoredSnapshot, sync_directory};
 use crate::{private, trust};
 use jiff::Timestamp;
 use std::io::{self, BufWriter, Write};
@@ -21,24 +21,30 @@ pub struct UndoneRecovery<'a> {
     pub stem: &'a str,
     /// From its plan to the end of its rollback.
     pub period: RangeInclusive<Timestamp>,
+    /// The rollback has not searched their logs for writes of clients.
+    pub has_lost_members: bool,
 }
 
 impl UndoneRecovery<'_> {
     /// Its own backup, and those that others have saved of the same recovered cluster. The old cluster has another id or a lower
-    /// term. A snapshot of a shipper stays, because its changes need it.
+    /// term. A snapshot of a shipper stays, because its changes need it. So does one that shows more data than its own: the logs that
+    /// would have forbidden the rollback may have been wiped.
     fn select_files<'s>(&self, kept: &'s [StoredSnapshot]) -> Vec<&'s str> {
         let described = || kept.iter().filter_map(|kept| Some((kept.file.as_str(), kept.manifest.as_ref()?)));
         let own: Vec<_> = described().filter(|(file, _)| file.starts_with(self.stem)).collect();
-        let is_of_same_cluster = |other: &SnapshotManifest, own: &SnapshotManifest| {
+        let has_same_data = |other: &SnapshotManifest, own: &SnapshotManifest| {
             let origin = ClusterOrigin::from_manifest(own).compare(&ClusterOrigin::from_manifest(other));
             origin == OriginMatch::Same
                 && other.cluster_id == own.cluster_id
                 && (1..=other.content.raft_term).contains(&own.content.raft_term)
+                && other.content.keys <= own.content.keys
+                && SavedCopy::from_manifest(other).last_write <= SavedCopy::from_manifest(own).last_write
         };
         let is_of_others = |other: &SnapshotManifest| {
             other.history.is_none()
+                && !self.has_lost_members
                 && taken_at(other).is_some_and(|time| self.period.contains(&time))
-                && own.iter().any(|(_, own)| is_of_same_cluster(other, own))
+                && own.iter().any(|(_, own)| has_same_data(other, own))
         };
         let others = described().filter(|(file, other)| !file.starts_with(self.stem) && is_of_others(other));
         // Its own goes last: after an interruption, the others are found by it.
@@ -124,9 +130,11 @@ mod tests {
             saved("of-a-timer", 14, 901, |_| {}),
             saved("of-a-shipper", 15, 901, |manifest| manifest.history = Some("h".into())),
             saved("of-another-cluster", 16, 901, |manifest| manifest.cluster_id = "other".into()),
+            saved("with-a-write", 17, 901, |manifest| manifest.content.keys += 1),
             saved("of-the-next-recovery", 21, 2000, |_| {}),
         ];
-        let undone = UndoneRecovery { stem: "RUN", period: time(10)..=time(20) };
+        let undone = UndoneRecovery { stem: "RUN", period: time(10)..=time(20), has_lost_members: false };
         assert_eq!(undone.select_files(&kept), ["during-the-run", "of-a-timer", "RUN-own"]);
+        assert_eq!(UndoneRecovery { has_lost_members: true, ..undone }.select_files(&kept), ["RUN-own"]);
     }
 }

@@ -5,7 +5,7 @@ use super::copy::SavedCopy;
 use super::reading::{BackupSummary, NamedKey};
 use crate::backend::key_store::{KeyStore, LiveKey};
 use crate::copies::{DataCopy, Has, Verdict, relate};
-use crate::facts::{BackendKind, KeyWrites, Landmark, Landmarks, SampleLimits, Trouble};
+use crate::facts::{BackendKind, KeyWrites, Landmark, Landmarks, SampleLimits, Trouble, TroubleKind};
 use crate::format::keys::KeyState;
 use crate::format::landmarks::{mark_birth, mark_key};
 use crate::transport::Deadline;
@@ -63,7 +63,7 @@ pub(super) async fn read_pairs(
 ) -> Result<Vec<KeyPair>, Trouble> {
     let names: Vec<&[u8]> =
         summary.keys.iter().take(store.max_keys()).map(|key| key.name.as_slice()).collect();
-    let live = store.read(&names, deadline).await?;
+    let live = read_allowed_keys(store, &names, deadline).await?;
     let visible = summary.keys.iter().zip(&live).filter(|(_, live)| **live != LiveKey::Hidden);
     let mut pairs: Vec<(&NamedKey, KeyPair)> = visible
         .map(|(key, live)| (key, KeyPair::new(Some(key.to_landmark()), mark_live_key(key, live))))
@@ -81,6 +81,27 @@ pub(super) async fn read_pairs(
         }
     }
     Ok(pairs.into_iter().map(|(_, pair)| pair).collect())
+}
+
+/// etcd refuses a whole transaction if the login may not read one of its keys.
+async fn read_allowed_keys(
+    store: &dyn KeyStore,
+    names: &[&[u8]],
+    deadline: Deadline,
+) -> Result<Vec<LiveKey>, Trouble> {
+    let is_denied = |trouble: &Trouble| trouble.kind == TroubleKind::PermissionDenied;
+    match store.read(names, deadline).await {
+        Err(trouble) if is_denied(&trouble) => {}
+        together => return together,
+    }
+    let mut live = Vec::new();
+    for name in names {
+        match store.read(&[name], deadline).await {
+            Err(trouble) if is_denied(&trouble) => live.push(LiveKey::Hidden),
+            one => live.extend(one?),
+        }
+    }
+    Ok(live)
 }
 
 fn describe_write(key: &NamedKey) -> (&[u8], i64) {

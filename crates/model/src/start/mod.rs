@@ -237,10 +237,10 @@ pub fn judge_unread_history(name: &str, start: &StartFacts, cluster: &CommonFact
         let replace = crate::quote::command_line("quorate member replace", &[name]);
         problem(
             StartFault::LosesData,
-            "the logs could not be read, so it is not known whether the others have begun again without its data",
+            "its log or that of the leader could not be read, so it is not known whether the others have begun again without its data",
             format!(
-                "Make the hosts and data directories of all members readable, and try again. If the others have the data that you \
-                 want: `{replace}`, which sets its data aside."
+                "Make both hosts and data directories readable, or raise --host-timeout, and try again. If its log is damaged, or \
+                 the others have the data that you want: `{replace}`, which sets its data aside."
             ),
         )
     })

@@ -43,7 +43,8 @@ pub async fn compare_histories(
     hosts: &Hosts,
 ) {
     for (name, site) in sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&false)) {
-        compare_history(&mut site.start, name, facts, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
+        let deadline = Deadline::after(hosts.timeout().max(HOST_TIMEOUT));
+        compare_history(&mut site.start, name, facts, (target, hosts), deadline).await;
     }
 }
 

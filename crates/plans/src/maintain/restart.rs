@@ -100,7 +100,8 @@ fn check_start(
 ) -> Result<(), Refusal> {
     let common = &upkeep.facts.common;
     let data = if member.started { ExpectedData::Own } else { ExpectedData::Any };
-    let unread = judge_unread_history(&member.label(), &site.start, common);
+    let unread =
+        judge_unread_history(&member.label(), &site.start, common).filter(|_| options.command.is_none());
     let Some(problem) = unread.or_else(|| site.judge_start(member, data, common)) else { return Ok(()) };
     let is_skipped = options.skipped.iter().any(|slug| slug == problem.fault.check(common.backend));
     let forbids = match problem.fault {

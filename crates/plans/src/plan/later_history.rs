@@ -122,7 +122,10 @@ async fn list_later_histories(
             Some((relate(&running, &stopped).rebirth == Rebirth::First).then_some(peer))
         };
         let compared = join_all(declared().map(Member::label).map(compare)).await;
-        let is_unread = compared.contains(&None);
+        // The followers have the history of their leader.
+        let is_leader_read =
+            declared().zip(&compared).any(|(member, read)| member.role == Role::Leader && read.is_some());
+        let is_unread = compared.contains(&None) && !is_leader_read;
         let found: Vec<String> = compared.into_iter().flatten().flatten().collect();
         (!is_unread || !found.is_empty()).then_some(found)
     };

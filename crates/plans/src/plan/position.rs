@@ -8,6 +8,7 @@ use crate::facts::{BackendKind, ConsulLogStore};
 
 use crate::format::etcd::wal::{LogSegment, parse_segment_name, scan_segments};
 use crate::format::zookeeper::{FileName, LogReader, TxnHeader};
+use crate::host::OUTPUT_LIMIT;
 use crate::profile::LogFormat;
 
 /// The stamp of a copy whose files cannot be listed, as on a failing disk.
@@ -171,7 +172,9 @@ pub(crate) async fn find_first_transaction(
     let dir = at.wal_dir.as_ref().unwrap_or(&at.dir);
     let logs = sort_logs(dir, &list_names(host, dir).await?, parse_log_name);
     let Some(log) = logs.first() else { return Ok(None) };
-    let source = open_host_file(host, log).await?;
+    // With the default `jute.maxbuffer`, no record is longer.
+    let head = host.read_head(log, OUTPUT_LIMIT as u64, Deadline::after(QUERY_TIMEOUT));
+    let source = head.await.map_err(error_text)?;
     let (mut reader, _) = LogReader::open(&source).map_err(error_text)?;
     Ok(reader.next_record().and_then(Result::ok).map(|record| record.header))
 }

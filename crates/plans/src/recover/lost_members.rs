@@ -381,10 +381,11 @@ pub(super) fn check_startable_members(
 ) -> Result<(), Refusal> {
     let refuse = |why: String, names: &[&String]| {
         let end = old.voters().filter_map(|member| situation.read_member_copy(&member.name).end).max();
-        let ends = old.voters().filter_map(|member| situation.find_position(&member.name));
+        let terms =
+            old.voters().filter_map(|member| situation.read_member_copy(&member.name).find_last_term());
         let stopped = Some(Box::new(StoppedMembers {
             end,
-            term: ends.map(|end| end.term).max().unwrap_or_default(),
+            term: terms.max().unwrap_or_default(),
             as_dead: situation.repeat_with_dead(names.iter().copied()),
         }));
         Err(Refusal {

@@ -127,7 +127,7 @@ impl Situation {
             return newer;
         };
         let newest = self.read_member_copy(&source.name).end;
-        let term = self.find_position(&source.name).map_or(0, |end| end.term);
+        let term = self.read_member_copy(&source.name).find_last_term().unwrap_or_default();
         for (place, read) in found {
             match read {
                 Ok(Some(end))

@@ -32,6 +32,10 @@ impl Hosts {
         Hosts { is_for_one_look: true, ..Hosts::new(timeout) }
     }
 
+    pub fn timeout(&self) -> Duration {
+        self.timeout
+    }
+
     /// For a cluster in pods or containers.
     #[must_use]
     pub fn with_volumes(self, volumes: Option<Arc<VolumeHosts>>) -> Hosts {

@@ -210,7 +210,7 @@ fn check_was_compared(backups: &Backups, tally: &mut Tally) {
     let why = match backups.uncompared {
         None => return,
         Some(UnreadEvidence::Keys) => {
-            "none of its keys could be read in the cluster; let this login read them"
+            "none of its keys could be read in the cluster; let this login read some, or raise --timeout"
         }
         Some(UnreadEvidence::Term) => {
             "it is from after a recovery, and no server has reported its term; use a token with the policy for checks"
