@@ -205,6 +205,10 @@ impl<'a> Reseed<'a> for SentData<'a> {
         self.restored_index().unwrap_or_default()
     }
 
+    fn appends_entry(&self, chosen: &ReseedChoice<'_>) -> bool {
+        chosen.appends_lock_epoch() || self.copied.is_some()
+    }
+
     fn copied_files(&self) -> Option<MemberDirs> {
         None
     }
@@ -318,7 +322,7 @@ impl<'a> Reseed<'a> for SentData<'a> {
 
     fn describe_lock_step(&self, chosen: &ReseedChoice<'_>) -> Option<(&'static str, &'static str)> {
         match self.restored {
-            None if chosen.appends_lock_epoch() || self.copied.is_some() => Some((
+            None if self.appends_entry(chosen) => Some((
                 "Wait for a leader, and end the locks of quorate",
                 "Their holders have the old epoch of fencing tokens.",
             )),

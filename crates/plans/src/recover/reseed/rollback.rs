@@ -72,7 +72,7 @@ impl ReseedSteps<'_> {
             members: self.list_member_names(),
             kept: left.iter().flat_map(|(member, site)| self.list_kept_dirs(member, site)).collect(),
             after: data.find_write_floor(),
-            own_entries: u64::from(c.appends_lock_epoch()),
+            own_entries: u64::from(data.appends_entry(c)),
             served: self.record_path("serving"),
             start: data.find_start(),
             seeded: seeded.map(Site::copy_dirs).collect(),

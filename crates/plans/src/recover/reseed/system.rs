@@ -34,6 +34,11 @@ pub(super) trait Reseed<'a> {
     /// Writes of clients to the recovered cluster come after this zxid or index.
     fn find_write_floor(&self) -> u64;
 
+    /// Whether the recovery adds an entry to the log of the source before a server starts with it.
+    fn appends_entry(&self, _: &ReseedChoice<'_>) -> bool {
+        false
+    }
+
     /// Where the files of the source are, if its backup is a copy of them.
     fn copied_files(&self) -> Option<MemberDirs>;
 
