@@ -323,16 +323,18 @@ class OnConsul(Emergencies, unittest.TestCase):
         survivor.kill()
         on_each(old, Host.boot)
         until("the old servers take a write", lambda: self.system.write(old[0], "unwanted"))
+        write_config(self.machines, self.system, {"prod": hosts})
+        self.assertNotIn("Start that server", self.prepare("check", "prod", "-v", codes=(0, 1, 2, 3)))
         until("they drop the survivor", lambda: self.system.count_voters(old[0]) == 2, seconds=120)
 
-        write_config(self.machines, self.system, {"prod": hosts})
         config = Path(self.machines.config)
         declared = config.read_text()
         config.write_text(declared.split('[clusters.prod.members."m2"]')[0])
         self.assertIn("stop and disable m2 and m3", self.prepare("recover", "plan", "prod", codes=[4]))
 
         config.write_text(declared)
-        self.assertIn("--assume-dead=m2,m3", self.prepare("recover", "plan", "prod", codes=[4]))
+        refusal = self.prepare("recover", "plan", "prod", codes=[4])
+        self.assertRegex(refusal, "--assume-dead=m2,m3.*member add prod m1")
         self.prepare("recover", "run", "prod", "--yes", "--assume-dead=m2,m3")
         self.assert_one_cluster(hosts, [])
 

@@ -84,6 +84,22 @@ cases!(a_wipe_is_critical_until_it_is_accepted {
     consul("consul", versions::consul()),
 });
 
+#[test]
+fn a_recovery_names_the_backup_that_the_cluster_had_fallen_behind() {
+    let cluster = Cluster::etcd(versions::etcd(), 3);
+    let place = create_place(&cluster, "backups");
+    put_keys(&cluster, "old", 20);
+    let saved = SavedCluster { config: name_place(&cluster, &place), place, cluster };
+    let first = saved.back_up(&[]).json();
+    wipe(&saved.cluster);
+    put_keys(&saved.cluster, "new", 50);
+    saved.back_up(&[]);
+    super::helpers::lose_two(&saved.cluster);
+    let file = first["snapshots"][0]["path"].as_str().expect("a path");
+    saved.run(&["recover", "run", "--yes"]).exits(4).says(&["hazard newer-backup", file]);
+    saved.run(&["recover", "plan", "--accept=newer-backup"]).exits(0);
+}
+
 fn a_restore_repairs_a_wipe(backend: &str, version: &str) {
     let saved = SavedCluster::start(backend, version, 40);
     let first = saved.back_up(&[]).json();

@@ -85,6 +85,8 @@ pub struct NewestMoment {
     pub last_write: Option<u64>,
     /// The raft term of its full snapshot; 0 if unknown.
     pub term: u64,
+    /// The place of an earlier backup whose data that snapshot lacks, if nobody has accepted the loss.
+    pub lost_backup: Option<String>,
 }
 
 pub(super) struct MomentRequest<'a> {
@@ -142,7 +144,9 @@ impl Repository {
         Ok(coverage.choose_way(Moment::Newest).map(|way| NewestMoment {
             end: SpanEnd::new(cluster.backend, way.reach),
             last_write: coverage.find_last_write(way.base),
-            term: coverage.find_term(way.base),
+            term: coverage.find_manifest(way.base).content.raft_term,
+            lost_backup: (coverage.find_manifest(way.base).standing.as_ref())
+                .and_then(|standing| Some(self.name_file(standing.behind.as_ref()?))),
         }))
     }
 

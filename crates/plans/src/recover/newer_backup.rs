@@ -46,7 +46,7 @@ const MISSED_RECOVERY: &str =
     "is of a recovery that these members have missed, and may have writes that they lack";
 
 impl From<NewestMoment> for BackupEnd {
-    fn from(NewestMoment { end, last_write, term }: NewestMoment) -> BackupEnd {
+    fn from(NewestMoment { end, last_write, term, .. }: NewestMoment) -> BackupEnd {
         BackupEnd { position: end.revision.cast_unsigned(), last_write, time: Some(end.time), term }
     }
 }
@@ -94,6 +94,10 @@ impl UnusedBackups {
 
     pub(super) fn add_to(self, plan: &mut Plan) {
         plan.copies.extend(self.copies);
+        if matches!(plan.loss, Some(DataLoss::Lossless { .. })) && !self.hazards.is_empty() {
+            let why = "a backup may have writes that the members lack".to_owned();
+            plan.loss = Some(DataLoss::AtRisk { why, entries: Vec::new() });
+        }
         plan.open_hazards.extend(self.hazards);
         if let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss {
             entries.extend(self.loss_lines);
@@ -114,6 +118,26 @@ impl Situation {
         end.time.map_or(position.clone(), |time| format!("{position} ({})", format_rfc3339(time)))
     }
 
+    fn read_source_copy(&self, plan: &Plan) -> Option<DataCopy<'_>> {
+        let source = plan.copies.iter().find(|copy| copy.standing == CopyStanding::Source)?;
+        Some(self.read_member_copy(&source.name))
+    }
+
+    /// A timer goes on saving a cluster that has fallen behind a backup, so the newest one does not show that. It is no concern if
+    /// the source is from the other side: it has been recovered since, or the operator has given up the members that had the loss.
+    pub(super) fn weigh_lost_backup(&self, plan: &Plan, newest: &NewestMoment, unused: &mut UnusedBackups) {
+        let Some((source, lost)) = self.read_source_copy(plan).zip(newest.lost_backup.as_ref()) else {
+            return;
+        };
+        let term = source.find_last_term().unwrap_or_default();
+        let has_chosen_side = self.ends_quorum || !self.named_containers.is_empty();
+        if !has_chosen_side && !is_recovery_term(self.facts.common.backend, term, newest.term) {
+            unused.add_copy(Path::new(lost), None, CopyStanding::Unknown);
+            let evidence = format!("the cluster had fallen behind {lost} when it was last saved");
+            unused.hazards.push(describe_other_data(Path::new(lost), evidence));
+        }
+    }
+
     /// Returns those that go further than the member whose data the plan uses, the furthest first. An end is `None` if the place
     /// has no backup.
     pub(super) fn weigh_backups(
@@ -123,11 +147,9 @@ impl Situation {
         unused: &mut UnusedBackups,
     ) -> Vec<NewerBackup> {
         let mut newer = Vec::new();
-        let Some(source) = plan.copies.iter().find(|copy| copy.standing == CopyStanding::Source) else {
-            return newer;
-        };
-        let newest = self.read_member_copy(&source.name).end;
-        let term = self.read_member_copy(&source.name).find_last_term().unwrap_or_default();
+        let Some(source) = self.read_source_copy(plan) else { return newer };
+        let newest = source.end;
+        let term = source.find_last_term().unwrap_or_default();
         for (place, read) in found {
             match read {
                 Ok(Some(end))

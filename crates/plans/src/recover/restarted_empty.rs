@@ -62,7 +62,11 @@ impl Situation {
     /// The member with the data, and those that have begun again without it. Silent disks with data and another cluster id may as
     /// well be the wanted ones: `other_disks.rs` asks about those.
     fn find_rivals(&self, serving: &[&String]) -> Option<(&String, Vec<String>)> {
-        let best = self.find_newest_idle(serving)?;
+        // A server that serves has files. If its directory has none, that is declared wrongly, and says nothing about its log.
+        let has_no_files = |name: &&String| {
+            self.sites.get(*name).is_some_and(|site| matches!(site.disk.known(), Some(None)))
+        };
+        let best = self.find_newest_idle(serving).filter(|_| !serving.iter().any(has_no_files))?;
         let rivals = self.list_rivals(best, serving);
         let has_begun_again = |name: &String| {
             let copy = self.read_member_copy(name);
@@ -96,8 +100,8 @@ impl Situation {
             RefusalRule::HasQuorum,
             format!("the data of {recovered} is from a recovery that the members which serve have missed"),
             instead
-                .then(QuorateCommand::new("check"))
-                .say(", which says how to start the others. To keep the data that is served now: ")
+                .then(QuorateCommand::new("recover plan"))
+                .say(", which says how to start it again. To keep the data that is served now: ")
                 .then(QuorateCommand::new("member add").operand(*first))
                 .say("."),
         ))
@@ -253,10 +257,9 @@ impl Situation {
             ),
             self.repeat_with_dead(rivals),
         );
-        let replace = Advice::offer(
-            "To keep their data instead: ",
-            QuorateCommand::new("member replace").operand(best),
-        );
+        let is_listed = self.facts.common.members.iter().any(|member| member.name == best);
+        let command = QuorateCommand::new(if is_listed { "member replace" } else { "member add" });
+        let replace = Advice::offer("To keep their data instead: ", command.operand(best));
         let rule = if self.list_serving_names().is_empty() {
             RefusalRule::Undecided
         } else {

@@ -53,8 +53,12 @@ pub fn choose_plan(
         .map_err(|failure| planner.review_advice_to_start(failure, place))?;
     if let Some(place) = place {
         let mut unused = UnusedBackups::default();
+        let newest = work.read_newest_moment(place);
+        if let Ok(Some(newest)) = &newest {
+            situation.weigh_lost_backup(&plan, newest, &mut unused);
+        }
         let mut newer =
-            situation.weigh_backups(&plan, planner.read_backup_ends(place), &mut unused).into_iter();
+            situation.weigh_backups(&plan, planner.read_backup_ends(place, newest), &mut unused).into_iter();
         for backup in newer.by_ref() {
             if request.alone || request.restart_survivor.is_some() {
                 return Err(backup.refuse_survivor_options());
@@ -131,7 +135,7 @@ impl Planner<'_> {
     /// Members that only have to be started lose nothing, unless a backup in `place` has later writes.
     fn review_advice_to_start(&mut self, failure: Failure, place: Option<&Path>) -> Failure {
         let Some((stopped, place)) = self.find_stopped_members().zip(place) else { return failure };
-        let ends = self.read_backup_ends(place);
+        let ends = self.read_backup_ends(place, self.work.read_newest_moment(place));
         let unread = ends.iter().find_map(|(place, end)| {
             Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?.message))
         });
@@ -146,13 +150,17 @@ impl Planner<'_> {
     }
 
     /// Of the repository, and of the newest backup that another program has saved beside it.
-    fn read_backup_ends(&self, place: &Path) -> Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)> {
+    fn read_backup_ends(
+        &self,
+        place: &Path,
+        newest: Result<Option<NewestMoment>, Failure>,
+    ) -> Vec<(PathBuf, Result<Option<BackupEnd>, Failure>)> {
         let read_file = |file: &Path| {
             let fetched = self.work.fetch_backup(Some(file))?;
             let plain = fetched.as_ref().map_or(file, |fetched| fetched.backup.path());
             Ok(ReadBackup::read(plain, self.target.backend, false, self.here)?.find_end())
         };
-        let of_repository = self.work.read_newest_moment(place).map(|moment| moment.map(BackupEnd::from));
+        let of_repository = newest.map(|moment| moment.map(BackupEnd::from));
         let unlisted = self.work.find_unlisted_backup().map(|file| (file.clone(), read_file(&file)));
         std::iter::once((place.to_owned(), of_repository)).chain(unlisted).collect()
     }

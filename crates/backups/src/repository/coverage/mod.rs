@@ -126,8 +126,8 @@ impl<'s> Coverage<'s> {
         Coverage { backups, histories: histories.into_iter().map(with_chains).collect() }
     }
 
-    pub(super) fn find_term(&self, base: usize) -> u64 {
-        self.bases()[base].manifest.content.raft_term
+    pub(super) fn find_manifest(&self, base: usize) -> &'s SnapshotManifest {
+        self.bases()[base].manifest
     }
 
     pub(super) fn bases(&self) -> &[Base<'s>] {

@@ -34,9 +34,9 @@ fn list_departures<'a>(
     let severity = if voters < 3 || voters.is_multiple_of(2) { Severity::Warning } else { Severity::Info };
     consul.departed.iter().filter(|server| !facts.machines.contains_key(&server.name)).map(move |server| {
         let message = "{server} was a voter at {seen_at}, and is no member now; {voters} voters are left";
-        let remedy = "Autopilot removes a server that is down. Unless it was retired, start it: it joins again by itself. If it \
-                      does not start, `quorate inspect LOGFILE` says why. This finding ends when another server joins, or \
-                      after a day.";
+        let remedy = "Autopilot removes a server that is down. Unless it was retired, or `quorate recover plan` finds two \
+                      histories, start it: it joins again by itself. If it does not start, `quorate inspect LOGFILE` says why. \
+                      This finding ends when another server joins, or after a day.";
         Problem::new(severity, message)
             .with_value("server", server.name.as_str())
             .with_value("seen_at", server.seen_at.strftime("%F %H:%M UTC").to_string())

@@ -54,6 +54,9 @@ const LONGEST_COMMAND: usize = 200;
 const CONSEQUENCES: [&str; 5] =
     ["quorum-lost", "quorum-margin", "unstarted-member", "leader-agreement", "linearizable-read"];
 
+/// Checks of Consul that can advise the start of a server, whether or not voters are missing.
+const ADVISE_START: [&str; 2] = ["gossip-membership", "autopilot"];
+
 fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
     if facts.machines.is_empty() {
@@ -340,7 +343,7 @@ fn describe_guarded_start(name: &str, facts: &CommonFacts) -> String {
         false => "quorate recover plan".to_owned(),
     };
     format!(
-        "Do not start it by hand yet: there was no time to compare its log with those of the others. Run `{command}`."
+        "Do not start it by hand yet: its log could not be compared with those of the others. Run `{command}`."
     )
 }
 
@@ -420,7 +423,8 @@ pub(in crate::checks) fn mark_consequences(findings: &mut [Finding], facts: &Com
         QuorumState::Healthy | QuorumState::Unknown => false,
     };
     let forbids_start = |finding: &Finding| finding.evidence.iter().any(|(name, _)| *name == UNSAFE_START);
-    let is_explained = is_explained || facts.workload.is_none() && findings.iter().any(forbids_start);
+    let is_start_forbidden = facts.workload.is_none() && findings.iter().any(forbids_start);
+    let is_explained = is_explained || is_start_forbidden;
     // Autopilot removes a Consul server that is down, and adds it again when it starts.
     let will_return = |finding: &Finding| {
         finding.check.slug == CHECK.slug
@@ -435,7 +439,9 @@ pub(in crate::checks) fn mark_consequences(findings: &mut [Finding], facts: &Com
     let follows = |finding: &&mut Finding| {
         let slug = finding.check.slug;
         finding.remedy.is_some()
-            && (is_explained && CONSEQUENCES.contains(&slug) || is_short_of_one && slug == "even-voters")
+            && (is_explained && CONSEQUENCES.contains(&slug)
+                || is_start_forbidden && ADVISE_START.contains(&slug)
+                || is_short_of_one && slug == "even-voters")
     };
     for finding in findings.iter_mut().filter(follows) {
         finding.remedy = Some(FOLLOWS);

@@ -91,7 +91,12 @@ impl PlanningWork for WorldPlanning<'_> {
             let keys = list_landmarks(state.backend, replica);
             let revision = keys.position.cast_signed();
             let end = SpanEnd { time: read_clock(), revision, position: revision.to_string() };
-            NewestMoment { end, last_write: keys.last_write, term: replica.position().term }
+            NewestMoment {
+                end,
+                last_write: keys.last_write,
+                term: replica.position().term,
+                lost_backup: None,
+            }
         }))
     }
 
