@@ -335,6 +335,7 @@ class OnConsul(Emergencies, unittest.TestCase):
         config.write_text(declared)
         refusal = self.prepare("recover", "plan", "prod", codes=[4])
         self.assertRegex(refusal, "--assume-dead=m2,m3.*member add prod m1")
+        self.assertIn("hazard foreign-disk", self.prepare("member", "add", "prod", "m1", "--yes", codes=[4]))
         self.prepare("recover", "run", "prod", "--yes", "--assume-dead=m2,m3")
         self.assert_one_cluster(hosts, [])
 

@@ -1,7 +1,7 @@
 //! No step, rollback or fix starts a member that would leave its cluster.
 
 use super::*;
-use crate::recover::helpers::{config_with_command, with};
+use crate::recover::helpers::{config_with, config_with_command, with};
 use crate::recover::oracle::data_dir;
 
 /// The failed findings of `check`, with their fixes.
@@ -109,6 +109,12 @@ fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, ve
     cluster.run(&["recover", "abandon", "--yes"]).exits(0);
     cluster.run(&["restart", "--members=n1", "--yes"]).exits(4).says(&["started empty"]);
     cluster.run(&["check", "--before-restart=n1"]).exits(4);
+    cluster
+        .run(&["member", "replace", "n1", "--yes"])
+        .exits(4)
+        .says(&["hazard foreign-disk", "recover plan"]);
+    let misplaced = config_with(&cluster, "misplaced.toml", &[("n2/data", "n2/elsewhere")]);
+    with(&cluster, &misplaced, &["recover", "plan"]).exits(4).says(&["n2/elsewhere", "Correct `data_dir`"]);
     let said = read_findings(&cluster, cluster.config());
     assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");
 

@@ -139,7 +139,8 @@ pub fn plan_joining(
     let is_old = |member: &Member| joining.old.is_some_and(|old| old.id == member.id);
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
-    let open_hazards = joining.find_unproven_id(upkeep.facts).into_iter().collect();
+    let lost_writes = hazards::judge_old_data(joining.name, &joining.machine.site.start);
+    let open_hazards = joining.find_unproven_id(upkeep.facts).into_iter().chain(lost_writes).collect();
     let copies = joining.find_other_data().into_iter().collect();
     let plan = Plan { open_hazards, copies, ..upkeep.new_plan(Purpose::Members, list.steps, outcome) };
     if joining.hold.is_some() {

@@ -5,6 +5,7 @@ use super::disks::DiskContent;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
 use crate::facts::{FileFacts, Member, MembershipSource, SalvageMark};
+use crate::format::landmarks::is_birth;
 use crate::hazard::{Hazard, HazardName};
 use crate::offline::{ClusterOrigin, OriginMatch};
 use crate::plan::Plan;
@@ -211,9 +212,16 @@ pub(super) fn advise_on_copy() -> Advice {
 /// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.
 pub(crate) fn compare_origins(backup: &ClusterOrigin, own: &ClusterOrigin) -> OriginMatch {
     let has_same_id = backup.id.is_some() && backup.id == own.id;
+    let has_same_birth = has_same_id && own.id.as_ref().is_some_and(|id| is_birth(own.backend, id));
     match backup.compare(own) {
         OriginMatch::Unknown(_) if !has_same_id && have_other_names(backup, own) => {
             OriginMatch::Different("it has another name".to_owned())
+        }
+        // A recovery changes the node ids, and not the birth. A copy has that birth too, but other endpoints.
+        OriginMatch::Unknown(_)
+            if has_same_birth && !have_other_names(backup, own) && backup.shares_endpoint(own) =>
+        {
+            OriginMatch::Same
         }
         // A copy of Consul or Vault has the node ids of its original.
         OriginMatch::Same if have_other_names(backup, own) && !has_same_id && is_elsewhere(backup, own) => {

@@ -10,6 +10,7 @@ use super::situation::Situation;
 use crate::advice::{Advice, QuorateCommand};
 use crate::copies::{DataCopy, Kinship, Rebirth, Relation, is_recovery_term};
 use crate::facts::{BackendKind, EtcdFiles, LogPosition, NativeFacts, Observed, Trouble, TroubleKind};
+use crate::plan::Position;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{assess_quorum, list_serving_voters};
 use crate::site::Site;
@@ -33,6 +34,7 @@ impl Situation {
             return self.find_other_disks().map(|other_disks| Situation { other_disks, ..situation });
         }
         let serving = self.list_serving_names();
+        self.check_serving_have_files(&serving)?;
         if let Some((best, rivals)) = self.find_rivals(&serving) {
             let answers = |name: &&String| {
                 self.sites[*name].has_process != Some(false)
@@ -59,14 +61,29 @@ impl Situation {
         Ok(situation)
     }
 
+    /// A server that serves has files. If its directory has none, its log cannot be compared with that of an idle member.
+    fn check_serving_have_files(&self, serving: &[&String]) -> Result<(), Refusal> {
+        let has_data = |name: &&String| self.find_position(name).is_some_and(|end| end > Position::default());
+        let mut sites = self.sites.iter().filter(|(name, _)| serving.contains(name));
+        let without_files = sites.find(|(_, site)| matches!(site.disk.known(), Some(None)));
+        let Some(((name, site), idle)) = without_files.zip(self.find_newest_idle(serving).filter(has_data))
+        else {
+            return Ok(());
+        };
+        Err(Refusal::new(
+            RefusalRule::HasQuorum,
+            format!(
+                "{name} serves, but has no data in {}, so it is not known whether it has the writes of {idle}",
+                site.data_dir.display()
+            ),
+            "Correct `data_dir` of the members in the config file, and run this command again.",
+        ))
+    }
+
     /// The member with the data, and those that have begun again without it. Silent disks with data and another cluster id may as
     /// well be the wanted ones: `other_disks.rs` asks about those.
     fn find_rivals(&self, serving: &[&String]) -> Option<(&String, Vec<String>)> {
-        // A server that serves has files. If its directory has none, that is declared wrongly, and says nothing about its log.
-        let has_no_files = |name: &&String| {
-            self.sites.get(*name).is_some_and(|site| matches!(site.disk.known(), Some(None)))
-        };
-        let best = self.find_newest_idle(serving).filter(|_| !serving.iter().any(has_no_files))?;
+        let best = self.find_newest_idle(serving)?;
         let rivals = self.list_rivals(best, serving);
         let has_begun_again = |name: &String| {
             let copy = self.read_member_copy(name);

@@ -2,7 +2,7 @@
 
 use crate::address::Address;
 use crate::advice::{Advice, QuorateCommand};
-use crate::facts::{BackendKind, CommonFacts, Member, Role};
+use crate::facts::{BackendKind, CommonFacts, Member, Role, StartFacts};
 use crate::hazard::{Hazard, HazardName};
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::maintain::observe::find_sites;
@@ -32,6 +32,22 @@ pub async fn find_list_hazard(
         | MembershipChange::Promote { .. }
         | MembershipChange::MoveLeader { .. } => None,
     }
+}
+
+/// For a member that gets new data. Those that serve may have begun again without its own.
+pub(super) fn judge_old_data(name: &str, start: &StartFacts) -> Option<Hazard> {
+    (!start.later_histories.is_empty()).then(|| {
+        let others = start.later_histories.join(" and ");
+        Hazard::new(
+            HazardName::ForeignDisk,
+            format!("the data of {name} is set aside, and may be the wanted one"),
+            format!("it has writes that {others} cannot have, as they started empty or with older data"),
+            Advice::offer(
+                "To see both histories, and continue with its data: ",
+                QuorateCommand::new("recover plan"),
+            ),
+        )
+    })
 }
 
 fn judge_removal(member: &Member) -> Option<Hazard> {
