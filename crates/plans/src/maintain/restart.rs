@@ -193,7 +193,7 @@ fn list_notes(upkeep: &Upkeep<'_>, options: &RestartOptions) -> Vec<String> {
     } else {
         notes.push(format!("The next member stops only when the last one has caught up. {leader}"));
         notes.push(format!(
-            "Meanwhile the key {MARK_KEY} tells `quorate serve` and other operators that a restart runs."
+            "Meanwhile the key {MARK_KEY} tells the exporter and other operators that a restart runs."
         ));
     }
     notes.extend(

@@ -2,10 +2,12 @@
 //! data, and both sides of a recovery can have taken writes. An election between them overwrites one side. So only the operator
 //! can say which data is wanted.
 
+use super::abandoned_run::AbandonedRun;
 use super::copy_table::describe_end;
 use super::disks::DiskContent;
 use super::lost_members::advise_to_omit_backup;
 use super::situation::Situation;
+use super::successor::has_given_up_disk;
 use crate::advice::{ACCEPT, ASSUME_DEAD, Advice, HostCommand, Repeat};
 use crate::copies::{DataCopy, Has, Kinship, Lack, Relation, Verdict};
 use crate::facts::{Member, Observed};
@@ -206,6 +208,11 @@ impl Situation {
         {
             return Ok(self.find_rivals_of_backup(&backup, &groups));
         }
+        if let Some(disks) =
+            self.find_rivals_of_fetched(&groups).filter(|_| groups.iter().all(|group| is_named(&group)))
+        {
+            return Ok(disks);
+        }
         if groups.len() < 2 {
             return Ok(OtherDisks::default());
         }
@@ -280,6 +287,30 @@ impl Situation {
             )
         });
         OtherDisks { names, hazard }
+    }
+
+    /// The files that an abandoned run has fetched from its lost source cannot be compared. That run has already told them from
+    /// these disks.
+    fn find_rivals_of_fetched(&self, groups: &[RelatedDisks<'_>]) -> Option<OtherDisks> {
+        let source = self.facts.common.members.iter().find_map(|member| self.find_fetched(member))?;
+        let AbandonedRun { plan, lines, .. } = self.abandoned.as_ref()?;
+        let was_given_up = |name: &String| {
+            plan.members.iter().any(|member| member.name == *name && has_given_up_disk(member, plan, lines))
+        };
+        let names: Vec<String> =
+            groups.iter().flat_map(|group| group.names.iter().copied()).cloned().collect();
+        let hazard = Hazard::new(
+            HazardName::ForeignDisk,
+            format!(
+                "the data of {} is set aside, and the copy of {} is used",
+                names.join(", "),
+                source.member
+            ),
+            format!("run {} has found that they are not of one history", plan.run_id),
+            "See with `quorate inspect` what each disk has.",
+        );
+        (!names.is_empty() && names.iter().all(was_given_up))
+            .then_some(OtherDisks { names, hazard: Some(hazard) })
     }
 
     /// The operator has to name them too, so they are in the same command.

@@ -230,7 +230,12 @@ impl Situation {
                 // A damaged log ends early, so its cluster's sound logs are longer.
                 let is_of_one_history =
                     !old.damage.is_empty() && self.relate_members(name, best).kin == Kinship::Proven;
+                // A fork has not begun again: `other_disks.rs` shows what each side has.
+                let is_fork = !serving.contains(&name)
+                    && self.relate_members(name, best).relation == Relation::Forked
+                    && !self.has_begun_again(name, best);
                 is_preferred
+                    && !is_fork
                     && !is_of_one_history
                     && own.damage.is_empty()
                     && (self.relate_members(name, best).forward.is_no()

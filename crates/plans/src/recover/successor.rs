@@ -15,11 +15,12 @@ use crate::plan::{
 use std::path::{Path, PathBuf};
 
 /// The other hazards come with a backup.
-const HAZARDS_OF_CLUSTER: [HazardName; 4] = [
+const HAZARDS_OF_CLUSTER: [HazardName; 5] = [
     HazardName::ActiveOperator,
     HazardName::ForeignDisk,
     HazardName::NewerBackup,
     HazardName::RepeatedTokens,
+    HazardName::SecondCluster,
 ];
 
 /// A statement ends with the name of its option. Plans before version 15 record their hazards in that form too.
@@ -106,7 +107,7 @@ fn has_only_given_up_disks(plan: &Plan, lines: &[JournalLine]) -> bool {
     left.peek().is_some() && left.all(|member| has_given_up_disk(member, plan, lines))
 }
 
-fn has_given_up_disk(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool {
+pub(super) fn has_given_up_disk(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool {
     let mut own = plan.statements.iter().filter(|one| one.member.as_ref() == Some(&member.name));
     own.any(|one| one.says.contains(STARTED_EMPTY) || one.says.contains(HAS_OTHER_DATA))
         && !(journal::keeps_new_data(lines) && was_started(member, plan, lines))

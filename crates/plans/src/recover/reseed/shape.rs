@@ -5,6 +5,7 @@
 
 use super::ReseedChoice;
 use super::alone::check_survivor;
+use super::zookeeper_guards::check_member_list;
 use crate::advice::Advice;
 use crate::facts::{BackendKind, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -79,11 +80,21 @@ impl<'a> ReseedChoice<'a> {
             {
                 false
             }
+            // The run that was abandoned may have given them its own member list.
+            (Some(_), BackendKind::Zookeeper)
+                if situation.replaces_run() && self.has_joiner_with_other_list() =>
+            {
+                false
+            }
             (_, BackendKind::Zookeeper | BackendKind::Consul) => {
                 self.joiners.len() >= self.first_joiners().max(1)
             }
             (_, BackendKind::Etcd | BackendKind::Vault) => false,
         }
+    }
+
+    fn has_joiner_with_other_list(&self) -> bool {
+        self.joiners.iter().any(|(member, site)| check_member_list(member, site, self.common).is_err())
     }
 
     /// Whether each ZooKeeper server that starts lists only as many voters as start, and those are fewer than before.

@@ -38,7 +38,7 @@ impl ServerConfig {
 }
 
 /// With another list, such as none in the `zoo.cfg` of a new package, the server serves its copy apart from the others.
-fn check_member_list(member: &Member, site: &Site, common: &CommonFacts) -> Result<(), Refusal> {
+pub(super) fn check_member_list(member: &Member, site: &Site, common: &CommonFacts) -> Result<(), Refusal> {
     let Some(config) = site.zookeeper.config.known() else { return Ok(()) };
     let list = config.read_member_list().unwrap_or_default();
     let listed: BTreeSet<&str> =
