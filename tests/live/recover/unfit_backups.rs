@@ -5,6 +5,7 @@ use super::oracle::Ctl;
 use super::present_data::{put, start};
 use crate::cluster::Cluster;
 use crate::common::wait;
+use crate::packed_backups::shell;
 use crate::versions;
 use std::process::Command;
 
@@ -36,8 +37,14 @@ fn a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest(
     back_up();
     run(&check).exits(0);
     let runs = cluster.run(&["recover", "status", "-o", "json"]).json();
-    run(&["recover", "rollback", "--yes", "--run", runs["runs"][0]["run"].as_str().expect("a run")]).exits(0);
+    let id = runs["runs"][0]["run"].as_str().expect("a run");
+    run(&["recover", "rollback", "--yes", "--run", id]).exits(0);
     cluster.wait_for_quorum_state("healthy");
+    run(&check).exits(0);
+
+    // The backup of the timer stays if the rollback may not move it.
+    let own = id.to_uppercase();
+    shell(&cluster.home, &format!("cd backups/.rolled-back; mv $(ls | grep -v {own}) .."));
     run(&check).exits(2).prints(&["after a recovery", "quorate backup"]);
 
     run(&["snapshot", "restore", &backups, "--all-keys", "--yes"])
