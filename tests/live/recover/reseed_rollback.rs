@@ -36,14 +36,27 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
     let compared = usize::from(backend == "consul")..3;
     let read_disks =
         || compared.clone().map(|at| files(&data_dir(cluster, at).join(part))).collect::<Vec<_>>();
+    let move_lost_logs = |from: &str, to: &str| {
+        for dir in [1, 2].map(|at| data_dir(cluster, at)) {
+            std::fs::rename(dir.join(from), dir.join(to)).expect("renamed");
+        }
+    };
     for &way in ways {
         wait("n1 answers", || cluster.run(&[&["recover", "plan"][..], &dead].concat()).code == 0);
         let before = read_disks();
+        // A disk of Consul that is proven to have all data of the survivor would be the source. So these are found only later.
+        let is_found_later = backend == "consul" && way != ["--alone"];
+        if is_found_later {
+            move_lost_logs("raft", "../raft.lost");
+        }
         cluster.run(&[&["recover", "run", "--yes"], way, &dead].concat()).exits(0);
         // Only ZooKeeper's recovery of all members takes the data from a stopped server.
         let has_newer = Store::open(cluster.endpoints()[0]).keys().contains(&"newer".to_owned());
         assert!(!has_newer || backend == "zookeeper" && way.is_empty());
         roll_back_with_kills(&runs);
+        if is_found_later {
+            move_lost_logs("../raft.lost", "raft");
+        }
         assert!(!cluster.run(&["recover", "status"]).stdout.contains("finished"));
         assert!(read_disks() == before, "{way:?}: the files are the old ones");
     }
