@@ -2,7 +2,7 @@
 
 use super::super::buckets::{MetaRecords, SystemRecords};
 use super::super::revision::{Revision, Row, RowChange};
-use super::anchors::LogSurvey;
+use super::rebuild::anchors::LogSurvey;
 use crate::format::bbolt::loose::{BucketPlace, LoosePage, LoosePages};
 use crate::format::source::{Damage, Source};
 use std::cmp::Reverse;

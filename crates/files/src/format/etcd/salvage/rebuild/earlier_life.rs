@@ -1,9 +1,9 @@
 //! A snapshot is a copy of a whole file, so its free pages have lists and rows of the cluster that sent it, even of commits after
 //! the snapshot. A restore keeps these pages, and counts entries from 1 again, so they can seem newer than all that followed.
 
+use super::super::log::JoinedLog;
+use super::super::pages::{BucketList, FilePages};
 use super::anchors::Anchor;
-use super::log::JoinedLog;
-use super::pages::{BucketList, FilePages};
 use super::trees::{find_last_row, finished};
 
 /// Where the newest meta page says that the database is.

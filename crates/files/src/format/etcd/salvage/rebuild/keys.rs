@@ -1,10 +1,10 @@
 //! The keys whose state has to be followed, and how sure that state is. All other keys are as their rows say.
 
-use super::super::revision::{Revision, RowChange};
-use super::log::KeySpan;
-use super::pages::LeafAt;
+use super::super::log::KeySpan;
+use super::super::pages::LeafAt;
 use super::rows::{FoundRow, RowSigns};
 use crate::facts::KeyDoubt;
+use crate::format::etcd::revision::{Revision, RowChange};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 

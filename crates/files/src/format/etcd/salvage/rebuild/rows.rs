@@ -1,10 +1,10 @@
 //! The rows of all leaves in the order of their revisions, each once. A row never changes, so any copy of it is true; only the leaves
 //! that overlap are in memory.
 
-use super::super::revision::{Revision, Row};
-use super::pages::{FilePages, Leaf, LeafAt, parse_row_key};
+use super::super::pages::{FilePages, Leaf, LeafAt, parse_row_key};
 use super::trees::{Coverage, Standing};
 use crate::format::bbolt::loose::LoosePage;
+use crate::format::etcd::revision::{Revision, Row};
 use crate::format::source::{Damage, Location};
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! Ties the log to revisions. The log has requests and no revisions, but a row whose key and value are in exactly one request was
 //! written by that one.
 
-use super::super::revision::KeyValue;
-use super::log::{JoinedLog, Write, list_writes, read_request};
+use super::super::log::{JoinedLog, Write, list_writes, read_request};
+use crate::format::etcd::revision::KeyValue;
 use crate::format::source::Damage;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -16,7 +16,7 @@ pub(super) struct Anchor {
 
 /// What the requests of a log name.
 #[derive(Default)]
-pub(super) struct LogSurvey {
+pub(in super::super) struct LogSurvey {
     keys: HashSet<u64>,
     /// Disjoint: the first key of each, and the first after it.
     ranges: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
@@ -65,7 +65,9 @@ impl LogSurvey {
                 survey.leases.entry(grant.id).or_insert((entry.index, true));
             }
             survey.compactions.extend(request.compaction.as_ref().map(|one| (entry.index, one.revision)));
-            survey.access_changes.extend(super::access::changes_access(&request).then_some(entry.index));
+            survey
+                .access_changes
+                .extend(super::super::access::changes_access(&request).then_some(entry.index));
         }
         survey.ranges = join_ranges(ranges);
         Ok(survey)
@@ -79,7 +81,7 @@ impl LogSurvey {
             || range.is_some_and(|(_, end)| end.as_ref().is_none_or(|end| key < end.as_slice()))
     }
 
-    pub(super) fn add_row(&mut self, row: &KeyValue<'_>) {
+    pub(in super::super) fn add_row(&mut self, row: &KeyValue<'_>) {
         if self.keys.contains(&fingerprint(row.key))
             && let Some((_, revision)) = self.puts.get_mut(&fingerprint_put(row.key, row.value, row.lease))
         {

@@ -1,8 +1,5 @@
 //! From the findings of one walk to what is written, and to what is said about it.
 
-use super::super::appended_rows::{UNKNOWN_TTL_S, encode_lease};
-use super::super::raised_revision::encode_main_revision;
-use super::super::revision::Revision;
 use super::Evidence;
 use super::history::Findings;
 use super::keys::Change;
@@ -10,6 +7,9 @@ use super::settings::Settings;
 use super::trees::Coverage;
 use crate::facts::{KeyDoubt, SalvageLoss};
 use crate::format::bbolt::loose::Records;
+use crate::format::etcd::appended_rows::{UNKNOWN_TTL_S, encode_lease};
+use crate::format::etcd::raised_revision::encode_main_revision;
+use crate::format::etcd::revision::Revision;
 use crate::value::format_count;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,10 +1,10 @@
 //! The state of each followed key: after each of its rows, and at the floor.
 
-use super::super::super::revision::Revision;
 use super::super::keys::{Change, KeyState};
 use super::super::trees::Standing;
 use super::{History, Mixture};
 use crate::facts::KeyDoubt;
+use crate::format::etcd::revision::Revision;
 
 impl History<'_, '_> {
     /// `is_proven`: whether a replay without any guess has made it.

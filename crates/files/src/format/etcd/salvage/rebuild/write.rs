@@ -1,11 +1,11 @@
 //! The rescued store as a new database.
 
-use super::super::revision::{KeyValueMessage, Revision, RowChange, encode_revision};
+use super::super::pages::BUCKETS;
 use super::keys::Change;
-use super::pages::BUCKETS;
 use super::rows::RowMerge;
 use super::{EtcdSalvage, Evidence};
 use crate::format::bbolt::{AppendError, Database, GrowingDatabase, TreeBuilder, build_database_file};
+use crate::format::etcd::revision::{KeyValueMessage, Revision, RowChange, encode_revision};
 use crate::format::source::Damage;
 use prost::Message;
 use std::io::Write;

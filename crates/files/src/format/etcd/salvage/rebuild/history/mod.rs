@@ -4,16 +4,16 @@
 mod copy;
 mod states;
 
-use super::super::revision::Revision;
 use super::Evidence;
 use super::anchors::Anchor;
 use super::keys::{Change, KeyState, KeyTable};
-use super::log::{Write, list_writes, read_request};
 use super::replay::{Replay, RowQueue, Stretch};
 use super::rows::RowMerge;
 use super::settings::Settings;
 use super::trees::{Coverage, Span, after, first_above};
 use crate::facts::{KeyDoubt, MissingSpan};
+use crate::format::etcd::revision::Revision;
+use crate::format::etcd::salvage::log::{Write, list_writes, read_request};
 use crate::format::source::Damage;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 

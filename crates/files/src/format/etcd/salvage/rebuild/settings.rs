@@ -1,17 +1,17 @@
 //! Everything beside the keys, as it is at each entry of the log: leases, users, alarms and members. A list of buckets gives it for
 //! one moment, and the log for the others.
 
-use super::super::appended_rows::encode_lease;
-use super::super::buckets::{MemberRecord, SystemRecords};
-use super::super::snap::SnapFile;
-use super::super::wal::request::{Request, V2Request};
-use super::super::wal::rescue::RescuedEntry;
-use super::super::wal::{ConfChangeKind, EntryKind, EntryOperation};
-use super::access::{Access, CORRUPT, NO_SPACE, changes_access};
+use super::super::access::{Access, CORRUPT, NO_SPACE, changes_access};
+use super::super::log::JoinedLog;
+use super::super::pages::{BucketList, FilePages};
 use super::anchors::LogSurvey;
-use super::log::JoinedLog;
-use super::pages::{BucketList, FilePages};
 use crate::format::bbolt::loose::Records;
+use crate::format::etcd::appended_rows::encode_lease;
+use crate::format::etcd::buckets::{MemberRecord, SystemRecords};
+use crate::format::etcd::snap::SnapFile;
+use crate::format::etcd::wal::request::{Request, V2Request};
+use crate::format::etcd::wal::rescue::RescuedEntry;
+use crate::format::etcd::wal::{ConfChangeKind, EntryKind, EntryOperation};
 use crate::format::source::Damage;
 use prost::Message;
 use std::collections::{BTreeMap, HashSet};

@@ -4,7 +4,7 @@ use std::io::Read;
 /// The choice among bases only weighs their losses, so each of them has to be right.
 #[test]
 fn no_basis_replays_wrongly_after_a_gap_in_a_log_that_begins_empty() {
-    let packed: &[u8] = include_bytes!("../../../../../../tests/data/etcd/compacted-gap.tgz");
+    let packed: &[u8] = include_bytes!("../../../../../../../tests/data/etcd/compacted-gap.tgz");
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(packed));
     let mut files = [Vec::new(), Vec::new()];
     for (entry, file) in archive.entries().expect("an archive").zip(&mut files) {

@@ -1,13 +1,13 @@
 //! What a request does to the keys, as etcd's `etcdserver/txn` decides it. Where the keys, leases or users of that moment are not
 //! fully known, the answer is the likely one, and says that it is a guess.
 
-use super::super::revision::Revision;
-use super::super::wal::request::{Compare, Header, KeyRange, Put, Request, RequestOp, Txn};
-use super::access::{Access, CORRUPT, NO_SPACE, Right};
+use super::super::access::{Access, CORRUPT, NO_SPACE, Right};
+use super::super::log::{KeySpan, Write, as_write, list_puts, list_writes};
 use super::keys::{Change, KeyState, KeyTable, Stored, ValueAt, digest_value};
-use super::log::{KeySpan, Write, as_write, list_puts, list_writes};
 use super::settings::{Gate, Settings};
 use crate::facts::KeyDoubt;
+use crate::format::etcd::revision::Revision;
+use crate::format::etcd::wal::request::{Compare, Header, KeyRange, Put, Request, RequestOp, Txn};
 use crate::format::source::Damage;
 use std::cmp::Ordering;
 use std::collections::HashSet;

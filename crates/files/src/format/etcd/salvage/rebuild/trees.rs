@@ -1,9 +1,9 @@
 //! Which leaves can be believed about the time before a compaction. A compaction frees a put together with its deletion, and the page
 //! of the deletion may be used again first. So only a tree of that time says which of the old rows are alive.
 
-use super::super::revision::Revision;
-use super::pages::{BucketList, FilePages, Leaf, LeafAt};
+use super::super::pages::{BucketList, FilePages, Leaf, LeafAt};
 use crate::format::bbolt::loose::BucketPlace;
+use crate::format::etcd::revision::Revision;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

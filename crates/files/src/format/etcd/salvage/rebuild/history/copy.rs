@@ -1,12 +1,12 @@
 //! Revisions for which the pages are all there is: their rows, and the gaps between them.
 
-use super::super::super::revision::{Revision, RowChange};
 use super::super::keys::Change;
-use super::super::log::{list_writes, read_request};
 use super::super::rows::RowSigns;
 use super::super::trees::{Span, Standing, after, first_above};
 use super::{History, Mixture, Requests};
 use crate::facts::MissingSpan;
+use crate::format::etcd::revision::{Revision, RowChange};
+use crate::format::etcd::salvage::log::{list_writes, read_request};
 use crate::format::source::Damage;
 
 /// Further spans are added to the last one.

@@ -1,15 +1,15 @@
 //! Replays the entries after one anchor, beside the rows that the pages have for the same revisions. These rows decide each guess
 //! that they can, and the number of revisions up to the next anchor shows whether the others were right.
 
-use super::super::revision::Revision;
+use super::super::log::{Write, list_writes, read_request};
 use super::Evidence;
 use super::anchors::Anchor;
 use super::keys::{Change, KeyState, KeyTable};
-use super::log::{Write, list_writes, read_request};
 use super::requests::Prediction;
 use super::rows::RowMerge;
 use super::settings::Settings;
 use crate::facts::KeyDoubt;
+use crate::format::etcd::revision::Revision;
 use crate::format::source::Damage;
 use std::collections::{HashMap, HashSet, VecDeque};
 
