@@ -181,6 +181,26 @@ impl Context {
         Ok(0)
     }
 
+    /// For output of any size, which `write` has to escape itself. It ends early, without an error, if the reader goes away.
+    pub fn print_stream(&self, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+        struct Stdout;
+        impl Write for Stdout {
+            fn write(&mut self, data: &[u8]) -> io::Result<usize> {
+                write_stdout(data).map(|()| data.len())
+            }
+
+            fn flush(&mut self) -> io::Result<()> {
+                Ok(())
+            }
+        }
+        self.has_printed.store(true, Ordering::Relaxed);
+        let mut output = io::BufWriter::with_capacity(1 << 20, Stdout);
+        match write(&mut output).and_then(|()| output.flush()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            other => other,
+        }
+    }
+
     /// Writes data to stdout in one go. A reader that went away is not an error.
     /// Control characters are escaped here, so that no renderer can miss one.
     pub fn print(&self, text: &[u8]) -> io::Result<()> {

@@ -13,7 +13,7 @@ pub(super) fn write_check(report: &CheckReport, page: &mut Page) {
 }
 
 /// Writes any document as indented JSON with a final newline.
-pub(super) fn write_json(document: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
+pub fn write_json(document: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
     let mut serializer = Serializer::with_formatter(&mut *out, SafeFormatter(PrettyFormatter::new()));
     document.serialize(&mut serializer).map_err(io::Error::from)?;
     out.write_all(b"\n")

@@ -5,7 +5,8 @@ use super::text::escape;
 use crate::facts::BackendKind;
 use crate::format::keys::KeyEventKind;
 use crate::maintain::keys::KeyAction;
-use crate::report::keys::{HistoryEvent, HistoryReport, KeyPosition, RestoreReport, RestoredKey};
+use crate::report::keys::{HistoryEvent, HistoryReport, KeyPosition, RestoreReport};
+use crate::spool::SpoolError;
 use crate::value::{format_count, format_rfc3339};
 use std::collections::BTreeMap;
 
@@ -63,27 +64,34 @@ fn describe_event(event: &HistoryEvent) -> Vec<String> {
     ]
 }
 
-pub fn write_preview(report: &RestoreReport, offers_overwrite: bool, page: &mut Page) {
+pub fn write_preview(
+    report: &RestoreReport,
+    offers_overwrite: bool,
+    page: &mut Page,
+) -> Result<(), SpoolError> {
     page.field("cluster", &report.cluster);
     for moment in &report.moments {
         page.field("backup", &format!("{} at {}", report.backup, name_position(moment.backend, &moment.at)));
         moment.deletions.iter().for_each(|deletion| page.field("", deletion));
     }
     writeln!(page);
-    for action in KeyAction::ALL {
-        let keys: Vec<&RestoredKey> = report.keys.iter().filter(|key| key.action == action).collect();
-        if !keys.is_empty() {
-            write_action(action, &keys, page);
-        }
+    for (action, count) in report.counts.iter().filter(|(_, count)| **count > 0) {
+        write_action(report, *action, *count, page)?;
     }
     if offers_overwrite && report.counts[&KeyAction::Exists] > 0 {
         page.item("- ", "--overwrite also replaces the keys that exist with other content.");
     }
     super::upkeep::write_notes(&report.progress, page);
     writeln!(page);
+    Ok(())
 }
 
-fn write_action(action: KeyAction, keys: &[&RestoredKey], page: &mut Page) {
+fn write_action(
+    report: &RestoreReport,
+    action: KeyAction,
+    count: usize,
+    page: &mut Page,
+) -> Result<(), SpoolError> {
     let (label, what, limit) = match action {
         KeyAction::Create => ("create", "", VISIBLE_KEYS),
         KeyAction::Overwrite => ("overwrite", "; the present values are saved first", VISIBLE_KEYS),
@@ -92,20 +100,24 @@ fn write_action(action: KeyAction, keys: &[&RestoredKey], page: &mut Page) {
         KeyAction::LeftOut => ("left out", "", 0),
         KeyAction::Lost => ("LOST", " that cannot come back", usize::MAX),
     };
-    page.field(label, &format!("{}{what}", format_count(keys.len(), "key")));
-    let shown = page.visible_rows(keys.len(), limit);
-    for key in &keys[..shown] {
-        let reason = key.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
-        page.item("  ", &escape(&format!("{}{reason}", key.name.key)));
+    page.field(label, &format!("{}{what}", format_count(count, "key")));
+    let shown = page.visible_rows(count, limit);
+    let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
+    let keys = report.keys.iter().filter(|key| key.as_ref().map_or(true, |key| key.action == action));
+    for key in keys.take(if shown > 0 { shown } else { count }) {
+        let key = key?;
+        if shown > 0 {
+            let reason = key.reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
+            page.item("  ", &escape(&format!("{}{reason}", key.name.key)));
+        } else if let Some(reason) = key.reason {
+            *reasons.entry(reason).or_default() += 1;
+        }
     }
     if shown > 0 {
-        return page.more_rows(keys.len() - shown, "keys");
+        page.more_rows(count - shown, "keys");
     }
-    let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
-    keys.iter()
-        .filter_map(|key| key.reason.as_deref())
-        .for_each(|reason| *reasons.entry(reason).or_default() += 1);
     reasons.iter().for_each(|(reason, count)| page.item("  ", &escape(&format!("{reason}: {count}"))));
+    Ok(())
 }
 
 /// `rollback` is the command that takes it back, if one can.

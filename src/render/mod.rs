@@ -50,6 +50,7 @@ pub use api_servers::describe_api_servers;
 pub use consul_files::{write_consul_log_header, write_consul_log_line};
 pub use etcd_files::{write_log_header, write_log_line};
 pub use files::{FilesDetail, write_files};
+pub use json::write_json;
 pub use latency::{write_histogram, write_latencies};
 pub use membership::{
     describe_step, write_change_outcome, write_change_plan, write_members, write_start_instructions,

@@ -3,17 +3,19 @@
 use super::upkeep::RunProgress;
 use crate::facts::BackendKind;
 use crate::format::base64::encode_base64;
-use crate::format::keys::{AclEntry, KeyEventKind, KeyState, Lifetime, Stamp, decode_text};
-use crate::maintain::keys::{KeyAction, PlannedRestore};
+use crate::format::keys::{AclEntry, KeyEventKind, KeyMap, KeyState, Lifetime, Stamp, decode_text};
+use crate::maintain::keys::{KeyAction, KeyDecision};
 use crate::offline::format_position;
 use crate::plan::Plan;
 use crate::plan::journal::JournalLine;
 use crate::plan::keys::KeyFate;
 use crate::repository::{BackupKeys, KeyHistory, RebuiltMoment};
+use crate::spool::{SpoolError, SpooledList};
 use jiff::Timestamp;
 use schemars::JsonSchema;
-use serde::Serialize;
-use std::collections::BTreeMap;
+use serde::ser::{Error, SerializeSeq};
+use serde::{Serialize, Serializer};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The name of a key.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -60,7 +62,9 @@ pub struct GetReport {
     /// One, unless --before-deletion has found several.
     pub moments: Vec<KeyMoment>,
     /// Sorted by name.
-    pub keys: Vec<SavedKey>,
+    #[serde(serialize_with = "serialize_saved")]
+    #[schemars(with = "Vec<SavedKey>")]
+    pub keys: KeyMap,
 }
 
 /// A key in a backup.
@@ -161,7 +165,17 @@ pub struct RestoreReport {
     #[serde(flatten)]
     pub progress: RunProgress,
     /// All selected keys, and their missing parents. Never a value.
-    pub keys: Vec<RestoredKey>,
+    #[schemars(with = "Vec<RestoredKey>")]
+    pub keys: RestoredKeys,
+}
+
+/// The keys of a restore, read one by one.
+#[derive(Debug)]
+pub struct RestoredKeys {
+    decisions: SpooledList<KeyDecision>,
+    /// Of those that are written.
+    fates: Vec<KeyFate>,
+    deleted_again: BTreeSet<Vec<u8>>,
 }
 
 /// One key of a restore.
@@ -211,31 +225,39 @@ impl KeyMoment {
     }
 }
 
+fn serialize_each<S: Serializer, T: Serialize>(
+    mut items: impl Iterator<Item = Result<T, SpoolError>>,
+    output: S,
+) -> Result<S::Ok, S::Error> {
+    let mut list = output.serialize_seq(None)?;
+    items.try_for_each(|item| list.serialize_element(&item.map_err(S::Error::custom)?))?;
+    list.end()
+}
+
+fn serialize_saved<S: Serializer>(keys: &KeyMap, output: S) -> Result<S::Ok, S::Error> {
+    let describe = |(key, state): (&[u8], KeyState)| SavedKey {
+        name: KeyName::new(key),
+        value_base64: encode_base64(&state.content.value),
+        value: String::from_utf8(state.content.value).ok(),
+        size_bytes: state.size,
+        create_revision: state.created,
+        mod_revision: state.modified,
+        version: state.version,
+        modified_at: to_time(state.modified_ms),
+        flags: state.content.flags,
+        acl: state.content.acl,
+        lifetime: state.content.lifetime.name(),
+        owner: match state.content.lifetime {
+            Lifetime::Lease(id) | Lifetime::Session(id) => Some(format!("{id:x}")),
+            _ => None,
+        },
+    };
+    serialize_each(keys.iter().map(|item| item.map(describe)), output)
+}
+
 impl GetReport {
-    pub fn new(backup: &str, moments: Vec<KeyMoment>, keys: BTreeMap<Vec<u8>, KeyState>) -> GetReport {
-        let describe = |(key, state): (Vec<u8>, KeyState)| SavedKey {
-            name: KeyName::new(&key),
-            value_base64: encode_base64(&state.content.value),
-            value: String::from_utf8(state.content.value).ok(),
-            size_bytes: state.size,
-            create_revision: state.created,
-            mod_revision: state.modified,
-            version: state.version,
-            modified_at: to_time(state.modified_ms),
-            flags: state.content.flags,
-            acl: state.content.acl,
-            lifetime: state.content.lifetime.name(),
-            owner: match state.content.lifetime {
-                Lifetime::Lease(id) | Lifetime::Session(id) => Some(format!("{id:x}")),
-                _ => None,
-            },
-        };
-        GetReport {
-            schema: "quorate.snapshot-get/v1",
-            backup: backup.to_owned(),
-            moments,
-            keys: keys.into_iter().map(describe).collect(),
-        }
+    pub fn new(backup: &str, moments: Vec<KeyMoment>, keys: KeyMap) -> GetReport {
+        GetReport { schema: "quorate.snapshot-get/v1", backup: backup.to_owned(), moments, keys }
     }
 }
 
@@ -266,53 +288,63 @@ impl HistoryReport {
     }
 }
 
+impl RestoredKeys {
+    pub fn iter(&self) -> impl Iterator<Item = Result<RestoredKey, SpoolError>> {
+        let mut fates = self.fates.iter();
+        self.decisions.iter().map(move |decision| {
+            let KeyDecision { key, action, reason } = decision?;
+            let result = match action.is_write().then(|| fates.next()).flatten() {
+                _ if self.deleted_again.contains(&key) => Some("deleted-again"),
+                None | Some(KeyFate::Pending) => None,
+                Some(KeyFate::Sent) => Some("unknown"),
+                Some(KeyFate::Written(_)) => Some("written"),
+                Some(KeyFate::Skipped) => Some("skipped"),
+            };
+            Ok(RestoredKey { name: KeyName::new(&key), action, reason, result })
+        })
+    }
+}
+
+impl Serialize for RestoredKeys {
+    fn serialize<S: Serializer>(&self, output: S) -> Result<S::Ok, S::Error> {
+        serialize_each(self.iter(), output)
+    }
+}
+
 impl RestoreReport {
     pub fn new(
         backup: &str,
         moments: Vec<KeyMoment>,
-        planned: &PlannedRestore,
+        (plan, decisions): (&Plan, SpooledList<KeyDecision>),
         dry_run: bool,
-    ) -> RestoreReport {
-        let count = |action| (action, planned.keys.iter().filter(|chosen| chosen.action == action).count());
-        let keys = planned.keys.iter().map(|chosen| RestoredKey {
-            name: KeyName::new(&chosen.key),
-            action: chosen.action,
-            reason: chosen.reason.clone(),
-            result: None,
-        });
-        RestoreReport {
+    ) -> Result<RestoreReport, SpoolError> {
+        let mut counts = BTreeMap::from(KeyAction::ALL.map(|action| (action, 0)));
+        decisions
+            .iter()
+            .try_for_each(|decision| decision.map(|one| *counts.entry(one.action).or_default() += 1))?;
+        Ok(RestoreReport {
             schema: "quorate.snapshot-restore/v1",
-            cluster: planned.plan.cluster.clone(),
+            cluster: plan.cluster.clone(),
             backup: backup.to_owned(),
             moments,
             dry_run,
-            counts: KeyAction::ALL.map(count).into(),
+            counts,
             written: 0,
             skipped: 0,
             values_file: None,
-            progress: RunProgress::new(&planned.plan, &[]),
-            keys: keys.collect(),
-        }
+            progress: RunProgress::new(plan, &[]),
+            keys: RestoredKeys { decisions, fates: Vec::new(), deleted_again: BTreeSet::new() },
+        })
     }
 
     pub fn mark_deleted_again(&mut self, gone: &[Vec<u8>]) {
-        let gone: std::collections::BTreeSet<String> = gone.iter().map(|key| encode_base64(key)).collect();
-        for key in self.keys.iter_mut().filter(|key| gone.contains(&key.name.key_base64)) {
-            key.result = Some("deleted-again");
-        }
+        self.keys.deleted_again.extend(gone.iter().cloned());
     }
 
     pub fn add_result(&mut self, (plan, lines): (&Plan, &[JournalLine]), fates: &[KeyFate]) {
         self.progress = RunProgress::new(plan, lines);
-        for (key, fate) in self.keys.iter_mut().filter(|key| key.action.is_write()).zip(fates) {
-            self.written += usize::from(matches!(fate, KeyFate::Written(_)));
-            self.skipped += usize::from(*fate == KeyFate::Skipped);
-            key.result = match fate {
-                KeyFate::Pending => None,
-                KeyFate::Sent => Some("unknown"),
-                KeyFate::Written(_) => Some("written"),
-                KeyFate::Skipped => Some("skipped"),
-            };
-        }
+        self.written = fates.iter().filter(|fate| matches!(fate, KeyFate::Written(_))).count();
+        self.skipped = fates.iter().filter(|fate| **fate == KeyFate::Skipped).count();
+        self.keys.fates = fates.to_vec();
     }
 }

@@ -118,9 +118,7 @@ fn read_zookeeper(path: &Path, files: &ZookeeperFiles) -> Option<ReadContent> {
     let position = u64::from_str_radix(last.trim_start_matches("0x"), 16).ok()?;
     let nodes = ZookeeperNodes { dir: path.to_owned() };
     let in_snapshot = files.tree.as_ref()?.nodes;
-    let logged: u64 = files.logs.iter().map(|log| log.transactions).sum();
     // `/zookeeper/config` is not compared. The comparison reports damage.
-    let count =
-        crate::snapshot::count_keys(&nodes, in_snapshot + logged).map_or(in_snapshot, |count| count + 1);
+    let count = crate::snapshot::count_keys(&nodes).map_or(in_snapshot, |count| count + 1);
     Some((position, count, ComparedContent::Zookeeper(nodes)))
 }

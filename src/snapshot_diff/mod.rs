@@ -117,7 +117,7 @@ pub fn compare_files(a: &ComparedFile, b: &ComparedFile, examples: usize) -> Res
         let other = b.backend().name();
         return Err(Failure::usage(format!("{} is of {one}, {} of {other}", a.path, b.path)));
     }
-    let keys = compare_keys(a.content.keys(), b.content.keys(), a.keys.max(b.keys), examples)
+    let keys = compare_keys(a.content.keys(), b.content.keys(), examples)
         .map_err(|damage| Failure::failed(damage.to_string()))?;
     let besides = match (&a.content, &b.content) {
         (ComparedContent::Etcd(a), ComparedContent::Etcd(b)) => find_other_differences(a, b),
@@ -205,20 +205,19 @@ pub fn compare_with_cluster(
         DiffVerdict::Incomparable
     };
     let cluster = LiveCluster { backend: backend.as_ref(), facts: &facts };
-    let since =
-        SinceReport::compare(&file.backup, (file.keys, at_revision == DiffVerdict::Equal), &cluster, options)
-            .unwrap_or_else(SinceReport::from_failure);
+    let since = SinceReport::compare(&file.backup, at_revision == DiffVerdict::Equal, &cluster, options)
+        .unwrap_or_else(SinceReport::from_failure);
     let verdict = at_revision.and(since.judge());
     Ok(DiffReport { members, ..describe_cluster(verdict, file.describe(), &cluster, since) })
 }
 
-/// For a system whose members keep no earlier states. They have all their data in memory, so it is read in one part.
+/// For a system whose members keep no earlier states.
 fn compare_keys_with_cluster(
     fetched: FetchedBackup,
     cluster: &LiveCluster<'_>,
     options: &DiffOptions<'_>,
 ) -> Result<DiffReport, Failure> {
-    let since = SinceReport::compare(&fetched.backup, (0, false), cluster, options)?;
+    let since = SinceReport::compare(&fetched.backup, false, cluster, options)?;
     let (revision, keys) = since.read;
     let position = format_position(cluster.backend.kind(), revision);
     let a = ComparedData {

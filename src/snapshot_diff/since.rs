@@ -2,7 +2,7 @@
 
 use super::{DiffOptions, DiffVerdict};
 use crate::failure::Failure;
-use crate::format::keys::{KeyQuery, Selector};
+use crate::format::keys::KeyQuery;
 use crate::maintain::keys::{ChangesSince, LiveCluster, compare_backup};
 use crate::offline::{OriginMatch, ReadOptions, read_keys};
 use crate::snapshot::{DifferentKey, OpenedBackup, PrefixDifferences};
@@ -11,9 +11,6 @@ use crate::value::format_count;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
-
-/// About 100 MB.
-const MAX_KEYS_AT_ONCE: u64 = 300_000;
 
 /// What has become of the keys of the backup. New keys, and keys of leases, sessions and locks, are not counted.
 #[derive(Debug, Default, Serialize, JsonSchema)]
@@ -34,34 +31,25 @@ pub struct SinceReport {
 }
 
 impl SinceReport {
-    /// `keys` is about how many the backup has.
     pub(super) fn compare(
         backup: &OpenedBackup,
-        (keys, has_same_past): (u64, bool),
+        has_same_past: bool,
         cluster: &LiveCluster<'_>,
         options: &DiffOptions<'_>,
     ) -> Result<SinceReport, Failure> {
-        let parts = keys.div_ceil(MAX_KEYS_AT_ONCE).max(1);
         let mut since = ChangesSince { has_same_past, ..ChangesSince::default() };
         let origin = if has_same_past {
             OriginMatch::Same
         } else {
             compare_backup(backup, cluster.facts, options.host_name)?
         };
-        let mut read = (0, 0);
-        for part in 0..parts {
-            let query = KeyQuery::new(vec![Selector::Share { part, parts }]);
-            let saved = read_keys(backup.path(), ReadOptions { log_dir: None, now: options.now }, &query);
-            let saved = saved.map_err(|error| error.into_failure(&backup.name()))?;
-            saved
-                .warnings
-                .iter()
-                .filter(|_| part == 0)
-                .for_each(|warning| (options.notify)(&format!("warning: {warning}")));
-            read = (saved.table.last.position, read.1 + saved.table.keys.len() as u64);
-            if !matches!(origin, OriginMatch::Different(_)) {
-                block_on(since.add_table(&saved.table, cluster, options.examples))??;
-            }
+        let saved =
+            read_keys(backup.path(), ReadOptions { log_dir: None, now: options.now }, &KeyQuery::all());
+        let saved = saved.map_err(|error| error.into_failure(&backup.name()))?;
+        saved.warnings.iter().for_each(|warning| (options.notify)(&format!("warning: {warning}")));
+        let read = (saved.table.last.position, saved.table.keys.len() as u64);
+        if !matches!(origin, OriginMatch::Different(_)) {
+            block_on(since.add_table(&saved.table, cluster, options.examples))??;
         }
         let ChangesSince { keys, hidden, compared, .. } = since;
         let unknown = match origin {

@@ -4,6 +4,7 @@
 //!
 //! - `os`: the system calls that only Linux has
 //! - `trust`, `private`, `input`: which files may be opened, those that quorate keeps, and the secrets that the user gives
+//! - `spool`: lists and maps that are too large for memory
 //! - `format`: bytes to values
 //! - `files`: local files as sources for `format`
 //! - `offline`: what a member's files hold
@@ -16,6 +17,7 @@ pub mod os;
 pub mod trust;
 pub mod private;
 pub mod input;
+pub mod spool;
 pub mod format;
 pub mod files;
 pub mod offline;

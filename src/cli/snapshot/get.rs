@@ -4,13 +4,12 @@ use super::key_args::KeyArgs;
 use crate::cli::backup_source::{BackupReader, NamedPlace};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::Failure;
-use crate::format::keys::{KeyQuery, Selector, decode_text};
+use crate::format::keys::{KeyMap, KeyQuery, Selector, decode_text};
 use crate::render::{self, escape, escape_lines};
 use crate::report::keys::{GetReport, HistoryReport, KeyMoment};
 use crate::repository::{ClusterFilter, HistoryStart, KeyBackup};
 use clap::Args;
 use jiff::SignedDuration;
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 const NOT_FOUND: u8 = 1;
@@ -29,7 +28,7 @@ const NOT_FOUND: u8 = 1;
     quorate snapshot get backup.db --prefix /app/ -o json\n  \
     quorate snapshot get prod-etcd --prefix /app/ --history\n  \
     quorate snapshot get s3://backups/prod --key /app/config --to-time '1h ago'\n\n\
-    Exit codes: 0 found · 1 a key or a prefix is not in the backup · 2 the backup is damaged, or lacks that moment · 4 \
+    Exit codes: 0 found · 1 a key or a prefix is not in the backup · 2 the backup is damaged or lacks that moment, or a disk is full · 4 \
     --before-deletion finds no deletion, or cannot choose · 64 usage, or not a backup")]
 pub(in crate::cli) struct GetArgs {
     /// Snapshot, data directory or repository
@@ -91,12 +90,12 @@ fn show_keys(
 ) -> Result<u8, Failure> {
     let is_value = matches!(selectors[..], [Selector::Key(_)]);
     let with_values = is_value || args.output == OutputFormat::Json;
-    let mut keys = BTreeMap::new();
+    let mut keys = KeyMap::default();
     let mut moments = Vec::new();
     let mut code = 0;
     for selected in args.keys.choose_moments(selectors, backup, None, context)? {
         selected.deletions.iter().for_each(|line| context.notify(line));
-        let mut read = backup
+        let read = backup
             .read(&KeyQuery { with_values, ..KeyQuery::new(selected.selectors.clone()) }, selected.moment)?;
         if let Err(Failure { message, hints, .. }) = selected.require_keys(&read.table, &read.backup.name()) {
             context.notify(&format!("error: {message}"));
@@ -104,26 +103,29 @@ fn show_keys(
             code = NOT_FOUND;
         }
         moments.push(KeyMoment::new(&read, selected.deletions));
-        keys.append(&mut read.table.keys);
+        keys.merge(read.table.keys)?;
     }
-    let output = match args.output {
+    match args.output {
         OutputFormat::Json => {
             let report = GetReport::new(&backup.name, moments, keys);
-            return context.print_page(|page| page.json(&report)).map(|_| code);
+            context.print_stream(|output| render::write_json(&report, output))?;
         }
         OutputFormat::Table if is_value => {
-            keys.into_values().next().map(|state| match context.stdout_terminal {
-                true => {
-                    let text = escape_lines(&decode_text(&state.content.value));
-                    format!("{}\n", text.strip_suffix('\n').unwrap_or(&text)).into_bytes()
-                }
-                false => state.content.value,
-            })
+            let value =
+                keys.into_items().next().transpose()?.map(|(_, state)| match context.stdout_terminal {
+                    true => {
+                        let text = escape_lines(&decode_text(&state.content.value));
+                        format!("{}\n", text.strip_suffix('\n').unwrap_or(&text)).into_bytes()
+                    }
+                    false => state.content.value,
+                });
+            context.print_raw(&value.unwrap_or_default())?;
         }
         OutputFormat::Table => {
-            Some(keys.keys().map(|key| escape(&decode_text(key)) + "\n").collect::<String>().into_bytes())
+            context.print_stream(|output| {
+                keys.keys().try_for_each(|key| writeln!(output, "{}", escape(&decode_text(key))))
+            })?;
         }
-    };
-    context.print_raw(&output.unwrap_or_default())?;
+    }
     Ok(code)
 }

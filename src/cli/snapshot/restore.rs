@@ -12,7 +12,7 @@ use crate::cli::runs::{
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::failure::{Failure, FailureKind};
-use crate::format::keys::{KeyQuery, KeyState, KeyTable, Selector};
+use crate::format::keys::{KeyMap, KeyQuery, KeyTable, Selector};
 use crate::format::kubernetes_objects::REGISTRY;
 use crate::hazard::HazardName;
 use crate::maintain::keys::{KeyGuard, KeyOptions, KeyRestore, LiveCluster, PlannedRestore};
@@ -29,7 +29,6 @@ use crate::value::format_count;
 use crate::{quote, render, trust};
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
@@ -108,7 +107,7 @@ impl ClusterKeys for BlockingCluster<'_> {
         self.0.find_position()
     }
 
-    fn read_again(&self, table: &KeyTable) -> Result<BTreeMap<Vec<u8>, KeyState>, Failure> {
+    fn read_again(&self, table: &KeyTable) -> Result<KeyMap, Failure> {
         block_on(self.0.read_existing(table))?
     }
 }
@@ -130,12 +129,16 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     let (mut planned, moments) = make_plan(args, (&place, reader, selectors), (&subject, &run), context)?;
     planned.plan.encrypts_copies =
         has_encrypted_backups(&subject.target, context) || args.keys.identity.is_given(context);
-    let mut report =
-        RestoreReport::new(&place.path.display().to_string(), moments, &planned, args.how.is_dry_run());
+    let mut report = RestoreReport::new(
+        &place.path.display().to_string(),
+        moments,
+        (&planned.plan, planned.keys),
+        args.how.is_dry_run(),
+    )?;
     if format == OutputFormat::Table {
-        context.print_page(|page| {
-            render::keys::write_preview(&report, !args.overwrite && args.keys.namespaces.is_empty(), page)
-        })?;
+        let (offers_overwrite, mut drawn) = (!args.overwrite && args.keys.namespaces.is_empty(), Ok(()));
+        context.print_page(|page| drawn = render::keys::write_preview(&report, offers_overwrite, page))?;
+        drawn?;
     }
     let ended = match planned.plan.steps.is_empty() {
         true => Ok(()),
@@ -155,9 +158,13 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
         });
     let rollback = context.phrase_advice(&Advice::offer("", rollback), &subject.target);
     let rollback = planned.plan.can_undo_keys().then_some(rollback.as_str());
-    context.answer(format, &report, |page| {
-        ended.iter().for_each(|()| render::keys::write_result(&report, rollback, page))
-    })?;
+    match format {
+        OutputFormat::Json => context.print_stream(|output| render::write_json(&report, output))?,
+        OutputFormat::Table if ended.is_ok() => {
+            context.print_page(|page| render::keys::write_result(&report, rollback, page))?;
+        }
+        OutputFormat::Table => {}
+    }
     let is_newest =
         !args.keys.before_deletion && !args.keys.moment.is_given() && args.keys.namespaces.is_empty();
     if is_newest && planned.plan.steps.is_empty() {

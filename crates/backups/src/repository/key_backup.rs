@@ -6,7 +6,7 @@ use super::key_history::{HistoryStart, KeyHistory};
 use super::{RebuiltMoment, Repository, Tolerance};
 use crate::failure::Failure;
 use crate::format::keys::{
-    Burst, Deletion, DeletionChoice, KeyQuery, KeyState, KeyTable, Selector, Stamp, choose_deletion,
+    Burst, Deletion, DeletionChoice, KeyMap, KeyQuery, KeyTable, Selector, Stamp, choose_deletion,
     find_last_burst,
 };
 use crate::format::kubernetes_objects::{NAMESPACES, build_object_key};
@@ -16,7 +16,6 @@ use crate::snapshot::store::taken_at;
 use crate::transport::Deadline;
 use crate::value::{format_count, format_rfc3339};
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
@@ -54,7 +53,7 @@ pub trait ClusterKeys {
     fn position(&self) -> i64;
 
     /// Those keys of the table that exist.
-    fn read_again(&self, table: &KeyTable) -> Result<BTreeMap<Vec<u8>, KeyState>, Failure>;
+    fn read_again(&self, table: &KeyTable) -> Result<KeyMap, Failure>;
 }
 
 pub enum DeletionSearch {
@@ -162,7 +161,7 @@ impl<'a> KeyBackup<'a> {
                     time_ms: Some(self.request.now.as_millisecond()),
                     session: None,
                 };
-                table.jump_to(now, cluster.read_again(table)?);
+                table.jump_to(now, cluster.read_again(table)?)?;
             }
             let choices: Vec<DeletionChoice> = selectors
                 .iter()

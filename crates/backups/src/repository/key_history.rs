@@ -9,7 +9,7 @@ use super::replay::{RebuildError, Recipe, SegmentPart};
 use super::survey::{Windows, choose_windows};
 use crate::failure::Failure;
 use crate::format::keys::{KeyQuery, KeyTable, Stamp};
-use crate::offline::{KeysError, ReadOptions, read_keys};
+use crate::offline::{ReadOptions, read_keys};
 use jiff::{SignedDuration, Timestamp};
 use std::ops::ControlFlow;
 
@@ -126,11 +126,7 @@ impl Repository {
                     history.warnings.push(why)
                 }
             }
-            if history.table.is_full() {
-                return Err(KeysError::TooLarge
-                    .into_failure(&self.place)
-                    .hint("or give a later --from-time"));
-            }
+            history.table.finish()?;
         }
         history.warnings.dedup();
         match current {
@@ -154,7 +150,8 @@ impl Repository {
         let options = ReadOptions { log_dir: None, now: request.now };
         let read = read_keys(backup.path(), options, &KeyQuery { with_events: false, ..query.clone() });
         let stamp = to_stamp(Point { time: base.taken_at, position: base.position() });
-        history.table.jump_to(stamp, read.map_err(|error| error.into_failure(&backup.name()))?.table.keys);
+        let keys = read.map_err(|error| error.into_failure(&backup.name()))?.table.keys;
+        history.table.jump_to(stamp, keys).map_err(Failure::from)?;
         if history.lives.is_empty() {
             history.table.record_from(stamp);
         }
@@ -191,7 +188,7 @@ impl Repository {
                     ))
                 })?;
             }
-            Ok(if table.is_full() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+            Ok(if table.has_failed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })
     }
 }

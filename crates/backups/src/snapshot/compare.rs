@@ -1,5 +1,5 @@
-//! How the keys of two snapshots differ, in bounded memory: keys are compared by fingerprint, so many at a time, and only
-//! what differs is looked at again to count it by prefix.
+//! How the keys of two snapshots differ. Keys are compared by fingerprint, in 16 bytes each, and only what differs is looked at again
+//! to count it by prefix.
 
 use crate::format::bbolt::{Cursor, Database};
 use crate::format::consul::read_archive_keys;
@@ -10,8 +10,6 @@ use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hasher};
 
-/// Keys of one file that are compared at once: about 20 MB each.
-const MAX_KEYS_AT_ONCE: u64 = 500_000;
 /// Prefixes counted by name; keys of further ones are counted together.
 const MAX_PREFIXES: usize = 1024;
 /// Their name.
@@ -104,63 +102,53 @@ impl<S: Source> KeySource for ConsulKeys<S> {
     }
 }
 
-/// Compares the keys that exist in both. `keys` is the larger number of keys that exist in one of them.
+/// Compares the keys that exist in both.
 ///
 /// # Errors
 /// Damage met on the way: a comparison of less than everything would be worth nothing.
-pub fn compare_keys(
-    a: &dyn KeySource,
-    b: &dyn KeySource,
-    keys: u64,
-    examples: usize,
-) -> Result<KeyDifferences, Damage> {
-    let parts = keys.div_ceil(MAX_KEYS_AT_ONCE).max(1);
+pub fn compare_keys(a: &dyn KeySource, b: &dyn KeySource, examples: usize) -> Result<KeyDifferences, Damage> {
+    let (of_a, of_b) = (hash_current_keys(a)?, hash_current_keys(b)?);
     let mut difference = KeyDifferences::default();
-    for part in 0..parts {
-        let mut of_a = hash_current_keys(a, part, parts)?;
-        let mut of_b = hash_current_keys(b, part, parts)?;
-        of_a.retain(|key, state| match of_b.get(key) {
-            Some(other) if other == state => {
-                of_b.remove(key);
-                difference.equal += 1;
-                false
-            }
-            _ => true,
-        });
-        let mut sides: HashMap<u64, KeyDifferenceKind> = HashMap::new();
-        for key in of_a.keys() {
-            let side = if of_b.remove(key).is_some() {
-                KeyDifferenceKind::Changed
-            } else {
-                KeyDifferenceKind::OnlyInA
-            };
-            sides.insert(*key, side);
+    let mut sides: HashMap<u64, KeyDifferenceKind> = HashMap::new();
+    let mut of_b = of_b.into_iter().peekable();
+    for (key, state) in of_a {
+        while let Some((only, _)) = of_b.next_if(|(other, _)| *other < key) {
+            sides.insert(only, KeyDifferenceKind::OnlyInB);
         }
-        sides.extend(of_b.keys().map(|key| (*key, KeyDifferenceKind::OnlyInB)));
-        // each once, in the file where it exists
-        count_different_keys(a, &mut sides, KeyDifferenceKind::OnlyInB, examples, &mut difference)?;
-        count_different_keys(b, &mut sides, KeyDifferenceKind::OnlyInA, examples, &mut difference)?;
+        match of_b.next_if(|(other, _)| *other == key) {
+            Some((_, other)) if other == state => difference.equal += 1,
+            Some(_) => drop(sides.insert(key, KeyDifferenceKind::Changed)),
+            None => drop(sides.insert(key, KeyDifferenceKind::OnlyInA)),
+        }
     }
+    sides.extend(of_b.map(|(key, _)| (key, KeyDifferenceKind::OnlyInB)));
+    // each once, in the file where it exists
+    count_different_keys(a, &mut sides, KeyDifferenceKind::OnlyInB, examples, &mut difference)?;
+    count_different_keys(b, &mut sides, KeyDifferenceKind::OnlyInA, examples, &mut difference)?;
     Ok(difference)
 }
 
-/// `about` is an estimate of the result, by which the work is divided.
-pub fn count_keys(source: &dyn KeySource, about: u64) -> Result<u64, Damage> {
-    let parts = about.div_ceil(MAX_KEYS_AT_ONCE).max(1);
-    (0..parts).map(|part| Ok(hash_current_keys(source, part, parts)?.len() as u64)).sum()
+pub fn count_keys(source: &dyn KeySource) -> Result<u64, Damage> {
+    Ok(hash_current_keys(source)?.len() as u64)
 }
 
-/// The keys of one part that exist, each with its state.
-fn hash_current_keys(source: &dyn KeySource, part: u64, parts: u64) -> Result<HashMap<u64, u64>, Damage> {
-    let mut states = HashMap::new();
+/// Ascending: the fingerprint of each key that exists, with its state.
+fn hash_current_keys(source: &dyn KeySource) -> Result<Vec<(u64, u64)>, Damage> {
+    const DELETED: u64 = 0;
+    let mut states = Vec::new();
     source.for_each_key(&mut |key, state| {
-        let fingerprint = hash_parts(&[key]);
-        match state {
-            _ if fingerprint % parts != part => {}
-            Some(state) => drop(states.insert(fingerprint, state)),
-            None => drop(states.remove(&fingerprint)),
-        }
+        states.push((hash_parts(&[key]), state.map_or(DELETED, |state| state.max(1))))
     })?;
+    // The order of the writes to one key stays, and the last one counts.
+    states.sort_by_key(|(key, _)| *key);
+    states.dedup_by(|later, earlier| {
+        later.0 == earlier.0 && {
+            *earlier = *later;
+            true
+        }
+    });
+    states.retain(|(_, state)| *state != DELETED);
+    states.shrink_to_fit();
     Ok(states)
 }
 

@@ -15,7 +15,7 @@ const MOST_KEYS_PER_MARK: u64 = 512;
 
 /// One key in a backup and in the cluster. `None` is its absence.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct KeyPair {
+pub struct KeyPair {
     saved: Option<Landmark>,
     now: Option<Landmark>,
     then: Past,
@@ -31,6 +31,12 @@ enum Past {
 impl KeyPair {
     fn new(saved: Option<Landmark>, now: Option<Landmark>) -> KeyPair {
         KeyPair { saved, now, then: if saved == now { Past::Known(now) } else { Past::Unknown } }
+    }
+
+    /// `None` if this login may not read the key.
+    pub fn from_states(name: &[u8], saved: &KeyState, live: &LiveKey) -> Option<KeyPair> {
+        let now = live.state().and_then(|now| mark_key(name, now));
+        (*live != LiveKey::Hidden).then(|| KeyPair { saved: mark_key(name, saved), now, then: Past::Unknown })
     }
 
     pub(super) fn from_births(saved: &str, now: &str) -> KeyPair {
@@ -159,18 +165,8 @@ pub(super) fn relate_listed(saved: &SavedCopy<'_>, listed: &[(Vec<u8>, KeyState)
     Some(relate(&cluster, &saved.to_earlier(Some(&sample))).forward)
 }
 
-/// Of a cluster to a backup, by keys that were read in both. Each has its name, and its state in the backup and in the cluster.
-pub fn relate_keys<'k>(
-    backend: BackendKind,
-    position: u64,
-    keys: impl Iterator<Item = (&'k [u8], &'k KeyState, &'k LiveKey)>,
-) -> Verdict {
-    let visible = keys.filter(|(.., live)| **live != LiveKey::Hidden);
-    let pairs = visible.map(|(name, saved, live)| KeyPair {
-        saved: mark_key(name, saved),
-        now: live.state().and_then(|now| mark_key(name, now)),
-        then: Past::Unknown,
-    });
+/// Of a cluster to a backup, by keys that were read in both.
+pub fn relate_keys(backend: BackendKind, position: u64, pairs: &[KeyPair]) -> Verdict {
     let saved = SavedCopy {
         backend,
         least_end: position,
@@ -179,5 +175,5 @@ pub fn relate_keys<'k>(
         landmarks: None,
         term: 0,
     };
-    relate_pairs(&saved, None, &pairs.collect::<Vec<_>>())
+    relate_pairs(&saved, None, pairs)
 }

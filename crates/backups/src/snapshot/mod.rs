@@ -56,7 +56,7 @@ pub use fall::{describe_fall, find_previous};
 pub use identify::identify_backend;
 pub use live::ServingCluster;
 pub(crate) use live::{BUILT_IN_ZNODES, BackupPlace};
-pub use live_keys::relate_keys;
+pub use live_keys::{KeyPair, relate_keys};
 pub(crate) use loss::{RememberedLoss, has_forked};
 pub(crate) use owner::Owner;
 pub(crate) use packed::strip_packing_suffixes;

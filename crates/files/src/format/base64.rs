@@ -12,16 +12,23 @@ pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// For `#[serde(with)]`.
+/// For `#[serde(with)]`. A binary format gets the bytes as they are.
 pub mod as_text {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
 
     pub fn serialize<S: Serializer>(bytes: &[u8], output: S) -> Result<S::Ok, S::Error> {
-        output.serialize_str(&super::encode_base64(bytes))
+        if output.is_human_readable() {
+            output.serialize_str(&super::encode_base64(bytes))
+        } else {
+            output.serialize_bytes(bytes)
+        }
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<u8>, D::Error> {
+        if !input.is_human_readable() {
+            return <&[u8]>::deserialize(input).map(<[u8]>::to_vec);
+        }
         super::decode_base64(&String::deserialize(input)?).ok_or_else(|| D::Error::custom("not base64"))
     }
 }

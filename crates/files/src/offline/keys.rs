@@ -2,9 +2,9 @@
 
 use super::Unrecognised;
 use crate::failure::Failure;
-use crate::format::keys::{KeyQuery, KeyTable, MAX_TABLE_BYTES};
+use crate::format::keys::{KeyQuery, KeyTable};
 use crate::format::source::Damage;
-use crate::value::format_bytes;
+use crate::spool::SpoolError;
 use std::io;
 
 pub struct ReadKeys {
@@ -28,8 +28,8 @@ pub enum KeysError {
     Unsupported(&'static str),
     #[error("it has only the moments from {first} to {last}")]
     NoSuchMoment { first: String, last: String },
-    #[error("the selection is larger than {}", format_bytes(MAX_TABLE_BYTES as u64))]
-    TooLarge,
+    #[error(transparent)]
+    Spool(#[from] SpoolError),
 }
 
 impl From<Damage> for KeysError {
@@ -50,7 +50,7 @@ impl KeysError {
             KeysError::Insufficient(_) => {
                 Failure::failed(message).hint("use a snapshot from `quorate snapshot save`")
             }
-            KeysError::TooLarge => Failure::usage(message).hint("select fewer keys at a time"),
+            KeysError::Spool(error) => Failure { message, ..error.into() },
         }
     }
 }
@@ -59,9 +59,7 @@ impl ReadKeys {
     pub(super) fn finish(mut self, query: &KeyQuery) -> Result<ReadKeys, KeysError> {
         let table = &mut self.table;
         let (first, last) = (table.first.position, table.last.position);
-        if table.is_full() {
-            return Err(KeysError::TooLarge);
-        }
+        table.finish()?;
         if query.until.is_some_and(|until| !(first..=last).contains(&until)) {
             let last =
                 if last < first { "its end".to_owned() } else { super::format_position(table.backend, last) };
@@ -71,6 +69,7 @@ impl ReadKeys {
             });
         }
         table.finish_first_state();
+        table.finish()?;
         Ok(self)
     }
 }

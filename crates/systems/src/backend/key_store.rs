@@ -7,7 +7,7 @@ use crate::transport::Deadline;
 use async_trait::async_trait;
 use std::ops::ControlFlow;
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum LiveKey {
     Absent,
     /// It exists, and this login may not read it.

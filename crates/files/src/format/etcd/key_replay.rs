@@ -23,7 +23,7 @@ pub fn replay_database(database: &Database<'_>, table: &mut KeyTable) -> Result<
     while let Some(item) = cursor.next()? {
         let row = Row::parse(item.key, item.value)
             .map_err(|why| Damage::new(Location::File, format!("a row cannot be read: {why}")))?;
-        if table.is_full() || !table.advance(Stamp { position: row.revision.main, ..Stamp::default() }) {
+        if table.has_failed() || !table.advance(Stamp { position: row.revision.main, ..Stamp::default() }) {
             break;
         }
         match row.change {

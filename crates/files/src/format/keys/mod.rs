@@ -10,7 +10,7 @@ mod tests;
 pub use deletions::{Deletion, DeletionChoice, choose_deletion};
 pub use namespace_deletions::{Burst, find_last_burst};
 pub use selection::{KeyQuery, Selector, find_parent};
-pub use table::{KeyEvent, KeyEventKind, KeyTable, MAX_TABLE_BYTES, Stamp};
+pub use table::{KeyEvent, KeyEventKind, KeyMap, KeyTable, Stamp};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -57,13 +57,13 @@ pub enum Lifetime {
 }
 
 /// A key at one moment.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyState {
     /// Without the value, unless that was asked for.
     pub content: KeyContent,
     /// Bytes of the value.
     pub size: u64,
-    /// Of the value. It is never stored.
+    /// Of the value. It differs between releases, so no lasting file has it.
     pub digest: u64,
     /// Revision, raft index or zxid.
     pub created: i64,

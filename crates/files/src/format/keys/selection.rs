@@ -1,6 +1,6 @@
 //! Which keys are read, and how much of them.
 
-use super::{hash_bytes, name_key};
+use super::name_key;
 use crate::format::kubernetes_objects::ObjectKey;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -10,11 +10,6 @@ pub enum Selector {
     Prefix(Vec<u8>),
     /// A namespace of Kubernetes, and its objects.
     Namespace(String),
-    /// One of several even parts of all keys.
-    Share {
-        part: u64,
-        parts: u64,
-    },
 }
 
 #[derive(Debug, Clone, Default)]
@@ -37,7 +32,6 @@ impl Selector {
             }
             Selector::Prefix(prefix) => key.starts_with(prefix),
             Selector::Namespace(name) => ObjectKey::parse(key).is_some_and(|object| object.belongs_to(name)),
-            Selector::Share { part, parts } => hash_bytes(key) % parts == *part,
         }
     }
 
@@ -47,7 +41,7 @@ impl Selector {
             Selector::Key(key) => format!("the key {}", name_key(key)),
             Selector::Prefix(prefix) if !prefix.is_empty() => format!("the prefix {}", name_key(prefix)),
             Selector::Namespace(name) => format!("the namespace {name}"),
-            Selector::Prefix(_) | Selector::Share { .. } => "the whole key space".to_owned(),
+            Selector::Prefix(_) => "the whole key space".to_owned(),
         }
     }
 }
@@ -55,6 +49,11 @@ impl Selector {
 impl KeyQuery {
     pub fn new(selectors: Vec<Selector>) -> KeyQuery {
         KeyQuery { selectors, ..KeyQuery::default() }
+    }
+
+    /// All keys, without their values.
+    pub fn all() -> KeyQuery {
+        KeyQuery::new(vec![Selector::Prefix(Vec::new())])
     }
 
     pub(super) fn wants(&self, key: &[u8], is_tree: bool) -> bool {

@@ -1,14 +1,15 @@
 //! The selected keys, while a snapshot and the changes after it are read.
 
-use super::{AclEntry, KeyQuery, KeyState, Lifetime, Selector};
+use super::{KeyQuery, KeyState, Lifetime, Selector};
 use crate::facts::BackendKind;
 use crate::format::kubernetes_objects::read_metadata;
+use crate::spool::{SpoolError, SpooledMap};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Memory for the keys, values and events of one selection.
-pub const MAX_TABLE_BYTES: usize = 1 << 30;
+/// Only the names of the keys are in memory.
+pub type KeyMap = SpooledMap<KeyState>;
 
 /// Where a change is in the history.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -60,7 +61,7 @@ impl KeyEvent {
 #[derive(Debug)]
 pub struct KeyTable {
     pub backend: BackendKind,
-    pub keys: BTreeMap<Vec<u8>, KeyState>,
+    pub keys: KeyMap,
     pub events: Vec<KeyEvent>,
     /// The states before it are not known: they are compacted, or older than the snapshot.
     pub first: Stamp,
@@ -71,20 +72,16 @@ pub struct KeyTable {
     compared_with: Option<Stamp>,
     /// Ephemeral znodes by their session.
     owned: BTreeSet<(i64, Vec<u8>)>,
-    bytes: usize,
-}
-
-fn measure(key: &[u8], state: &KeyState) -> usize {
-    let acl =
-        state.content.acl.iter().map(|entry| size_of::<AclEntry>() + entry.scheme.len() + entry.id.len());
-    size_of::<KeyState>() + key.len() + state.content.value.len() + acl.sum::<usize>()
+    /// Counters of znodes that are ahead of their stored states, which are not written again for each child.
+    children_made: BTreeMap<Vec<u8>, i64>,
+    failure: Option<SpoolError>,
 }
 
 impl KeyTable {
     pub fn new(backend: BackendKind, query: &KeyQuery) -> KeyTable {
         KeyTable {
             backend,
-            keys: BTreeMap::new(),
+            keys: KeyMap::default(),
             events: Vec::new(),
             first: Stamp::default(),
             last: Stamp::default(),
@@ -92,7 +89,8 @@ impl KeyTable {
             is_recording: false,
             compared_with: None,
             owned: BTreeSet::new(),
-            bytes: 0,
+            children_made: BTreeMap::new(),
+            failure: None,
         }
     }
 
@@ -101,12 +99,26 @@ impl KeyTable {
     }
 
     pub fn wants(&self, key: &[u8]) -> bool {
-        !self.is_full() && self.query.wants(key, self.backend.profile().client.has_key_tree)
+        self.query.wants(key, self.backend.profile().client.has_key_tree)
     }
 
-    /// A full table takes no further change, so its content is wrong.
-    pub fn is_full(&self) -> bool {
-        self.bytes > MAX_TABLE_BYTES
+    /// If so, its content is wrong, and [`KeyTable::finish`] says why.
+    pub fn has_failed(&self) -> bool {
+        self.failure.is_some()
+    }
+
+    /// After the last change, and before the keys are read.
+    pub fn finish(&mut self) -> Result<(), SpoolError> {
+        for (key, children_made) in std::mem::take(&mut self.children_made) {
+            if let Some(state) = self.keys.get(&key)?.filter(|state| state.children_made < children_made) {
+                self.keys.insert(key, &KeyState { children_made, ..state })?;
+            }
+        }
+        self.failure.take().map_or(Ok(()), Err)
+    }
+
+    fn note<T>(&mut self, result: Result<T, SpoolError>) -> Option<T> {
+        result.map_err(|error| self.failure.get_or_insert(error)).ok()
     }
 
     /// What is read up to this position only makes the first state.
@@ -138,8 +150,8 @@ impl KeyTable {
     /// Makes the present state the first one of a history.
     pub fn record_from(&mut self, first: Stamp) {
         (self.first, self.last, self.is_recording) = (first, first, true);
-        let describe = |(key, state): (&Vec<u8>, &KeyState)| KeyEvent {
-            key: key.clone(),
+        let describe = |(key, state): (&[u8], KeyState)| KeyEvent {
+            key: key.to_vec(),
             kind: if state.is_terminating { KeyEventKind::Terminating } else { KeyEventKind::Present },
             at: Stamp { position: state.modified, time_ms: state.modified_ms, session: None },
             after: None,
@@ -147,13 +159,14 @@ impl KeyTable {
             lifetime: state.content.lifetime,
             is_standalone: state.is_standalone,
         };
-        self.events = self.keys.iter().map(describe).collect();
+        let events = self.keys.iter().map(|item| item.map(describe)).collect();
+        self.events = self.note(events).unwrap_or_default();
         self.events.sort_by_key(|event| event.at.position);
     }
 
     /// The caller has asked [`KeyTable::wants`].
     pub fn put(&mut self, key: &[u8], mut state: KeyState) {
-        if self.is_full() {
+        if self.has_failed() {
             return;
         }
         if let Some(metadata) = read_metadata(key, &state.content.value) {
@@ -163,7 +176,7 @@ impl KeyTable {
         if !self.query.with_values {
             state.content.value = Vec::new();
         }
-        let before = self.remove(key);
+        let before = self.forget(key);
         let kind = match before.map(|before| before.is_terminating) {
             Some(false) if state.is_terminating => KeyEventKind::Terminating,
             Some(_) => KeyEventKind::Changed,
@@ -173,13 +186,14 @@ impl KeyTable {
         if let Lifetime::Session(session) = state.content.lifetime {
             self.owned.insert((session, key.to_vec()));
         }
-        self.bytes += measure(key, &state);
-        self.keys.insert(key.to_vec(), state);
+        let stored = self.keys.insert(key, &state);
+        self.note(stored);
     }
 
     /// Does nothing without the key.
     pub fn change(&mut self, key: &[u8], change: impl FnOnce(&mut KeyState)) {
-        if let Some(mut state) = self.keys.get(key).cloned() {
+        if let Some(mut state) = self.note(self.keys.get(key)).flatten() {
+            state.children_made = state.children_made.max(self.children_made.get(key).copied().unwrap_or(0));
             change(&mut state);
             self.put(key, state);
         }
@@ -187,17 +201,19 @@ impl KeyTable {
 
     /// A child of this znode was created. That is no change of the znode.
     pub fn count_child(&mut self, parent: &[u8], number: i64) {
-        if let Some(state) = self.keys.get_mut(parent) {
-            state.children_made = state.children_made.max(number);
+        if self.keys.contains_key(parent) {
+            self.children_made
+                .entry(parent.to_vec())
+                .and_modify(|made| *made = number.max(*made))
+                .or_insert(number);
         }
     }
 
     pub fn delete(&mut self, key: &[u8]) {
-        if !self.is_full()
-            && let Some(state) = self.remove(key)
-        {
+        if let Some(state) = self.forget(key) {
             self.record(key, KeyEventKind::Deleted, &state);
         }
+        self.keys.remove(key);
     }
 
     pub fn end_session(&mut self, session: i64) {
@@ -207,38 +223,43 @@ impl KeyTable {
     }
 
     /// Goes on to a later state, to which no changes lead.
-    pub fn jump_to(&mut self, stamp: Stamp, later: BTreeMap<Vec<u8>, KeyState>) {
+    pub fn jump_to(&mut self, stamp: Stamp, later: KeyMap) -> Result<(), SpoolError> {
         self.compared_with = Some(std::mem::replace(&mut self.last, stamp));
-        let gone = self
-            .keys
-            .iter()
-            .filter(|(key, own)| later.get(*key).is_none_or(|later| later.created != own.created));
-        let gone: Vec<Vec<u8>> = gone.map(|(key, _)| key.clone()).collect();
+        let mut gone = Vec::new();
+        for item in self.keys.iter() {
+            let (key, own) = item?;
+            gone.extend(
+                later.get(key)?.is_none_or(|later| later.created != own.created).then(|| key.to_vec()),
+            );
+        }
         gone.iter().for_each(|key| self.delete(key));
-        for (key, state) in later {
+        for item in later.into_items() {
+            let (key, state) = item?;
             if self
                 .keys
-                .get(&key)
+                .get(&key)?
                 .is_none_or(|own| own.modified != state.modified || !own.has_content_of(&state))
             {
                 self.put(&key, state);
             }
         }
         self.compared_with = None;
+        self.finish()
     }
 
-    fn remove(&mut self, key: &[u8]) -> Option<KeyState> {
-        let (key, state) = self.keys.remove_entry(key)?;
-        self.bytes -= measure(&key, &state);
+    /// Before a key is replaced or removed. Its state is read only if an event or a session needs it.
+    fn forget(&mut self, key: &[u8]) -> Option<KeyState> {
+        self.children_made.remove(key);
+        let is_needed = self.is_recording || !self.owned.is_empty();
+        let state = self.note(is_needed.then(|| self.keys.get(key))?)??;
         if let Lifetime::Session(session) = state.content.lifetime {
-            self.owned.remove(&(session, key));
+            self.owned.remove(&(session, key.to_vec()));
         }
         Some(state)
     }
 
     fn record(&mut self, key: &[u8], kind: KeyEventKind, state: &KeyState) {
         if self.is_recording {
-            self.bytes += size_of::<KeyEvent>() + key.len();
             self.events.push(KeyEvent {
                 key: key.to_vec(),
                 kind,

@@ -66,9 +66,9 @@ fn the_deletion_that_is_meant() {
 #[test]
 fn a_key_that_was_created_again_between_two_snapshots_was_deleted() {
     let mut table = play("+ab");
-    let mut later = table.keys.clone();
-    later.insert(b"a".to_vec(), KeyState::new(KeyContent::default(), 7, 7));
-    table.jump_to(Stamp { position: 9, ..Stamp::default() }, later);
+    let mut later = play("+ab").keys;
+    later.insert(*b"a", &KeyState::new(KeyContent::default(), 7, 7)).expect("room");
+    table.jump_to(Stamp { position: 9, ..Stamp::default() }, later).expect("room");
     let events: Vec<_> =
         table.events[2..].iter().map(|event| (event.kind, event.find_position_before())).collect();
     assert_eq!(events, [(KeyEventKind::Deleted, 1), (KeyEventKind::Created, 1)]);

@@ -26,16 +26,26 @@ struct Children {
     has_named: bool,
 }
 
-fn count_children(keys: &[ChosenKey]) -> BTreeMap<&[u8], Children> {
-    let mut all = BTreeMap::<&[u8], Children>::new();
-    for (chosen, parent) in keys.iter().filter_map(|chosen| Some((chosen, find_parent(&chosen.key)?))) {
-        let children = all.entry(parent).or_default();
-        let digits = chosen.key.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
-        children.created += i64::from(chosen.action == KeyAction::Create);
-        children.has_sequential |= digits >= SEQUENCE_DIGITS;
-        children.has_named |= digits < SEQUENCE_DIGITS;
+/// What the counters depend on, without the values.
+#[derive(Default)]
+pub(super) struct CounterSurvey {
+    children: BTreeMap<Vec<u8>, Children>,
+    /// The znodes that have had children.
+    parents: Vec<ChosenKey>,
+}
+
+impl CounterSurvey {
+    pub(super) fn add(&mut self, mut chosen: ChosenKey) {
+        if let Some(parent) = find_parent(&chosen.key) {
+            let children = self.children.entry(parent.to_vec()).or_default();
+            let digits = chosen.key.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
+            children.created += i64::from(chosen.action == KeyAction::Create);
+            children.has_sequential |= digits >= SEQUENCE_DIGITS;
+            children.has_named |= digits < SEQUENCE_DIGITS;
+        }
+        chosen.drop_values();
+        self.parents.extend(Some(chosen).filter(|chosen| chosen.saved.children_made > 0));
     }
-    all
 }
 
 /// Each number takes a transaction. `None` across an election: a zxid begins again with each epoch, which is its upper half.
@@ -56,18 +66,17 @@ fn find_margin(chosen: &ChosenKey, children: Children, unseen: Option<&Range<i64
 }
 
 /// `unseen`: the zxids in which the keys can have changed after the backup; `None` if it has all changes up to their deletion.
-pub(super) fn plan_counters(keys: &[ChosenKey], unseen: Option<Range<i64>>) -> PlannedCounters {
-    let all_children = count_children(keys);
+pub(super) fn plan_counters(survey: &CounterSurvey, unseen: Option<Range<i64>>) -> PlannedCounters {
     let (mut counters, mut raised, mut low) = (BTreeMap::new(), Vec::new(), Vec::new());
     // One budget for all margins, so that a large tree does not take hours.
     let mut budget = Counter::MOST_BEHIND;
-    for chosen in keys.iter().filter(|chosen| chosen.saved.children_made > 0) {
+    for chosen in &survey.parents {
         let now = match &chosen.live {
             LiveKey::Present(live) => live.children_made,
             LiveKey::Absent if chosen.is_written() => 0,
             LiveKey::Absent | LiveKey::Hidden => continue,
         };
-        let children = all_children.get(&chosen.key[..]).copied().unwrap_or_default();
+        let children = survey.children.get(&chosen.key[..]).copied().unwrap_or_default();
         let margin = find_margin(chosen, children, unseen.as_ref()).filter(|margin| *margin <= budget);
         budget -= margin.unwrap_or(0);
         let goal = chosen.saved.children_made + margin.unwrap_or(0);
@@ -120,8 +129,14 @@ mod tests {
         }
     }
 
-    fn list_keys() -> [ChosenKey; 7] {
-        [
+    fn survey<const N: usize>(keys: [ChosenKey; N]) -> CounterSurvey {
+        let mut survey = CounterSurvey::default();
+        keys.into_iter().for_each(|chosen| survey.add(chosen));
+        survey
+    }
+
+    fn list_keys() -> CounterSurvey {
+        survey([
             choose("/ids", 40, None),
             choose("/whole", 1, None),
             choose("/whole/child", 0, None),
@@ -129,7 +144,7 @@ mod tests {
             choose("/queue/item-0000000000", 0, None),
             choose("/made-again", 9, Some((2, EPOCH + 110))),
             choose("/further", 9, Some((12, 0))),
-        ]
+        ])
     }
 
     fn list_counters(planned: &PlannedCounters) -> Vec<(&str, i64)> {
@@ -143,7 +158,8 @@ mod tests {
             (list_counters(&planned), &planned.hazard),
             (vec![("/ids", 40), ("/made-again", 9)], &None)
         );
-        let hazard = plan_counters(&[choose("/old", 2_000_000, None)], None).hazard.expect("out of reach");
+        let hazard =
+            plan_counters(&survey([choose("/old", 2_000_000, None)]), None).hazard.expect("out of reach");
         assert!(hazard.record.harm.contains("(/old) may get numbers that were used before"), "{hazard:?}");
     }
 

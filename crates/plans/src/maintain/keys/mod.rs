@@ -21,18 +21,23 @@ use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::format::keys::{KeyState, Selector, decode_text, find_parent, name_key};
 use crate::format::kubernetes_objects::find_resource;
-use crate::plan::keys::{KeyFile, PlannedKey, ReplacedKey, check_quota};
+use crate::plan::keys::{KeyFile, PlannedKey, QuotaNeed, ReplacedKey};
 use crate::plan::own_keys::is_own_key;
 use crate::plan::{
     KeyWork, LOCAL_HOST, MemberOutcome, PathExists, Phase, Plan, Purpose, RestoreKeys, StepList, Undo,
 };
 use crate::repository::{BackupKeys, SelectedMoment};
+use crate::snapshot::KeyPair;
+use crate::spool::{SpoolError, SpooledList, SpooledMap};
 use crate::value::format_count;
-use counters::PlannedCounters;
+use counters::{CounterSurvey, PlannedCounters};
 use origin::OriginDoubt;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// So many keys, spread over the selection, are compared to tell whose backup it is.
+const MAX_COMPARED_KEYS: usize = 50_000;
 
 /// A check that the operator can switch off.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,7 +66,7 @@ pub struct KeyOptions {
 }
 
 /// What a restore does with a key of the backup.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyAction {
     /// It is missing, and is created.
@@ -94,11 +99,13 @@ impl KeyAction {
 }
 
 /// A key of the backup, beside what the cluster has.
-pub struct ChosenKey {
-    pub key: Vec<u8>,
-    pub action: KeyAction,
+#[derive(Serialize, Deserialize)]
+struct ChosenKey {
+    #[serde(with = "crate::format::base64::as_text")]
+    key: Vec<u8>,
+    action: KeyAction,
     /// A clause.
-    pub reason: Option<String>,
+    reason: Option<String>,
     saved: KeyState,
     live: LiveKey,
 }
@@ -106,6 +113,13 @@ pub struct ChosenKey {
 impl ChosenKey {
     fn is_written(&self) -> bool {
         self.action.is_write()
+    }
+
+    fn drop_values(&mut self) {
+        self.saved.content.value = Vec::new();
+        if let LiveKey::Present(live) = &mut self.live {
+            live.content.value = Vec::new();
+        }
     }
 
     fn exclude(&mut self, action: KeyAction, reason: impl Into<String>) {
@@ -118,7 +132,7 @@ pub struct KeyRestore<'a> {
     upkeep: &'a Upkeep<'a>,
     cluster: &'a LiveCluster<'a>,
     options: &'a KeyOptions,
-    selected: BTreeMap<Vec<u8>, ChosenKey>,
+    selected: SpooledMap<ChosenKey>,
     /// Missing znodes that are not selected.
     parents: BTreeMap<Vec<u8>, ChosenKey>,
     namespaces: Vec<String>,
@@ -132,7 +146,25 @@ pub struct PlannedRestore {
     pub plan: Plan,
     pub file: KeyFile,
     /// Those that are written are in the order of the file.
-    pub keys: Vec<ChosenKey>,
+    pub keys: SpooledList<KeyDecision>,
+}
+
+/// What the plan does with one key.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct KeyDecision {
+    #[serde(with = "crate::format::base64::as_text")]
+    pub key: Vec<u8>,
+    pub action: KeyAction,
+    /// A clause.
+    pub reason: Option<String>,
+}
+
+/// What the steps of a plan depend on.
+#[derive(Default)]
+struct KeyTally {
+    quota: QuotaNeed,
+    with_owners: usize,
+    with_acls: usize,
 }
 
 /// The fencing epoch and the last runs of elected jobs must never go back.
@@ -188,32 +220,44 @@ impl<'a> KeyRestore<'a> {
     pub async fn add_moment(
         &mut self,
         selected: &SelectedMoment,
-        saved: BackupKeys,
+        mut saved: BackupKeys,
         machine: &str,
     ) -> Result<(), Failure> {
-        let live = self.cluster.read_table(&saved.table).await?;
-        match origin::check_origin(&saved, &live, (self.cluster, machine), self.options)? {
-            OriginDoubt::Note(note) if !self.notes.contains(&note) => self.notes.push(note),
-            OriginDoubt::Hazard(hazard) if !self.hazards.contains(&hazard) => self.hazards.push(hazard),
-            OriginDoubt::None | OriginDoubt::Note(_) | OriginDoubt::Hazard(_) => {}
-        }
+        self.cluster.require_system_of(&saved.table)?;
         let selectors = &selected.selectors;
-        if !selected.ends_at_deletion {
-            self.unseen_since = self.unseen_since.into_iter().chain([saved.table.last.position]).min();
-        }
-        let mut table = saved.table;
-        for ((key, saved), live) in std::mem::take(&mut table.keys).into_iter().zip(live) {
+        let keys = std::mem::take(&mut saved.table.keys);
+        let (table, stride) = (&saved.table, keys.len() / MAX_COMPARED_KEYS + 1);
+        let (mut pairs, mut turns) = (Vec::new(), (0..stride).cycle());
+        // The rules of Kubernetes also read the objects that are not written.
+        let needs_values = selectors.iter().any(|selector| matches!(selector, Selector::Namespace(_)));
+        let choose = |key: Box<[u8]>, saved: KeyState, live: LiveKey| {
             let (action, reason) = match is_internal(table.backend, &key) {
                 true => (KeyAction::LeftOut, Some("written by the servers or by quorate")),
                 false => choose_action(&saved, &live, self.options.overwrite),
             };
-            let chosen =
-                ChosenKey { key: key.clone(), action, reason: reason.map(str::to_owned), saved, live };
-            if selectors.iter().any(|selector| table.matches(selector, &key)) {
-                self.selected.insert(key, chosen);
-            } else if action == KeyAction::Create {
-                self.parents.insert(key, ChosenKey { reason: Some("parent".to_owned()), ..chosen });
+            if action != KeyAction::LeftOut && turns.next() == Some(0) {
+                pairs.extend(KeyPair::from_states(&key, &saved, &live));
             }
+            let mut chosen =
+                ChosenKey { key: key.to_vec(), action, reason: reason.map(str::to_owned), saved, live };
+            if !chosen.is_written() && !needs_values {
+                chosen.drop_values();
+            }
+            if selectors.iter().any(|selector| table.matches(selector, &key)) {
+                self.selected.insert(key, &chosen)?;
+            } else if action == KeyAction::Create {
+                self.parents.insert(key.into(), ChosenKey { reason: Some("parent".to_owned()), ..chosen });
+            }
+            Ok(())
+        };
+        self.cluster.visit_pairs(keys.into_items(), choose).await?;
+        match origin::check_origin(&saved, &pairs, (self.cluster, machine), self.options)? {
+            OriginDoubt::Note(note) if !self.notes.contains(&note) => self.notes.push(note),
+            OriginDoubt::Hazard(hazard) if !self.hazards.contains(&hazard) => self.hazards.push(hazard),
+            OriginDoubt::None | OriginDoubt::Note(_) | OriginDoubt::Hazard(_) => {}
+        }
+        if !selected.ends_at_deletion {
+            self.unseen_since = self.unseen_since.into_iter().chain([saved.table.last.position]).min();
         }
         let names = selectors
             .iter()
@@ -224,95 +268,32 @@ impl<'a> KeyRestore<'a> {
 
     /// `is_guessed`: whether the moment is before a deletion that the user has not asked for.
     pub async fn plan(mut self, is_guessed: bool) -> Result<PlannedRestore, Failure> {
-        let parents = self.add_parents();
-        let mut keys: Vec<ChosenKey> = std::mem::take(&mut self.selected).into_values().collect();
-        if !self.namespaces.is_empty() {
-            let found = kubernetes::observe_surroundings(&keys, self.cluster).await?;
-            let consequences = kubernetes::apply_rules(&mut keys, &found, self.options)?;
-            self.notes.extend(consequences.notes);
-            self.hazards.extend(consequences.hazards);
-            if is_guessed {
-                kubernetes::refuse_repaired_deletion(&keys)?;
+        let parents = self.add_parents()?;
+        let mut survey = CounterSurvey::default();
+        let mut writes_objects = false;
+        for item in self.selected.iter() {
+            let chosen = item?.1;
+            self.check_key(&chosen)?;
+            let prefix = self.upkeep.target.kubernetes_prefix.as_deref();
+            writes_objects |= chosen.is_written() && find_resource(&chosen.key, prefix).is_some();
+            if self.upkeep.target.backend.profile().client.has_key_tree {
+                survey.add(chosen);
             }
-            self.notes.push(
-                "This run cannot be rolled back, because controllers act on the objects at once.".to_owned(),
-            );
         }
-        self.check_keys(&keys)?;
-        let unseen = self.unseen_since.map(|since| since..self.cluster.find_position());
-        let PlannedCounters { counters, note, hazard } = counters::plan_counters(&keys, unseen);
-        self.notes.extend(note);
-        self.hazards.extend(hazard);
-        let planned = keys.iter_mut().filter(|chosen| chosen.is_written()).map(|chosen| {
-            let new = std::mem::take(&mut chosen.saved.content);
-            let old = match std::mem::replace(&mut chosen.live, LiveKey::Absent) {
-                LiveKey::Present(live) => {
-                    Some(ReplacedKey { modified: live.modified, content: live.content })
-                }
-                LiveKey::Absent | LiveKey::Hidden => None,
-            };
-            let gets_children =
-                parents.contains(&chosen.key) || counters.contains_key(&decode_text(&chosen.key));
-            let grants_access = old.is_none() && new.restricts_children() && gets_children;
-            PlannedKey {
-                key: chosen.key.clone(),
-                new,
-                old,
-                grants_access,
-                joins_previous: false,
-                owners: Vec::new(),
-            }
-        });
-        let mut file = KeyFile {
-            position: self.cluster.find_position(),
-            password: None,
-            keys: planned.collect(),
-            counters,
+        let selected =
+            std::mem::take(&mut self.selected).into_items().map(|item| item.map(|(_, chosen)| chosen));
+        let keys: Box<dyn Iterator<Item = Result<ChosenKey, SpoolError>>> = match self.namespaces.is_empty() {
+            true => Box::new(selected),
+            false => Box::new(
+                self.apply_kubernetes_rules(selected.collect::<Result<_, _>>()?, is_guessed)
+                    .await?
+                    .into_iter()
+                    .map(Ok),
+            ),
         };
-        if !self.namespaces.is_empty() {
-            kubernetes::prepare_writes(&mut file.keys);
-        }
-        if self.upkeep.target.auth.is_none() && file.keys.iter().any(|key| key.grants_access) {
-            file.password = Some(random_hex::<16>()?);
-        }
-        Ok(PlannedRestore { plan: self.make_plan(&file)?, file, keys })
-    }
-
-    /// Returns all znodes below which one is created.
-    fn add_parents(&mut self) -> BTreeSet<Vec<u8>> {
-        let is_tree = self.upkeep.target.backend.profile().client.has_key_tree;
-        let created = self.selected.values().filter(|chosen| is_tree && chosen.action == KeyAction::Create);
-        let above = created
-            .flat_map(|chosen| std::iter::successors(find_parent(&chosen.key), |path| find_parent(path)));
-        let above: BTreeSet<Vec<u8>> = above.map(<[u8]>::to_vec).collect();
-        for (key, parent) in above.iter().filter_map(|key| self.parents.remove_entry(key)) {
-            self.selected.entry(key).or_insert(parent);
-        }
-        above
-    }
-
-    fn check_keys(&mut self, keys: &[ChosenKey]) -> Result<(), Failure> {
-        let client = &self.upkeep.target.backend.profile().client;
-        let written = || keys.iter().filter(|chosen| chosen.is_written());
-        if let Some(hidden) = keys.iter().find(|chosen| {
-            self.options.overwrite && chosen.action == KeyAction::Exists && chosen.live == LiveKey::Hidden
-        }) {
-            return Err(Failure::refused(format!(
-                "this login may not read {}, so its value cannot be kept",
-                name_key(&hidden.key)
-            ))
-            .hint("log in as a user that its ACL names, or leave out --overwrite"));
-        }
-        if let Some(bare) =
-            written().find(|chosen| client.has_key_tree && chosen.saved.content.acl.is_empty())
-        {
-            return Err(Failure::refused(format!("the backup lacks the ACL of {}", name_key(&bare.key)))
-                .hint("use a backup that has the transaction log beside its snapshot"));
-        }
-        let prefix = self.upkeep.target.kubernetes_prefix.as_deref();
-        if client.can_store_kubernetes
+        if writes_objects
             && self.namespaces.is_empty()
-            && written().any(|chosen| find_resource(&chosen.key, prefix).is_some())
+            && self.upkeep.target.backend.profile().client.can_store_kubernetes
         {
             self.hazards.push(Hazard::new(
                 HazardName::UncheckedObjects,
@@ -321,15 +302,106 @@ impl<'a> KeyRestore<'a> {
                 "Select them with --kubernetes-namespace, which checks all that.",
             ));
         }
+        let unseen = self.unseen_since.map(|since| since..self.cluster.find_position());
+        let PlannedCounters { counters, note, hazard } = counters::plan_counters(&survey, unseen);
+        self.notes.extend(note);
+        self.hazards.extend(hazard);
+
+        let mut file = KeyFile { position: self.cluster.find_position(), counters, ..KeyFile::default() };
+        let (mut decisions, mut tally) = (SpooledList::default(), KeyTally::default());
+        let mut order = kubernetes::WriteOrder::default();
+        for chosen in keys {
+            let ChosenKey { key, action, reason, saved, live } = chosen?;
+            let decision = KeyDecision { key, action, reason };
+            decisions.push(&decision)?;
+            if !action.is_write() {
+                continue;
+            }
+            let old = match live {
+                LiveKey::Present(live) => {
+                    Some(ReplacedKey { modified: live.modified, content: live.content })
+                }
+                LiveKey::Absent | LiveKey::Hidden => None,
+            };
+            let (key, new) = (decision.key, saved.content);
+            let grants_access = old.is_none()
+                && new.restricts_children()
+                && (parents.contains(&key) || file.counters.contains_key(&decode_text(&key)));
+            let mut planned =
+                PlannedKey { key, new, old, grants_access, joins_previous: false, owners: Vec::new() };
+            if !self.namespaces.is_empty() {
+                order.prepare_write(&mut planned);
+            }
+            if grants_access && self.upkeep.target.auth.is_none() && file.password.is_none() {
+                file.password = Some(random_hex::<16>()?);
+            }
+            tally.quota.add(planned.to_write());
+            tally.with_owners += usize::from(!planned.owners.is_empty());
+            tally.with_acls += usize::from(planned.needs_acl());
+            file.keys.push(planned)?;
+        }
+        Ok(PlannedRestore { plan: self.make_plan(&file, &tally)?, file, keys: decisions })
+    }
+
+    /// The objects refer to each other, so those of the namespaces are all in memory.
+    async fn apply_kubernetes_rules(
+        &mut self,
+        mut keys: Vec<ChosenKey>,
+        is_guessed: bool,
+    ) -> Result<Vec<ChosenKey>, Failure> {
+        let found = kubernetes::observe_surroundings(&keys, self.cluster).await?;
+        let consequences = kubernetes::apply_rules(&mut keys, &found, self.options)?;
+        self.notes.extend(consequences.notes);
+        self.hazards.extend(consequences.hazards);
+        if is_guessed {
+            kubernetes::refuse_repaired_deletion(&keys)?;
+        }
+        self.notes.push(
+            "This run cannot be rolled back, because controllers act on the objects at once.".to_owned(),
+        );
+        Ok(keys)
+    }
+
+    /// Returns all znodes below which one is created.
+    fn add_parents(&mut self) -> Result<BTreeSet<Vec<u8>>, SpoolError> {
+        let is_tree = self.upkeep.target.backend.profile().client.has_key_tree;
+        let mut above = BTreeSet::new();
+        for item in self.selected.iter().take_while(|_| is_tree) {
+            let (key, chosen) = item?;
+            let parent = find_parent(key).filter(|_| chosen.action == KeyAction::Create);
+            above.extend(std::iter::successors(parent, |path| find_parent(path)).map(<[u8]>::to_vec));
+        }
+        for (key, parent) in above.iter().filter_map(|key| self.parents.remove_entry(key)) {
+            if !self.selected.contains_key(&key) {
+                self.selected.insert(key, &parent)?;
+            }
+        }
+        Ok(above)
+    }
+
+    fn check_key(&self, chosen: &ChosenKey) -> Result<(), Failure> {
+        let name = || name_key(&chosen.key);
+        if self.options.overwrite && chosen.action == KeyAction::Exists && chosen.live == LiveKey::Hidden {
+            return Err(Failure::refused(format!(
+                "this login may not read {}, so its value cannot be kept",
+                name()
+            ))
+            .hint("log in as a user that its ACL names, or leave out --overwrite"));
+        }
+        let is_tree = self.upkeep.target.backend.profile().client.has_key_tree;
+        if is_tree && chosen.is_written() && chosen.saved.content.acl.is_empty() {
+            return Err(Failure::refused(format!("the backup lacks the ACL of {}", name()))
+                .hint("use a backup that has the transaction log beside its snapshot"));
+        }
         Ok(())
     }
 
-    fn make_plan(self, file: &KeyFile) -> Result<Plan, Failure> {
+    fn make_plan(self, file: &KeyFile, tally: &KeyTally) -> Result<Plan, Failure> {
         let KeyRestore { upkeep, options, notes, hazards, .. } = self;
         let checks_quota =
             upkeep.target.backend.profile().client.has_quota && !options.skipped.contains(&KeyGuard::Quota);
         if checks_quota {
-            check_quota(upkeep.facts, file.keys.iter().map(PlannedKey::to_write)).map_err(|why| {
+            tally.quota.check(upkeep.facts).map_err(|why| {
                 Failure::refused(why)
                     .hint("raise --quota-backend-bytes, select fewer keys, or make room with `quorate defrag`")
                     .hint("save a snapshot before you add --compact there: a compaction drops the deleted values from the data directories")
@@ -358,7 +430,7 @@ impl<'a> KeyRestore<'a> {
                 };
             });
         }
-        let owned = file.keys.iter().filter(|key| !key.owners.is_empty()).count();
+        let owned = tally.with_owners;
         if owned > 0 {
             let set = RestoreKeys { work: KeyWork::SetOwners, checks_quota: false, ..write.clone() };
             steps.add("set-owners", Phase::Finish, LOCAL_HOST, set, |step| {
@@ -368,7 +440,7 @@ impl<'a> KeyRestore<'a> {
                 step.undo = Undo::NotNeeded("the writes cannot be undone".to_owned());
             });
         }
-        let acls = file.keys.iter().filter(|key| key.needs_acl()).count();
+        let acls = tally.with_acls;
         if acls > 0 {
             steps.add(
                 "set-acls",

@@ -4,11 +4,11 @@ use crate::backend::Backend;
 use crate::backend::key_store::{KeyStore, LiveKey};
 use crate::facts::{Facts, Trouble};
 use crate::failure::Failure;
-use crate::format::keys::{KeyState, KeyTable};
+use crate::format::keys::{KeyMap, KeyState, KeyTable};
 use crate::plan::keys::{REQUEST_TIMEOUT, open_key_store};
 use crate::snapshot::save::rank_candidates;
+use crate::spool::SpoolError;
 use crate::transport::Deadline;
-use std::collections::BTreeMap;
 
 pub struct LiveCluster<'a> {
     pub backend: &'a dyn Backend,
@@ -59,21 +59,43 @@ impl LiveCluster<'_> {
         Ok(())
     }
 
-    /// In the order of the table.
-    pub(super) async fn read_table(&self, table: &KeyTable) -> Result<Vec<LiveKey>, Failure> {
-        self.require_system_of(table)?;
-        let keys: Vec<&[u8]> = table.keys.keys().map(Vec::as_slice).collect();
-        self.with_store(async |store| read_keys(store, &keys).await).await
+    /// Gives `each` every key of the map in order, with its state in the backup and in the cluster.
+    pub(super) async fn visit_pairs<K: AsRef<[u8]>>(
+        &self,
+        mut saved: impl Iterator<Item = Result<(K, KeyState), SpoolError>>,
+        mut each: impl FnMut(K, KeyState, LiveKey) -> Result<(), SpoolError>,
+    ) -> Result<(), Failure> {
+        let visit = self.with_store(async |store| {
+            loop {
+                let some: Vec<(K, KeyState)> = match saved.by_ref().take(store.max_keys()).collect() {
+                    Ok(some) => some,
+                    Err(error) => return Ok(Err(error)),
+                };
+                if some.is_empty() {
+                    return Ok(Ok(()));
+                }
+                let live =
+                    read_keys(store, &some.iter().map(|(key, _)| key.as_ref()).collect::<Vec<_>>()).await?;
+                if let Err(error) =
+                    some.into_iter().zip(live).try_for_each(|((key, saved), live)| each(key, saved, live))
+                {
+                    return Ok(Err(error));
+                }
+            }
+        });
+        Ok(visit.await??)
     }
 
     /// Those keys of the table that exist. One that cannot be read counts as unchanged.
-    pub async fn read_existing(&self, table: &KeyTable) -> Result<BTreeMap<Vec<u8>, KeyState>, Failure> {
-        let pairs = table.keys.iter().zip(self.read_table(table).await?);
-        let existing = pairs.filter_map(|((key, saved), live)| match live {
-            LiveKey::Absent => None,
-            LiveKey::Hidden => Some((key.clone(), saved.clone())),
-            LiveKey::Present(live) => Some((key.clone(), live)),
-        });
-        Ok(existing.collect())
+    pub async fn read_existing(&self, table: &KeyTable) -> Result<KeyMap, Failure> {
+        self.require_system_of(table)?;
+        let mut existing = KeyMap::default();
+        let keep = |key: &[u8], saved, live| match live {
+            LiveKey::Absent => Ok(()),
+            LiveKey::Hidden => existing.insert(key, &saved),
+            LiveKey::Present(live) => existing.insert(key, &live),
+        };
+        self.visit_pairs(table.keys.iter(), keep).await?;
+        Ok(existing)
     }
 }

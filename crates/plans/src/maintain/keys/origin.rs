@@ -1,7 +1,6 @@
 //! Whether the keys are from a backup of this cluster.
 
-use super::{KeyOptions, LiveCluster, is_internal};
-use crate::backend::key_store::LiveKey;
+use super::{KeyOptions, LiveCluster};
 use crate::copies::Kinship;
 use crate::facts::{Facts, FileFacts};
 use crate::failure::Failure;
@@ -11,7 +10,7 @@ use crate::offline::{ClusterOrigin, OriginMatch, ReadOptions, read_manifest};
 use crate::recover::backup_origin::describe_foreign;
 use crate::recover::compare_origins;
 use crate::repository::BackupKeys;
-use crate::snapshot::{OpenedBackup, relate_keys};
+use crate::snapshot::{KeyPair, OpenedBackup, relate_keys};
 
 pub(super) enum OriginDoubt {
     None,
@@ -19,19 +18,19 @@ pub(super) enum OriginDoubt {
     Hazard(Hazard),
 }
 
-/// `live` is in the order of the table.
+/// `pairs` are of lasting keys of clients.
 pub(super) fn check_origin(
     saved: &BackupKeys,
-    live: &[LiveKey],
+    pairs: &[KeyPair],
     (cluster, machine): (&LiveCluster<'_>, &str),
     options: &KeyOptions,
 ) -> Result<OriginDoubt, Failure> {
     let facts = cluster.facts;
     let verdict = compare_backup(&saved.backup, facts, machine)?;
     let verdict = match verdict {
-        OriginMatch::Unknown(_) => judge_by_keys(&saved.table, live).unwrap_or(verdict),
+        OriginMatch::Unknown(_) => judge_by_keys(&saved.table, pairs).unwrap_or(verdict),
         OriginMatch::Different(_) if is_from_here(&saved.backup, facts, machine) => {
-            judge_by_keys(&saved.table, live).unwrap_or(verdict)
+            judge_by_keys(&saved.table, pairs).unwrap_or(verdict)
         }
         certain => certain,
     };
@@ -87,11 +86,8 @@ fn compare_member_ids(files: &FileFacts, facts: &Facts) -> Option<OriginMatch> {
 }
 
 /// `None` if the keys prove nothing.
-fn judge_by_keys(table: &KeyTable, live: &[LiveKey]) -> Option<OriginMatch> {
-    let keys = table.keys.iter().zip(live).map(|((key, saved), live)| (key.as_slice(), saved, live));
-    let lasting = keys
-        .filter(|(key, saved, _)| !is_internal(table.backend, key) && !saved.content.lifetime.has_owner());
-    let verdict = relate_keys(table.backend, table.last.position.cast_unsigned(), lasting);
+fn judge_by_keys(table: &KeyTable, pairs: &[KeyPair]) -> Option<OriginMatch> {
+    let verdict = relate_keys(table.backend, table.last.position.cast_unsigned(), pairs);
     match verdict.kin {
         Kinship::Proven => Some(OriginMatch::Same),
         Kinship::Likely | Kinship::Unknown if verdict.contradicted_keys == 0 => None,

@@ -2,9 +2,10 @@
 
 use super::observe::read_keys;
 use super::{LiveCluster, is_internal};
-use crate::backend::key_store::LiveKey;
+use crate::backend::key_store::{KeyStore, LiveKey};
+use crate::facts::Trouble;
 use crate::failure::Failure;
-use crate::format::keys::KeyTable;
+use crate::format::keys::{KeyState, KeyTable};
 use crate::plan::keys::REQUEST_TIMEOUT;
 use crate::quorum::{QuorumState, assess_quorum};
 use crate::snapshot::{KeyDifferenceKind, KeyDifferences};
@@ -34,34 +35,45 @@ impl ChangesSince {
         if quorum.state == QuorumState::Lost {
             return Err(Failure::failed(format!("keys cannot be read without a quorum: {}", quorum.why)));
         }
-        let lasting = table
-            .keys
-            .iter()
-            .filter(|(key, saved)| !saved.content.lifetime.has_owner() && !is_internal(table.backend, key));
-        let keys: Vec<&[u8]> = lasting.map(|(key, _)| key.as_slice()).collect();
-        self.compared += keys.len() as u64;
+        let is_lasting = |(key, saved): &(&[u8], KeyState)| {
+            !saved.content.lifetime.has_owner() && !is_internal(table.backend, key)
+        };
+        let mut lasting = table.keys.iter().filter(|item| item.as_ref().map_or(true, is_lasting));
         let compare = cluster.with_store(async |store| {
-            for some in keys.chunks(store.max_keys()) {
-                let positions = match self.has_same_past {
-                    true => store.read_positions(some, Deadline::after(REQUEST_TIMEOUT)).await?,
-                    false => vec![None; some.len()],
-                };
-                let moved = some
-                    .iter()
-                    .zip(positions)
-                    .filter(|(key, position)| *position != Some(table.keys[**key].modified));
-                let moved: Vec<&[u8]> = moved.map(|(key, _)| *key).collect();
-                for (key, live) in moved.iter().zip(read_keys(store, &moved).await?) {
-                    match live {
-                        LiveKey::Absent => self.keys.add_key(key, KeyDifferenceKind::OnlyInA, examples),
-                        LiveKey::Hidden => self.hidden += 1,
-                        LiveKey::Present(live) if live.has_content_of(&table.keys[*key]) => {}
-                        LiveKey::Present(_) => self.keys.add_key(key, KeyDifferenceKind::Changed, examples),
-                    }
+            loop {
+                match lasting.by_ref().take(store.max_keys()).collect::<Result<Vec<_>, _>>() {
+                    Ok(some) if !some.is_empty() => self.add_keys(&some, store, examples).await?,
+                    ended => return Ok(ended.map(drop)),
                 }
             }
-            Ok(())
         });
-        compare.await
+        Ok(compare.await??)
+    }
+
+    async fn add_keys(
+        &mut self,
+        saved: &[(&[u8], KeyState)],
+        store: &dyn KeyStore,
+        examples: usize,
+    ) -> Result<(), Trouble> {
+        self.compared += saved.len() as u64;
+        let names: Vec<&[u8]> = saved.iter().map(|(key, _)| *key).collect();
+        let positions = match self.has_same_past {
+            true => store.read_positions(&names, Deadline::after(REQUEST_TIMEOUT)).await?,
+            false => vec![None; names.len()],
+        };
+        let moved =
+            saved.iter().zip(positions).filter(|((_, saved), position)| *position != Some(saved.modified));
+        let (names, moved): (Vec<&[u8]>, Vec<&KeyState>) =
+            moved.map(|((key, saved), _)| (*key, saved)).unzip();
+        for ((key, saved), live) in names.iter().zip(moved).zip(read_keys(store, &names).await?) {
+            match live {
+                LiveKey::Absent => self.keys.add_key(key, KeyDifferenceKind::OnlyInA, examples),
+                LiveKey::Hidden => self.hidden += 1,
+                LiveKey::Present(live) if live.has_content_of(saved) => {}
+                LiveKey::Present(_) => self.keys.add_key(key, KeyDifferenceKind::Changed, examples),
+            }
+        }
+        Ok(())
     }
 }

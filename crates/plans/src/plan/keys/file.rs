@@ -4,8 +4,11 @@ use super::KEY_FILE;
 use crate::backend::key_store::{AclChange, KeyWrite};
 use crate::format::keys::{KeyContent, find_parent, is_same_acl};
 use crate::format::sha256::HashingWriter;
+use crate::spool::{SpoolError, SpooledList};
 use crate::{private, trust};
-use serde::{Deserialize, Serialize};
+use serde::de::{Error as _, SeqAccess, Visitor};
+use serde::ser::{Error as _, SerializeSeq};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, BufWriter, Write};
 use std::path::Path;
@@ -18,7 +21,7 @@ pub struct KeyFile {
     /// Of the identity that a run without a login takes, to create children below a znode with a strict ACL.
     pub password: Option<String>,
     /// In the order in which they are written.
-    pub keys: Vec<PlannedKey>,
+    pub keys: PlannedKeys,
     /// Znodes that have had more children than the run gives them, each with the number that its next sequential child needs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counters: BTreeMap<String, i64>,
@@ -47,6 +50,65 @@ pub struct ReplacedKey {
     /// The position of its last change.
     pub modified: i64,
     pub content: KeyContent,
+}
+
+/// A list that is never in memory as a whole. Its items are tuples, because a binary format cannot leave a field out.
+#[derive(Debug, Default)]
+pub struct PlannedKeys(SpooledList<SpooledKey>);
+
+type SpooledKey = (Vec<u8>, KeyContent, Option<ReplacedKey>, [bool; 2], Vec<u8>);
+
+impl PlannedKeys {
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn push(&mut self, planned: PlannedKey) -> Result<(), SpoolError> {
+        let PlannedKey { key, new, old, grants_access, joins_previous, owners } = planned;
+        self.0.push(&(key, new, old, [grants_access, joins_previous], owners))
+    }
+
+    pub fn get(&self, at: usize) -> Result<PlannedKey, SpoolError> {
+        let (key, new, old, [grants_access, joins_previous], owners) = self.0.get(at)?;
+        Ok(PlannedKey { key, new, old, grants_access, joins_previous, owners })
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = Result<PlannedKey, SpoolError>> {
+        (0..self.len()).map(|at| self.get(at))
+    }
+}
+
+impl Serialize for PlannedKeys {
+    fn serialize<S: Serializer>(&self, output: S) -> Result<S::Ok, S::Error> {
+        let mut list = output.serialize_seq(Some(self.len()))?;
+        self.iter().try_for_each(|key| list.serialize_element(&key.map_err(S::Error::custom)?))?;
+        list.end()
+    }
+}
+
+impl<'de> Deserialize<'de> for PlannedKeys {
+    fn deserialize<D: Deserializer<'de>>(input: D) -> Result<PlannedKeys, D::Error> {
+        input.deserialize_seq(PlannedKeys::default())
+    }
+}
+
+impl<'de> Visitor<'de> for PlannedKeys {
+    type Value = PlannedKeys;
+
+    fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("a list of keys")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> Result<PlannedKeys, A::Error> {
+        while let Some(key) = list.next_element()? {
+            self.push(key).map_err(A::Error::custom)?;
+        }
+        Ok(self)
+    }
 }
 
 impl PlannedKey {
@@ -93,18 +155,14 @@ pub(super) fn count_joined<'k>(keys: impl Iterator<Item = &'k PlannedKey>) -> us
     keys.take(MAX_KEYS).enumerate().take_while(belongs).count()
 }
 
-/// For each parent of new keys whose names end like those of sequential znodes: the number that the next one needs.
-pub(super) fn list_counters<'k>(keys: impl Iterator<Item = &'k PlannedKey>) -> BTreeMap<&'k [u8], i64> {
-    let mut counters = BTreeMap::new();
-    for key in keys.filter(|key| key.old.is_none()) {
-        if let Some(digits) = key.key.last_chunk::<10>().filter(|end| end.iter().all(u8::is_ascii_digit))
-            && let Some(parent) = find_parent(&key.key)
-        {
-            let next = 1 + digits.iter().fold(0, |number, digit| number * 10 + i64::from(digit - b'0'));
-            counters.entry(parent).and_modify(|known| *known = next.max(*known)).or_insert(next);
-        }
-    }
-    counters
+/// If it is new and its name ends like that of a sequential znode: its parent, and the number that the next one needs.
+pub(super) fn find_counter(key: &PlannedKey) -> Option<(&[u8], i64)> {
+    let digits =
+        key.key.last_chunk::<10>().filter(|end| key.old.is_none() && end.iter().all(u8::is_ascii_digit))?;
+    Some((
+        find_parent(&key.key)?,
+        1 + digits.iter().fold(0, |number, digit| number * 10 + i64::from(digit - b'0')),
+    ))
 }
 
 impl KeyFile {

@@ -8,9 +8,9 @@ mod owners;
 mod quota;
 mod writer;
 
-pub use file::{KeyFile, PlannedKey, ReplacedKey};
+pub use file::{KeyFile, PlannedKey, PlannedKeys, ReplacedKey};
 pub use ledger::{KeyFate, read_fates};
-pub use quota::check_quota;
+pub use quota::QuotaNeed;
 pub(super) use writer::KeyWriter;
 
 use crate::backend::key_store::KeyStore;

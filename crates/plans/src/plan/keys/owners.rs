@@ -22,8 +22,9 @@ impl KeyWriter<'_> {
     /// It can be repeated. Dependents go before their owners, as they were written.
     pub(in crate::plan) async fn set_owners(&self) -> Result<(), String> {
         diagnostic::pause(COLLECTOR_PAUSE).await;
-        let owned: Vec<_> = self.keys.iter().filter(|key| !key.owners.is_empty()).collect();
-        for (done, key) in owned.iter().enumerate() {
+        let owned = self.list_places(|key| !key.owners.is_empty())?;
+        for (done, at) in owned.iter().enumerate() {
+            let key = self.load(*at)?;
             self.member.show_progress(done, owned.len());
             self.set_owners_of(key.to_write(), (&key.new.value, &key.owners)).await?;
         }

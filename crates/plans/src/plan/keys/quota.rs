@@ -21,35 +21,43 @@ fn estimate_growth(bytes: usize) -> u64 {
     }
 }
 
-/// The error is a clause. Free pages do not count, because a large value may not fit into them.
-pub fn check_quota<'k>(
-    facts: &Facts,
-    writes: impl Iterator<Item = KeyWrite<'k>> + Clone,
-) -> Result<(), String> {
-    let rows = writes.map(|write| {
-        estimate_growth(write.key.len() + write.content.map_or(0, |content| content.value.len()))
-    });
-    let growth = rows.clone().sum::<u64>() + COPIED_ROWS * rows.max().unwrap_or(0);
-    let Some(etcd) = facts.native.etcd().filter(|_| growth > 0) else { return Ok(()) };
-    let mut is_known = false;
-    for member in &etcd.members {
-        let Some(status) = member.status.known() else { continue };
-        let Observed::Known(quota) = member.quota(status) else { continue };
-        is_known = true;
-        if let Quota::Bytes(quota) = quota
-            && status.db_size.saturating_add(growth) > quota - quota / RESERVE_DIVISOR
-        {
-            return Err(format!(
-                "the keys would fill the quota: they take about {}, the database has {}, and the limit is 95% of {}",
-                format_bytes(growth),
-                format_bytes(status.db_size),
-                format_bytes(quota)
-            ));
-        }
+/// The room that writes take.
+#[derive(Default)]
+pub struct QuotaNeed {
+    all_rows: u64,
+    largest_row: u64,
+}
+
+impl QuotaNeed {
+    pub fn add(&mut self, write: KeyWrite<'_>) {
+        let row = estimate_growth(write.key.len() + write.content.map_or(0, |content| content.value.len()));
+        (self.all_rows, self.largest_row) = (self.all_rows + row, self.largest_row.max(row));
     }
-    if is_known {
-        Ok(())
-    } else {
-        Err(format!("the keys take about {}, and no member reports its quota", format_bytes(growth)))
+
+    /// The error is a clause. Free pages do not count, because a large value may not fit into them.
+    pub fn check(&self, facts: &Facts) -> Result<(), String> {
+        let growth = self.all_rows + COPIED_ROWS * self.largest_row;
+        let Some(etcd) = facts.native.etcd().filter(|_| growth > 0) else { return Ok(()) };
+        let mut is_known = false;
+        for member in &etcd.members {
+            let Some(status) = member.status.known() else { continue };
+            let Observed::Known(quota) = member.quota(status) else { continue };
+            is_known = true;
+            if let Quota::Bytes(quota) = quota
+                && status.db_size.saturating_add(growth) > quota - quota / RESERVE_DIVISOR
+            {
+                return Err(format!(
+                    "the keys would fill the quota: they take about {}, the database has {}, and the limit is 95% of {}",
+                    format_bytes(growth),
+                    format_bytes(status.db_size),
+                    format_bytes(quota)
+                ));
+            }
+        }
+        if is_known {
+            Ok(())
+        } else {
+            Err(format!("the keys take about {}, and no member reports its quota", format_bytes(growth)))
+        }
     }
 }

@@ -1,20 +1,52 @@
 //! Sends the keys of a run in conditional batches, and takes them back.
 
 use super::connection::{Connection, describe_too_large};
-use super::file::{count_joined, list_counters};
+use super::file::{count_joined, find_counter};
 use super::ledger::{KeyFate, Ledger};
-use super::{KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, check_quota, list_some_keys};
+use super::{KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, PlannedKeys, QuotaNeed, list_some_keys};
 use crate::backend::key_store::{AclChange, Counter, KeyStore, KeyWrite, LiveKey, WriteOutcome};
 use crate::format::keys::KeyState;
 use crate::plan::prelude::*;
 use crate::plan::{KeyWork, RestoreKeys};
+use crate::spool::SpoolError;
 use crate::value::format_count;
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
+
+/// So many keys or bytes are read ahead: more than any request has.
+const WINDOW_KEYS: usize = 4096;
+const WINDOW_BYTES: usize = 16 << 20;
+
+/// The next keys of a list, each with its place in the file of keys.
+struct Window<I> {
+    waiting: I,
+    keys: VecDeque<(usize, PlannedKey)>,
+    bytes: usize,
+}
+
+impl<I: Iterator<Item = usize>> Window<I> {
+    fn new(waiting: I) -> Window<I> {
+        Window { waiting, keys: VecDeque::new(), bytes: 0 }
+    }
+
+    /// Drops the first keys, and reads further ones. Returns whether any is left.
+    fn advance(&mut self, count: usize, all: &PlannedKeys) -> Result<bool, SpoolError> {
+        let measure = |key: &PlannedKey| key.to_write().count_bytes() + key.to_undo(0).count_bytes();
+        self.bytes -= self.keys.drain(..count).map(|(_, key)| measure(&key)).sum::<usize>();
+        while (self.keys.len() < 2 || self.keys.len() < WINDOW_KEYS && self.bytes < WINDOW_BYTES)
+            && let Some(at) = self.waiting.next()
+        {
+            let key = all.get(at)?;
+            self.bytes += measure(&key);
+            self.keys.push_back((at, key));
+        }
+        Ok(!self.keys.is_empty())
+    }
+}
 
 pub(in crate::plan) struct KeyWriter<'a> {
     pub(super) member: Connection<'a>,
-    pub(super) keys: Vec<PlannedKey>,
+    keys: PlannedKeys,
     counters: BTreeMap<String, i64>,
     ledger: Ledger,
 }
@@ -38,17 +70,33 @@ impl<'a> KeyWriter<'a> {
         self.member.close().await;
     }
 
+    pub(super) fn load(&self, at: usize) -> Result<PlannedKey, SpoolError> {
+        self.keys.get(at)
+    }
+
+    pub(super) fn list_places(&self, fits: impl Fn(&PlannedKey) -> bool) -> Result<Vec<usize>, SpoolError> {
+        let places = self.keys.iter().enumerate().map(|(at, key)| Ok(fits(&key?).then_some(at)));
+        places.filter_map(Result::transpose).collect()
+    }
+
+    fn list_names(&self, fate: KeyFate) -> Result<Vec<Vec<u8>>, SpoolError> {
+        self.ledger.list(fate).into_iter().map(|at| Ok(self.load(at)?.key)).collect()
+    }
+
     /// The plan may be days old, and a rollback writes values too.
     pub(in crate::plan) async fn check_quota(&self, work: KeyWork) -> Result<(), String> {
-        let writes = self.keys.iter().zip(&self.ledger.fates).filter_map(|(key, fate)| match (work, fate) {
-            (KeyWork::Write, KeyFate::Pending | KeyFate::Sent) => Some(key.to_write()),
-            (KeyWork::Undo, KeyFate::Written(_) | KeyFate::Sent) => Some(key.to_undo(0)),
-            _ => None,
-        });
+        let mut need = QuotaNeed::default();
+        for (key, fate) in self.keys.iter().zip(&self.ledger.fates) {
+            match (work, fate) {
+                (KeyWork::Write, KeyFate::Pending | KeyFate::Sent) => need.add(key?.to_write()),
+                (KeyWork::Undo, KeyFate::Written(_) | KeyFate::Sent) => need.add(key?.to_undo(0)),
+                _ => {}
+            }
+        }
         let driver = self.member.driver;
         let look = async || {
             let facts = driver.observe_same_cluster().await?;
-            let fits = check_quota(&facts, writes.clone());
+            let fits = need.check(&facts);
             match crate::quorum::assess_quorum(&facts.common) {
                 quorum if fits.is_err() && !quorum.state.is_serving() => Err(Delay::Expected(quorum.why)),
                 _ => Ok(fits),
@@ -61,22 +109,20 @@ impl<'a> KeyWriter<'a> {
         let is_resumed = self.ledger.fates.iter().any(|fate| *fate != KeyFate::Pending);
         self.write_batch(self.ledger.list(KeyFate::Sent), true).await?;
         let pending = self.ledger.list(KeyFate::Pending);
-        let mut rest = &pending[..];
-        while !rest.is_empty() {
-            let count =
-                self.member.take_turn_to_write(rest.iter().map(|at| self.keys[*at].to_write())).await?;
-            let is_border = |count: &usize| rest.get(*count).is_none_or(|at| !self.keys[*at].joins_previous);
-            let count = (1..=count)
-                .rfind(is_border)
-                .unwrap_or_else(|| count_joined(rest.iter().map(|at| &self.keys[*at])));
-            self.write_batch(rest[..count].to_vec(), false).await?;
-            rest = &rest[count..];
-            self.member.show_progress(self.keys.len() - rest.len(), self.keys.len());
+        let (mut done, mut count) = (self.keys.len() - pending.len(), 0);
+        let mut window = Window::new(pending.into_iter());
+        while window.advance(count, &self.keys)? {
+            let keys = &window.keys;
+            let most = self.member.take_turn_to_write(keys.iter().map(|(_, key)| key.to_write())).await?;
+            let is_border = |count: &usize| keys.get(*count).is_none_or(|(_, key)| !key.joins_previous);
+            count =
+                (1..=most).rfind(is_border).unwrap_or_else(|| count_joined(keys.iter().map(|(_, key)| key)));
+            self.write_batch(keys.iter().take(count).map(|(at, _)| *at).collect(), false).await?;
+            done += count;
+            self.member.show_progress(done, self.keys.len());
         }
-        let list =
-            |fate| self.ledger.list(fate).into_iter().map(|at| &self.keys[at].key[..]).collect::<Vec<_>>();
         self.member.warn_about(
-            list(KeyFate::Skipped),
+            self.list_names(KeyFate::Skipped)?.iter().map(Vec::as_slice).collect(),
             "not restored, because a client has written them or their parents meanwhile",
         );
         if is_resumed {
@@ -86,26 +132,28 @@ impl<'a> KeyWriter<'a> {
                 .notify(&format!("the run has written {} of {all}", self.ledger.list_written().len()));
         }
         self.raise_counters().await?;
-        match list(KeyFate::Pending) {
+        match self.list_names(KeyFate::Pending)? {
             refused if refused.is_empty() => Ok(()),
             // The run may be abandoned now.
-            refused => self
-                .set_acls()
-                .await
-                .and(Err(format!("{}; all other keys are written", describe_too_large(refused)))),
+            refused => self.set_acls().await.and(Err(format!(
+                "{}; all other keys are written",
+                describe_too_large(refused.iter().map(Vec::as_slice))
+            ))),
         }
     }
 
     /// `is_in_doubt`: whether an earlier request with exactly these keys may have succeeded. Keys that are too large stay pending.
     async fn write_batch(&mut self, batch: Vec<usize>, is_in_doubt: bool) -> Result<(), String> {
-        let KeyWriter { member, keys, ledger, .. } = self;
+        let keys: BTreeMap<usize, PlannedKey> =
+            batch.iter().map(|at| Ok((*at, self.load(*at)?))).collect::<Result<_, SpoolError>>()?;
+        let KeyWriter { member, ledger, .. } = self;
         let requests = Cell::new(u32::from(is_in_doubt));
         let mut batches = vec![batch];
         while let Some(mut batch) = batches.pop() {
             if batch.is_empty() {
                 continue;
             }
-            let writes: Vec<KeyWrite<'_>> = batch.iter().map(|at| keys[*at].to_write()).collect();
+            let writes: Vec<KeyWrite<'_>> = batch.iter().map(|at| keys[at].to_write()).collect();
             ledger.record(&batch, KeyFate::Sent)?;
             let outcome = member.write(&writes, &requests).await?;
             let is_repeated = requests.take() > 1;
@@ -142,7 +190,7 @@ impl<'a> KeyWriter<'a> {
             if !lost.is_empty() {
                 batches.push(batch);
             } else if let Some(border) = (1..batch.len())
-                .filter(|at| outcome != WriteOutcome::TooLarge || !keys[batch[*at]].joins_previous)
+                .filter(|at| outcome != WriteOutcome::TooLarge || !keys[&batch[*at]].joins_previous)
                 .min_by_key(|at| at.abs_diff(batch.len() / 2))
             {
                 batches.extend([batch.split_off(border), batch]);
@@ -153,14 +201,16 @@ impl<'a> KeyWriter<'a> {
 
     async fn raise_counters(&self) -> Result<(), String> {
         let member = &self.member;
-        let written = self.ledger.list_written().into_iter().map(|(at, _)| &self.keys[at]);
-        let mut low = Vec::new();
-        let mut counters = list_counters(written);
-        for (parent, count) in &self.counters {
-            let needed = counters.entry(parent.as_bytes()).or_default();
-            *needed = (*count).max(*needed);
+        let mut counters: BTreeMap<Vec<u8>, i64> =
+            self.counters.iter().map(|(parent, count)| (parent.clone().into(), *count)).collect();
+        let is_tree = member.driver.target.backend.profile().client.has_key_tree;
+        for (at, _) in self.ledger.list_written().into_iter().take_while(|_| is_tree) {
+            if let Some((parent, next)) = find_counter(&self.load(at)?) {
+                counters.entry(parent.to_vec()).and_modify(|known| *known = next.max(*known)).or_insert(next);
+            }
         }
-        for (parent, count) in counters {
+        let mut low = Vec::new();
+        for (parent, count) in counters.iter().map(|(parent, count)| (&parent[..], *count)) {
             let raise = async |store: &dyn KeyStore, deadline| {
                 store.raise_counter(member.consent, parent, count, deadline).await
             };
@@ -176,45 +226,55 @@ impl<'a> KeyWriter<'a> {
         Ok(())
     }
 
-    fn list_acl_changes(&self) -> impl Iterator<Item = AclChange<'_>> {
-        self.ledger
-            .list_written()
-            .into_iter()
-            .filter_map(|(at, position)| self.keys[at].to_acl_change(position))
+    /// The written keys that have another ACL than that of the backup, without their values, and each with its position.
+    fn list_acl_keys(&self) -> Result<Vec<(PlannedKey, i64)>, SpoolError> {
+        let mut keys = Vec::new();
+        for (at, position) in self.ledger.list_written() {
+            let mut key = self.load(at)?;
+            key.new.value = Vec::new();
+            key.old.iter_mut().for_each(|old| old.content.value = Vec::new());
+            keys.extend(key.needs_acl().then_some((key, position)));
+        }
+        Ok(keys)
     }
 
     pub(in crate::plan) async fn set_acls(&self) -> Result<(), String> {
-        self.member.change_acls(&self.list_acl_changes().collect::<Vec<_>>()).await
+        let keys = self.list_acl_keys()?;
+        let changes = keys.iter().filter_map(|(key, position)| key.to_acl_change(*position));
+        self.member.change_acls(&changes.collect::<Vec<_>>()).await
     }
 
     /// Children go before their parents.
     pub(in crate::plan) async fn undo(&mut self) -> Result<(), String> {
         let sent = self.ledger.list(KeyFate::Sent);
-        let writes: Vec<KeyWrite<'_>> = sent.iter().map(|at| self.keys[*at].to_write()).collect();
+        let keys: Vec<PlannedKey> = sent.iter().map(|at| self.load(*at)).collect::<Result<_, _>>()?;
+        let writes: Vec<KeyWrite<'_>> = keys.iter().map(PlannedKey::to_write).collect();
         if !sent.is_empty()
             && let Some(position) = find_own_write(&writes, &self.read_visible(&writes).await?)
             && !self.ledger.is_of_other_run(position)?
         {
             self.ledger.record(&sent, KeyFate::Written(position))?;
         }
-        let written = self.ledger.list_written().into_iter().rev();
-        let (planned, undos): (Vec<&PlannedKey>, Vec<KeyWrite<'_>>) =
-            written.map(|(at, position)| (&self.keys[at], self.keys[at].to_undo(position))).unzip();
-        let mut left: Vec<&[u8]> = Vec::new();
-        let mut done = 0;
-        while done < undos.len() {
-            let count = self.member.take_turn_to_write(undos[done..].iter().copied()).await?;
-            left.extend(self.undo_batch(&planned[done..done + count], &undos[done..done + count]).await?);
+        let written: BTreeMap<usize, i64> = self.ledger.list_written().into_iter().collect();
+        let mut window = Window::new(written.keys().rev().copied());
+        let (mut left, mut done, mut count) = (Vec::new(), 0, 0);
+        while window.advance(count, &self.keys)? {
+            let undos = window.keys.iter().map(|(at, key)| (key, key.to_undo(written[at])));
+            count = self.member.take_turn_to_write(undos.clone().map(|(_, undo)| undo)).await?;
+            let (planned, undos): (Vec<&PlannedKey>, Vec<KeyWrite<'_>>) = undos.take(count).unzip();
+            left.extend(self.undo_batch(&planned, &undos).await?.into_iter().map(<[u8]>::to_vec));
             done += count;
-            self.member.show_progress(done, undos.len());
+            self.member.show_progress(done, written.len());
         }
+        let mut left: Vec<&[u8]> = left.iter().map(Vec::as_slice).collect();
         left.sort_unstable();
-        let all = format_count(undos.len(), "written key");
-        self.member.driver.notify(&format!("rolled back {} of {all}", undos.len() - left.len()));
+        let all = format_count(written.len(), "written key");
+        self.member.driver.notify(&format!("rolled back {} of {all}", written.len() - left.len()));
         // A znode that stays must not keep the rights of the run.
-        let granted = self
-            .list_acl_changes()
-            .filter(|change| change.from.is_none() && left.binary_search(&change.key).is_ok());
+        let keys = self.list_acl_keys()?;
+        let changes = keys.iter().filter_map(|(key, position)| key.to_acl_change(*position));
+        let granted =
+            changes.filter(|change| change.from.is_none() && left.binary_search(&change.key).is_ok());
         self.member.change_acls(&granted.collect::<Vec<_>>()).await?;
         self.member
             .warn_about(left, "not rolled back, because a client has written them or their children since");

@@ -38,8 +38,13 @@ fn judge(application: Application, selectors: &[Selector], present: Option<&KeyT
         None => format!("the data has keys of {name}, and quorate cannot see whether it is stopped"),
         Some(table) => {
             let is_sign = |key: &[u8]| selectors.iter().any(|selector| table.matches(selector, key));
-            let mut held = table.keys.iter().filter(|(_, state)| state.content.lifetime.has_owner());
-            let (key, _) = held.find(|(key, _)| is_sign(key))?;
+            let is_held = |key: &[u8]| {
+                table
+                    .keys
+                    .get(key)
+                    .map_or(true, |state| state.is_some_and(|state| state.content.lifetime.has_owner()))
+            };
+            let key = table.keys.keys().find(|key| is_sign(key) && is_held(key))?;
             format!("{name} is running: one of its processes holds {}", name_key(key))
         }
     };
@@ -88,7 +93,7 @@ mod tests {
             let mut table = KeyTable::new(BackendKind::Zookeeper, &KeyQuery::new(selectors.clone()));
             for (key, lifetime) in keys {
                 let content = KeyContent { lifetime: *lifetime, ..KeyContent::default() };
-                table.keys.insert(key.as_bytes().to_vec(), KeyState::new(content, 1, 1));
+                table.put(key.as_bytes(), KeyState::new(content, 1, 1));
             }
             table
         });

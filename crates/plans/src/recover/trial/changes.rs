@@ -25,15 +25,13 @@ impl KeySource for UserKeys<'_> {
 }
 
 impl Trial<'_> {
-    /// `keys` is the larger number of keys of the two.
     pub(super) fn compare_keys(
         &self,
         present: &dyn KeySource,
         backup: &dyn KeySource,
-        keys: u64,
     ) -> Result<Vec<String>, Damage> {
         let backend = self.target.backend;
-        Ok(describe_keys(&compare_keys(&UserKeys(backend, present), &UserKeys(backend, backup), keys, 0)?))
+        Ok(describe_keys(&compare_keys(&UserKeys(backend, present), &UserKeys(backend, backup), 0)?))
     }
 
     /// `contents`: what the backup has, as a phrase.

@@ -103,7 +103,7 @@ impl Trial<'_> {
         let serve =
             async |program: &TrialProgram| self.serve_consul(files, program, snapshot, tries_token).await;
         self.try_server(files, snapshot.state_bytes, from_file, report, serve).await?;
-        let compared = self.compare_consul(files, snapshot, &stored, report).await;
+        let compared = self.compare_consul(files, &stored, report).await;
         let contents = format!(
             "{} and {}",
             format_count(snapshot.keys.count, "key"),
@@ -192,15 +192,12 @@ impl Trial<'_> {
     async fn compare_consul(
         &self,
         files: &TrialFiles,
-        snapshot: &ConsulSnapshot,
         stored: &StoredTokens,
         report: &mut TrialReport,
     ) -> Result<Vec<String>, Box<dyn Error>> {
         let present = self.copy_present_data(files).await?;
         let keys = |path| FileSource::open(path).map(ConsulKeys);
-        let count = present.keys.max(snapshot.keys.count);
-        let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
-        let mut changes = changes?;
+        let mut changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?)?;
         let present = read_tokens(&present.path, None)?;
         let (now, then) = (&present.accessors, &stored.accessors);
         let (added, removed) = (then.difference(now).count() as u64, now.difference(then).count() as u64);

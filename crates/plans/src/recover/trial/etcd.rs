@@ -179,8 +179,7 @@ impl Trial<'_> {
         let mut is_on_now = has_authentication(self.situation);
         let compared = self.copy_present_data(files).await.and_then(|present| {
             let keys = |path| FileSource::open(path).map(EtcdKeys);
-            let count = present.keys.max(database.keys);
-            let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
+            let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?);
             let present = read_file_accounts(&present.path)?.with_hashes_of(accounts);
             is_on_now = Some(present.is_enabled);
             report.defects.extend(find_revoked_users(&present, accounts, self.name_backup_user()));

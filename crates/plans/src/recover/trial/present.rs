@@ -19,7 +19,6 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
 
 pub(super) struct PresentData {
     pub(super) path: PathBuf,
-    pub(super) keys: u64,
 }
 
 impl Trial<'_> {
@@ -27,7 +26,7 @@ impl Trial<'_> {
     pub(super) async fn copy_present_data(&self, files: &TrialFiles) -> Result<PresentData, Box<dyn Error>> {
         let member = self.situation.find_present_source(&self.situation.facts.common);
         let saved = self.receive_from(member.ok_or("the cluster has no quorum")?, files.dir.path()).await?;
-        let present = PresentData { path: files.dir.path().join("present"), keys: saved.content.keys };
+        let present = PresentData { path: files.dir.path().join("present") };
         saved.save_at(&present.path)?;
         files.present.get_or_init(|| present.path.clone());
         Ok(present)

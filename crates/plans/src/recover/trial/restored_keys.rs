@@ -4,18 +4,12 @@ use super::Trial;
 use super::changes::name_some;
 use super::server::TRIAL_KEY;
 use crate::facts::BackendKind;
-use crate::format::keys::{KeyQuery, KeyState, Lifetime, Selector, name_key};
-use crate::offline::{ReadOptions, read_keys};
+use crate::format::keys::{KeyMap, KeyQuery, Lifetime, name_key};
+use crate::offline::{KeysError, ReadOptions, read_keys};
 use crate::plan::own_keys::is_own_key;
+use crate::spool::SpoolError;
 use crate::value::format_count;
-use std::collections::BTreeMap;
-use std::error::Error;
 use std::path::Path;
-
-/// Larger data is compared in several passes.
-const KEYS_IN_MEMORY: u64 = 500_000;
-
-pub(super) type Keys = BTreeMap<Vec<u8>, KeyState>;
 
 /// Each variant has what was found, as a phrase.
 #[derive(Debug, PartialEq, Eq)]
@@ -34,50 +28,47 @@ struct KeyCounts {
 }
 
 impl Trial<'_> {
-    /// Gives `compare` the keys at both paths, a share at a time. `count` is about the larger number of keys.
-    pub(super) fn read_both(
-        &self,
-        paths: [&Path; 2],
-        count: u64,
-        mut compare: impl FnMut(&Keys, &Keys),
-    ) -> Result<(), Box<dyn Error>> {
-        let parts = count / KEYS_IN_MEMORY + 1;
-        for part in 0..parts {
-            let query = KeyQuery::new(vec![Selector::Share { part, parts }]);
-            let read = |path| read_keys(path, ReadOptions { log_dir: None, now: self.situation.now }, &query);
-            compare(&read(paths[0])?.table.keys, &read(paths[1])?.table.keys);
-        }
-        Ok(())
+    pub(super) fn read_both(&self, paths: [&Path; 2]) -> Result<[KeyMap; 2], KeysError> {
+        let read =
+            |path| read_keys(path, ReadOptions { log_dir: None, now: self.situation.now }, &KeyQuery::all());
+        Ok([read(paths[0])?.table.keys, read(paths[1])?.table.keys])
     }
 
     pub(super) fn compare_restored_keys(&self, backup: &Path, restored: &Path) -> RestoredKeys {
-        let count = self.situation.describe_backup().and_then(|files| files.contents().keys);
-        let mut counts = KeyCounts::default();
-        let add = |backup: &Keys, restored: &Keys| counts.add(self.target.backend, backup, restored);
-        match self.read_both([backup, restored], count.unwrap_or_default(), add) {
-            Ok(()) => counts.judge(),
+        let count = |[backup, restored]: [KeyMap; 2]| {
+            Ok(KeyCounts::compare(self.target.backend, &backup, &restored)?)
+        };
+        match self.read_both([backup, restored]).and_then(count) {
+            Ok(counts) => counts.judge(),
             Err(error) => RestoredKeys::Unread(error.to_string()),
         }
     }
 }
 
 impl KeyCounts {
-    fn add(&mut self, backend: BackendKind, backup: &Keys, restored: &Keys) {
-        let is_of_user = |(key, _): &(&Vec<u8>, &KeyState)| {
+    fn compare(backend: BackendKind, backup: &KeyMap, restored: &KeyMap) -> Result<KeyCounts, SpoolError> {
+        let is_of_user = |key: &[u8]| {
             let is_of_server = backend.profile().client.has_key_tree && key.starts_with(b"/zookeeper/");
-            !is_of_server && !is_own_key(backend, key) && key.as_slice() != TRIAL_KEY.as_bytes()
+            !is_of_server && !is_own_key(backend, key) && key != TRIAL_KEY.as_bytes()
         };
-        for (key, saved) in backup.iter().filter(is_of_user) {
-            match restored.get(key) {
-                Some(now) if now.has_content_of(saved) && now.modified == saved.modified => self.equal += 1,
+        let mut counts = KeyCounts::default();
+        for item in backup.iter() {
+            let (key, saved) = item?;
+            match restored.get(key)? {
+                _ if !is_of_user(key) => {}
+                Some(now) if now.has_content_of(&saved) && now.modified == saved.modified => {
+                    counts.equal += 1
+                }
                 // A server without its clients ends their leases and sessions.
                 _ if saved.content.lifetime != Lifetime::Persistent => {}
-                Some(_) => self.changed.push(name_key(key)),
-                None => self.missing.push(name_key(key)),
+                Some(_) => counts.changed.push(name_key(key)),
+                None => counts.missing.push(name_key(key)),
             }
         }
-        let unexpected = restored.iter().filter(is_of_user).filter(|(key, _)| !backup.contains_key(*key));
-        self.unexpected.extend(unexpected.map(|(key, _)| name_key(key)));
+        counts
+            .unexpected
+            .extend(restored.keys().filter(|key| is_of_user(key) && !backup.contains_key(key)).map(name_key));
+        Ok(counts)
     }
 
     fn judge(&self) -> RestoredKeys {
@@ -97,7 +88,7 @@ impl KeyCounts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::keys::KeyContent;
+    use crate::format::keys::{KeyContent, KeyState};
 
     fn judge(backup: &[(&str, &str, Lifetime)], restored: &[(&str, &str, Lifetime)]) -> RestoredKeys {
         let build = |(key, value, lifetime): &(&str, &str, Lifetime)| {
@@ -105,13 +96,12 @@ mod tests {
                 KeyContent { value: value.as_bytes().to_vec(), lifetime: *lifetime, ..Default::default() };
             (key.as_bytes().to_vec(), KeyState::new(content, 1, 1))
         };
-        let mut counts = KeyCounts::default();
-        counts.add(
-            BackendKind::Etcd,
-            &backup.iter().map(build).collect(),
-            &restored.iter().map(build).collect(),
-        );
-        counts.judge()
+        let [backup, restored] = [backup, restored].map(|keys| {
+            let mut map = KeyMap::default();
+            keys.iter().map(build).for_each(|(key, state)| map.insert(key, &state).expect("room"));
+            map
+        });
+        KeyCounts::compare(BackendKind::Etcd, &backup, &restored).expect("read").judge()
     }
 
     #[test]

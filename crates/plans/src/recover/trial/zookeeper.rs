@@ -3,24 +3,23 @@
 
 use super::changes::name_some;
 use super::present::PresentData;
-use super::restored_keys::Keys;
 use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, limit_for, undecided};
 use super::{ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::zookeeper::Zookeeper;
-use crate::facts::{FileFacts, TroubleKind, ZookeeperFiles, ZookeeperTree};
+use crate::facts::{FileFacts, TroubleKind, ZookeeperFiles};
 use crate::failure::Failure;
-use crate::format::keys::{KeyState, name_key};
+use crate::format::keys::{KeyMap, KeyState, name_key};
 use crate::format::zookeeper::FileName;
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
 use crate::snapshot::ZookeeperNodes;
+use crate::spool::SpoolError;
 use crate::target::{Auth, Target};
 use crate::transport::Deadline;
 use crate::value::format_count;
 use crate::{private, trust};
-use std::collections::BTreeSet;
 use std::error::Error;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -56,7 +55,7 @@ impl Trial<'_> {
             );
         }
         let tree = read.tree.as_ref();
-        let compared = self.compare_zookeeper(files, dir, tree, report).await;
+        let compared = self.compare_zookeeper(files, dir, report).await;
         let contents = tree.map_or_else(
             || "an unknown number of nodes".to_owned(),
             |tree| format!("{} before its logs", format_count(tree.nodes, "node")),
@@ -126,15 +125,11 @@ impl Trial<'_> {
         &self,
         files: &TrialFiles,
         dir: PathBuf,
-        tree: Option<&ZookeeperTree>,
         report: &mut TrialReport,
     ) -> Result<Vec<String>, Box<dyn Error>> {
         let present = self.copy_present_data(files).await?;
         report.defects.extend(self.find_opened_nodes(files, &present)?);
-        let count = present.keys.max(tree.map_or(0, |tree| tree.nodes));
-        let changes =
-            self.compare_keys(&ZookeeperNodes { dir: present.path }, &ZookeeperNodes { dir }, count);
-        Ok(changes?)
+        Ok(self.compare_keys(&ZookeeperNodes { dir: present.path }, &ZookeeperNodes { dir })?)
     }
 
     /// Both states are read with their logs: an ACL is in a snapshot only after up to 100,000 further transactions.
@@ -143,10 +138,8 @@ impl Trial<'_> {
         files: &TrialFiles,
         present: &PresentData,
     ) -> Result<Option<Hazard>, Box<dyn Error>> {
-        let mut opened = BTreeSet::new();
-        self.read_both([&present.path, &find_data_dir(files)?], present.keys, |present, backup| {
-            opened.extend(list_opened_nodes(present, backup));
-        })?;
+        let [present, backup] = self.read_both([&present.path, &find_data_dir(files)?])?;
+        let opened = list_opened_nodes(&present, &backup)?;
         Ok(name_some(opened.iter()).map(|names| {
             Hazard::new(
                 HazardName::OpenAccess,
@@ -174,7 +167,7 @@ fn list_settings(read: &ZookeeperFiles, (limit, extra): (u64, u64)) -> Vec<Strin
 }
 
 /// The nodes on which the backup gives everyone a right that they lack now.
-fn list_opened_nodes(present: &Keys, backup: &Keys) -> Vec<String> {
+fn list_opened_nodes(present: &KeyMap, backup: &KeyMap) -> Result<Vec<String>, SpoolError> {
     let find_open_rights = |state: &KeyState| {
         state
             .content
@@ -183,12 +176,16 @@ fn list_opened_nodes(present: &Keys, backup: &Keys) -> Vec<String> {
             .filter(|entry| entry.scheme == "world")
             .fold(0, |all, entry| all | entry.rights)
     };
-    let is_opened = |(path, old): &(&Vec<u8>, &KeyState)| {
+    let mut opened = Vec::new();
+    for item in backup.iter() {
+        let (path, old) = item?;
         // An empty ACL is one that the files do not show.
-        let now = present.get(*path).filter(|now| !now.content.acl.is_empty());
-        now.is_some_and(|now| find_open_rights(old) & !find_open_rights(now) != 0)
-    };
-    backup.iter().filter(is_opened).map(|(path, _)| name_key(path)).collect()
+        let now = present.get(path)?.filter(|now| !now.content.acl.is_empty());
+        opened.extend(
+            now.filter(|now| find_open_rights(&old) & !find_open_rights(now) != 0).map(|_| name_key(path)),
+        );
+    }
+    Ok(opened)
 }
 
 /// The directory with `version-2`. A single snapshot is copied into one.
@@ -231,12 +228,14 @@ mod tests {
 
     #[test]
     fn a_lost_acl_opens_a_node_and_an_open_node_that_comes_back_does_not() {
-        let tree = |nodes: &[(&str, &str, u8)]| -> Keys {
+        let tree = |nodes: &[(&str, &str, u8)]| -> KeyMap {
             let describe = |(path, scheme, rights): &(&str, &str, u8)| {
                 let acl = vec![AclEntry { scheme: (*scheme).to_owned(), id: String::new(), rights: *rights }];
                 (path.as_bytes().to_vec(), KeyState::new(KeyContent { acl, ..KeyContent::default() }, 1, 1))
             };
-            nodes.iter().map(describe).collect()
+            let mut tree = KeyMap::default();
+            nodes.iter().map(describe).for_each(|(path, state)| tree.insert(path, &state).expect("room"));
+            tree
         };
         let present = tree(&[
             ("/closed", "digest", 31),
@@ -251,6 +250,6 @@ mod tests {
             ("/same", "world", 1),
             ("/wider", "world", 1),
         ]);
-        assert_eq!(list_opened_nodes(&present, &backup), ["/closed", "/read"]);
+        assert_eq!(list_opened_nodes(&present, &backup).expect("read"), ["/closed", "/read"]);
     }
 }

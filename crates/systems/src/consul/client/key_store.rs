@@ -169,7 +169,11 @@ impl KeyStore for ConsulKeyStore {
         let mut found = vec![LiveKey::Absent; keys.len()];
         for some in existing.chunks(VALUES_AT_A_TIME) {
             let names: Vec<&[u8]> = some.iter().map(|at| keys[*at]).collect();
-            let results = self.get_all(&names, None, deadline).await?.and_then(|answer| answer.results);
+            let results = match self.get_all(&names, None, deadline).await {
+                // With a raised `kv_max_value_size`, the answer can be too long. Each value then comes by itself.
+                Err(trouble) if trouble.kind == TroubleKind::Garbage => None,
+                answer => answer?.and_then(|answer| answer.results),
+            };
             for at in some {
                 found[*at] =
                     match results.iter().flatten().find(|result| result.entry.key.as_bytes() == keys[*at]) {

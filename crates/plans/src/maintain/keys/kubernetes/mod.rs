@@ -368,22 +368,28 @@ fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Op
     )
 }
 
-/// Takes the owners out of the objects: see `plan::keys::owners`, and `histories` for the exception.
-/// The account `default` shares the request of its namespace, because
-/// a controller creates one at once.
-pub(super) fn prepare_writes(keys: &mut [PlannedKey]) {
-    let (mut last_namespace, mut last_uid) = (None, None);
-    for key in keys {
+/// What was written before the next object.
+#[derive(Default)]
+pub(super) struct WriteOrder {
+    last_namespace: Option<String>,
+    last_uid: Option<String>,
+}
+
+impl WriteOrder {
+    /// Takes the owners out of the objects: see `plan::keys::owners`, and `histories` for the exception.
+    /// The account `default` shares the request of its namespace, because
+    /// a controller creates one at once.
+    pub(super) fn prepare_write(&mut self, key: &mut PlannedKey) {
         let (object, metadata) = (ObjectKey::parse(&key.key), read_metadata(&key.new.value));
         let workload = metadata.as_ref().and_then(|own| histories::find_workload(&key.key, own));
         key.joins_previous = object.is_some_and(|object| {
             is_default_account(object)
                 && object.namespace.is_some()
-                && object.namespace == last_namespace.as_deref()
+                && object.namespace == self.last_namespace.as_deref()
         });
-        key.joins_previous |= workload.is_some() && workload == last_uid.as_deref();
-        last_uid = metadata.as_ref().map(|own| own.uid.clone());
-        last_namespace =
+        key.joins_previous |= workload.is_some() && workload == self.last_uid.as_deref();
+        self.last_uid = metadata.as_ref().map(|own| own.uid.clone());
+        self.last_namespace =
             object.filter(|object| object.resource == NAMESPACES).map(|object| object.name.to_owned());
         let has_owner = workload.is_none() && metadata.is_some_and(|own| !own.owner_references.is_empty());
         if let Some(parts) = has_owner.then(|| replace_owners(&key.new.value, &[])).flatten() {

@@ -6,9 +6,9 @@ use crate::backend::key_store::LiveKey;
 use crate::diagnostic;
 use crate::facts::Facts;
 use crate::failure::Failure;
+use crate::format::keys::{KeyMap, KeyState};
 use crate::format::kubernetes_objects::{Job, decode_object, find_resource};
 use crate::maintain::keys::LiveCluster;
-use crate::maintain::keys::observe::read_keys;
 use crate::plan::keys::{KeyFate, KeyFile, PlannedKey, read_fates};
 use crate::plan::{AnyOperation, Plan};
 use crate::target::Target;
@@ -29,21 +29,25 @@ pub async fn list_deleted_again(
         return Ok(Vec::new());
     };
     let file = KeyFile::load(&write.run_dir, &write.sha256)?;
-    let written = read_fates(&write.run_dir, file.keys.len())?.into_iter().zip(&file.keys);
-    let objects: Vec<&PlannedKey> = written
-        .filter(|(fate, key)| matches!(fate, KeyFate::Written(_)) && is_meant_to_stay(key, target))
-        .map(|(_, key)| key)
-        .collect();
-    let names: Vec<&[u8]> = objects.iter().map(|object| &object.key[..]).collect();
+    let mut objects = KeyMap::default();
+    for (fate, key) in read_fates(&write.run_dir, file.keys.len())?.into_iter().zip(file.keys.iter()) {
+        let key = key?;
+        if matches!(fate, KeyFate::Written(_)) && is_meant_to_stay(&key, target) {
+            objects.insert(key.key, &KeyState::new(key.new, 0, 0))?;
+        }
+    }
+    drop(file);
     let mut gone = Vec::new();
     for _ in (0..MOST_READINGS).take_while(|_| !objects.is_empty()) {
         diagnostic::pause(CONTROLLER_PAUSE).await;
         let cluster = LiveCluster { backend, facts: &observe().await };
-        let live = cluster.with_store(async |store| read_keys(store, &names).await).await?;
-        let now = objects.iter().zip(live).filter(|(object, live)| is_gone(&object.new.value, live));
-        if std::mem::replace(&mut gone, now.map(|(object, _)| object.key.clone()).collect()).len()
-            == gone.len()
-        {
+        let mut now = Vec::new();
+        let note = |key: &[u8], written: KeyState, live: LiveKey| {
+            now.extend(is_gone(&written.content.value, &live).then(|| key.to_vec()));
+            Ok(())
+        };
+        cluster.visit_pairs(objects.iter(), note).await?;
+        if std::mem::replace(&mut gone, now).len() == gone.len() {
             break;
         }
     }

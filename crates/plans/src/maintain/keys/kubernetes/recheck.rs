@@ -22,7 +22,8 @@ pub async fn recheck_objects(plan: &Plan, cluster: &LiveCluster<'_>) -> Result<(
     let file = KeyFile::load(&write.run_dir, &write.sha256)?;
     // Each key with its saved state, and whether it is still to be written.
     let mut planned = BTreeMap::new();
-    for (fate, mut key) in read_fates(&write.run_dir, file.keys.len())?.into_iter().zip(file.keys) {
+    for (fate, key) in read_fates(&write.run_dir, file.keys.len())?.into_iter().zip(file.keys.iter()) {
+        let mut key = key?;
         if let Some(name) = ObjectKey::parse(&key.key).and_then(|object| object.namespace) {
             planned.entry(build_object_key(NAMESPACES, name)).or_insert((None, false));
         }

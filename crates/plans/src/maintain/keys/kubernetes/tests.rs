@@ -107,7 +107,8 @@ fn the_history_of_a_workload_follows_it_and_keeps_its_owner() {
         owners: Vec::new(),
     };
     let mut planned = [deployment("api"), set("b", "api", "10"), set("a", "api", "9")].map(plan);
-    prepare_writes(&mut planned);
+    let mut order = WriteOrder::default();
+    planned.iter_mut().for_each(|key| order.prepare_write(key));
     assert_eq!(
         planned.map(|key| (key.joins_previous, key.owners.is_empty())),
         [(false, true), (true, true), (false, true)]
