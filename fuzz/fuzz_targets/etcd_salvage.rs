@@ -5,7 +5,7 @@
 use libfuzzer_sys::fuzz_target;
 use quorate_files::format::bbolt::Database;
 use quorate_files::format::consul::RescuedRaftLog;
-use quorate_files::format::etcd::salvage::{EtcdRemains, EtcdSalvage};
+use quorate_files::format::etcd::salvage::{EtcdRemains, EtcdSalvage, RemainingDatabase};
 use quorate_files::format::etcd::wal::LogSegment;
 use quorate_files::format::vault::VaultSalvage;
 use std::io::sink;
@@ -16,7 +16,7 @@ const LOG: &[u8] = include_bytes!("../../tests/data/etcd/0000000000000000-000000
 fuzz_target!(|bytes: &[u8]| {
     for (database, log) in [(bytes, LOG), (DATABASE, bytes)] {
         let logs = vec![vec![LogSegment { sequence: 0, first_index: 0, source: &log }]];
-        let remains = EtcdRemains { databases: vec![&database], logs, ..EtcdRemains::default() };
+        let remains = EtcdRemains { databases: vec![RemainingDatabase { source: &database, is_member: true, is_as_saved: false }], logs, ..EtcdRemains::default() };
         let Ok(salvage) = EtcdSalvage::examine(&remains) else { continue };
         let mut file = Vec::new();
         if let Ok((metas, _)) = salvage.write_database(&mut file) {
@@ -26,7 +26,7 @@ fuzz_target!(|bytes: &[u8]| {
     }
     for log in [RescuedRaftLog::from_raft_db(&bytes), RescuedRaftLog::from_segments(&[&bytes], None)] {
         let _ = log.write_raft_db(0, log.find_run_end((0, 0)), sink());
-        if let Ok(Some(salvage)) = VaultSalvage::examine(&bytes, log) {
+        if let Ok(Some(salvage)) = VaultSalvage::examine(&bytes, log, false) {
             let _ = salvage.write_archive(sink());
         }
     }

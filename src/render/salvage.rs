@@ -9,7 +9,7 @@ use crate::facts::{BackendKind, DoubtfulKey, KeyDoubt};
 use crate::hazard::HazardName;
 use crate::offline::format_position;
 use crate::quote::command_line;
-use crate::snapshot::salvage::{SalvageReport, describe_doubt, describe_loss};
+use crate::snapshot::salvage::{SalvageReport, describe_doubt, describe_loss, describe_proof};
 use crate::value::{format_bytes, format_count};
 use anstyle::AnsiColor;
 use std::collections::BTreeMap;
@@ -25,6 +25,8 @@ pub struct SalvageNextSteps {
     /// The file with all doubtful keys.
     pub list: Option<String>,
     pub lists_all: bool,
+    /// The command that leaves out unconfirmed entries.
+    pub confirmed_only: Option<String>,
 }
 
 pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut Page) {
@@ -37,11 +39,18 @@ pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut
         describe_position(content)
     )));
     match report.complete {
-        true => page.hanging("COMPLETE", AnsiColor::Green, "no loss was found"),
-        false => page.hanging("INCOMPLETE", AnsiColor::Yellow, "the snapshot is usable, with this loss:"),
+        true => page.hanging("COMPLETE", AnsiColor::Green, "the files prove all of it"),
+        false => page.hanging(
+            "INCOMPLETE",
+            AnsiColor::Yellow,
+            "the snapshot is usable, but not all of it is proven",
+        ),
+    }
+    if let Some(proof) = describe_proof(&report.proven) {
+        page.hanging("  proven", AnsiColor::Green, &proof);
     }
     for sentence in describe_loss(&report.loss, content) {
-        page.hanging("  loss", AnsiColor::Yellow, &escape(&sentence));
+        page.hanging("  loss  ", AnsiColor::Yellow, &escape(&sentence));
     }
     write_keys(report, next, page);
     writeln!(page);
@@ -63,6 +72,11 @@ pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut
             "backup",
             &format!("The newest is from {}. {comparison}. To compare them: `{diff}`", backup.taken_at),
         );
+    }
+    if let Some(command) = next.confirmed_only.as_ref().filter(|_| report.loss.unconfirmed.is_some()) {
+        let why =
+            "A client may have got a timeout for those writes, or a confirmation. For the state before them";
+        page.field("or", &format!("{why}: `{command}`"));
     }
     let recover =
         command_line("quorate recover run", &next.cluster.as_deref().into_iter().collect::<Vec<_>>());

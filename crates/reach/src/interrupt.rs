@@ -72,7 +72,7 @@ async fn wait_for_signal(kind: SignalKind) {
     }
 }
 
-/// While this lives, a Ctrl-C or TERM that the command does not catch removes a directory before it ends the process.
+/// While this lives, a Ctrl-C or TERM that the command does not catch removes a directory or a file before it ends the process.
 #[derive(Debug)]
 pub struct RemovalOnSignal(PathBuf);
 
@@ -107,7 +107,8 @@ fn watch_signal(signal: i32, caught: &'static Once) -> io::Result<()> {
             // Held to the end: the command must not go on and report the missing files.
             let dirs = SCRATCH_DIRS.lock().unwrap_or_else(PoisonError::into_inner);
             for dir in dirs.iter() {
-                let _ = (0..MAX_ATTEMPTS).find(|_| std::fs::remove_dir_all(dir).is_ok());
+                let _ = (0..MAX_ATTEMPTS)
+                    .find(|_| std::fs::remove_dir_all(dir).or_else(|_| std::fs::remove_file(dir)).is_ok());
             }
             let _ = low_level::emulate_default_handler(signal);
         }

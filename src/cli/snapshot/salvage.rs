@@ -10,6 +10,7 @@ use crate::host::HostSpec;
 use crate::host::local::LocalHost;
 use crate::lab::servers::ServerSearch;
 use crate::offline::{ClusterOrigin, OriginMatch, read_manifest};
+use crate::quote::command_line;
 use crate::render::{self, Page};
 use crate::snapshot::backups::scan_backups;
 use crate::snapshot::salvage::{ComparedBackup, SalvageReport, SalvageRequest, SalvageStep, name_loss_file};
@@ -32,7 +33,8 @@ const EXIT_LOSS: u8 = 1;
 /// Rescue a damaged data directory as a snapshot
 ///
 /// For the day when no sound copy is left. Reads every page and every record that is still there, and writes FILE, an ordinary
-/// snapshot with its manifest FILE.json. If anything is missing or doubtful, it says so, and lists it in FILE.loss.json. The damaged
+/// snapshot with its manifest FILE.json. A checker then says what the files prove. All else is missing or doubtful, and is listed in
+/// FILE.loss.json. The damaged
 /// files are only read, and no file is overwritten.
 ///
 /// Stop the restarts of the server first: each failed start can destroy more.
@@ -45,8 +47,8 @@ const EXIT_LOSS: u8 = 1;
     quorate snapshot salvage n1/etcd n2/etcd n3/etcd rescued.db\n  \
     quorate snapshot salvage /var/lib/zookeeper rescued --wal-dir /mnt/txnlog\n  \
     quorate snapshot salvage /opt/vault/data rescued.snap -o json | jq '.loss'\n\n\
-    Exit codes: 0 written, and no loss found · 1 written, with the loss that it states · 2 nothing can be rescued · \
-    3 cannot read the files, or no `consul` · 4 refused: FILE exists, or a server has locked the files · 64 usage")]
+    Exit codes: 0 written, and all is proven · 1 written, with the loss that it states · 2 nothing can be rescued · \
+    3 cannot read the files, no room for FILE, or no `consul` · 4 refused: FILE exists, or a server has locked the files · 64 usage")]
 pub(in crate::cli) struct SalvageArgs {
     /// Damaged data directory; for etcd also several, or a file
     #[arg(required = true, value_name = "DATA_DIR")]
@@ -59,9 +61,27 @@ pub(in crate::cli) struct SalvageArgs {
     /// The value of --wal-dir (etcd) or dataLogDir (ZooKeeper).
     #[arg(long, value_name = "DIR")]
     wal_dir: Option<PathBuf>,
+    /// Leave out writes that may have had no majority
+    ///
+    /// By default the last entries of the log are applied, and their keys are named as doubtful: some of them may have been confirmed.
+    #[arg(long)]
+    confirmed_only: bool,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
+}
+
+impl SalvageArgs {
+    fn spell_confirmed_only(&self) -> String {
+        let name = format!("confirmed-{}", self.file.file_name().unwrap_or_default().display());
+        let log_dir = self.wal_dir.iter().flat_map(|dir| [PathBuf::from("--wal-dir"), dir.clone()]);
+        let paths = self.sources.iter().cloned().chain([self.file.with_file_name(name)]).chain(log_dir);
+        let words: Vec<String> = paths.map(|path| path.display().to_string()).collect();
+        command_line(
+            "quorate snapshot salvage --confirmed-only",
+            &words.iter().map(String::as_str).collect::<Vec<_>>(),
+        )
+    }
 }
 
 pub(super) fn run_salvage(args: &SalvageArgs, context: &Context) -> Result<u8, Failure> {
@@ -86,6 +106,7 @@ pub(super) fn run_salvage(args: &SalvageArgs, context: &Context) -> Result<u8, F
         sources: &args.sources,
         log_dir: args.wal_dir.as_deref(),
         file: &args.file,
+        is_confirmed_only: args.confirmed_only,
         now: context.now(),
         search: ServerSearch { env: &context.env, cwd: &context.cwd },
         quorate: &std::env::current_exe()?,
@@ -104,7 +125,14 @@ pub(super) fn run_salvage(args: &SalvageArgs, context: &Context) -> Result<u8, F
             .ok(),
     };
     let is_found_here = cluster.is_none() && is_found_here(report.manifest.content.backend, &args.sources[0]);
-    let next = render::SalvageNextSteps { cluster, is_found_here, list, lists_all: !context.stdout_terminal };
+    let confirmed_only = (!args.confirmed_only).then(|| args.spell_confirmed_only());
+    let next = render::SalvageNextSteps {
+        cluster,
+        is_found_here,
+        list,
+        lists_all: !context.stdout_terminal,
+        confirmed_only,
+    };
     context.answer(args.output, &report, |page| render::write_salvage(&report, &next, page))?;
     Ok(if report.complete { 0 } else { EXIT_LOSS })
 }

@@ -331,9 +331,10 @@ fn identify_foreign_buckets(database: &Database<'_>) -> Option<String> {
     let mut names: Vec<Vec<u8>> = Vec::new();
     while names.len() < 16 {
         match root.next() {
-            Ok(Some(item)) => names.push(item.key.to_vec()),
+            Ok(Some(item)) if item.is_bucket => names.push(item.key.to_vec()),
             Ok(None) => break,
-            Err(_) => return None,
+            // Records outside of every bucket: another page is in the place of the list.
+            Ok(Some(_)) | Err(_) => return None,
         }
     }
     let has = |name: &[u8]| names.iter().any(|there| there == name);

@@ -120,6 +120,12 @@ fn read_raft_dir(raft: &Path, files: &mut VaultFiles, damages: &mut Damages) {
     );
     if let Some(log) = read_log(store, &file, applied, &mut remarks, damages) {
         check_log_continuity(&log, applied, !is_unlocked(&file), damages);
+        if let Some(last) = log.last.or(Some(0)).filter(|last| *last < applied && applied < u64::MAX) {
+            files.notes.push(format!(
+                "The log ends at entry {last}, before {DATABASE_FILE}. A snapshot from the leader leaves it so. Otherwise it has lost its \
+                 end, and with that any write after entry {applied}."
+            ));
+        }
         let (current_term, last_term) = (log.current_term, log.last_term);
         files.log = Some(VaultLog {
             store,

@@ -8,6 +8,7 @@ mod layout;
 mod list_transactions;
 mod replay;
 mod salvage;
+mod salvage_proof;
 mod snapshots;
 mod start_conditions;
 mod start_files;
@@ -26,6 +27,7 @@ pub use list_transactions::{
     LogEnding, ZookeeperLogLine, ZookeeperOperation, describe_record, is_on_prefix, play_back_logs,
 };
 pub use salvage::{ZookeeperRemains, find_zookeeper_remains};
+pub use salvage_proof::check_zookeeper_salvage;
 use start_files::ServerConfig;
 pub use start_files::{read_config_text, read_start_files};
 use std::path::Path;

@@ -5,9 +5,9 @@ use super::super::ClearTextDir;
 use super::super::error::file_error;
 use super::super::server_files::create_file;
 use super::{Rescued, SalvageError, SalvageRequest, write_archive};
-use crate::facts::{BackendKind, KeyDoubt, SalvageLoss, Trouble, TroubleKind};
+use crate::facts::{BackendKind, KeyDoubt, ProofRule, Trouble, TroubleKind};
 use crate::format::consul::{META_FILE, NewArchive, RescuedRaftLog, STATE_FILE, SnapshotMeta, SnapshotName};
-use crate::format::consul::{find_last_servers, list_written_keys};
+use crate::format::consul::{RaftClaim, check_entries, find_last_servers, list_written_keys};
 use crate::lab::find_server;
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialRequest, TrialServer};
 use crate::offline::ClusterTraits;
@@ -36,22 +36,35 @@ pub(super) async fn salvage(
     let log = files.rescue();
     let (base, newest) = find_sound_snapshot(&raft)?;
     let from = base.as_ref().map_or((0, 0), |(_, meta)| (meta.index, meta.term));
-    let index = log.find_run_end(from);
-    let has_commands = log.has_commands(from.0, index);
-    if base.is_none() && !has_commands {
+    let mut index = log.find_run_end(from);
+    if base.is_none() && !log.has_commands(from.0, index) {
         let why = "no snapshot is sound, and the log does not begin with the first entry";
         return Err(SalvageError::Nothing(why.to_owned()));
     }
-    let term = log.find_term(index).filter(|_| index > from.0).unwrap_or(from.1);
-    let lost_snapshot =
-        (newest > index).then(|| format!("a snapshot that is damaged had reached entry {newest}"));
-    let later_writes = log.explain_open_end((index, term), false).or(lost_snapshot);
-    let mut loss = SalvageLoss { later_writes, ..SalvageLoss::default() };
-    for key in list_written_keys(&log, log.list_later((index, term)))? {
-        loss.add_key(key.as_bytes(), None, KeyDoubt::LaterWrite);
-    }
     let stored = base.as_ref().map(|(_, meta)| meta.servers.clone()).unwrap_or_default();
     let servers = find_last_servers(&log, from.0, index)?.unwrap_or(stored);
+    let voters = servers.iter().filter(|server| server.voter).count();
+    let claim = RaftClaim { base: from, last: index, applied: newest, voters };
+    let mut verdict = check_entries(&log, &claim)?;
+    if let Some(unconfirmed) = verdict.loss.unconfirmed.filter(|_| request.is_confirmed_only) {
+        index = unconfirmed.after;
+        verdict = check_entries(&log, &RaftClaim { last: index, ..claim })?;
+    }
+    if base.is_some() {
+        verdict.prove(ProofRule::Checksum);
+    }
+    let has_commands = log.has_commands(from.0, index);
+    if base.is_none() && !has_commands {
+        return Err(SalvageError::NothingConfirmed);
+    }
+    let term = log.find_term(index).filter(|_| index > from.0).unwrap_or(from.1);
+    let later = list_written_keys(&log, log.list_later((index, term)))?;
+    let unconfirmed =
+        list_written_keys(&log, verdict.loss.unconfirmed.map_or(index, |entries| entries.after) + 1..=index)?;
+    unconfirmed
+        .difference(&later)
+        .for_each(|key| verdict.loss.add_key(key.as_bytes(), None, KeyDoubt::Unconfirmed));
+    later.iter().for_each(|key| verdict.loss.add_key(key.as_bytes(), None, KeyDoubt::LaterWrite));
 
     let scratch =
         ClearTextDir::create_in(dir).map_err(|error| file_error("create a directory in", dir, error))?;
@@ -59,8 +72,7 @@ pub(super) async fn salvage(
     let state = match &base {
         Some((path, _)) if !has_commands => path.join(STATE_FILE),
         _ => {
-            let (state, version) =
-                apply_log(request, base.as_ref(), &log, index, scratch.path(), &mut loss).await?;
+            let (state, version) = apply_log(request, base.as_ref(), &log, index, scratch.path()).await?;
             let entries = format_count(index - from.0, "entry");
             notes.push(format!("Consul {version} has applied {entries} of the log, in a sandbox. An older Consul may refuse the result."));
             state
@@ -75,7 +87,7 @@ pub(super) async fn salvage(
         node_ids: servers.iter().map(|server| server.id.clone()).collect(),
         ..ClusterTraits::from_peers(servers.iter().map(|server| &server.address))
     };
-    Ok(Rescued { snapshot, loss, notes, cluster_id: String::new(), origin })
+    Ok(Rescued { snapshot, verdict, notes, cluster_id: String::new(), origin })
 }
 
 /// Returns the file with the state after entry `index`, and the version of the server.
@@ -85,7 +97,6 @@ async fn apply_log(
     log: &RescuedRaftLog<'_>,
     index: u64,
     scratch: &Path,
-    loss: &mut SalvageLoss,
 ) -> Result<(PathBuf, String), SalvageError> {
     let mut installed =
         request.search.list_candidates(find_server(BackendKind::Consul).program()).into_iter();
@@ -113,13 +124,8 @@ async fn apply_log(
     })
     .map_err(describe)?;
     let raft = server.data_dir().join("raft");
-    let (bytes, unreadable) =
+    let bytes =
         fill_raft_dir(&raft, base, log, index).map_err(|error| file_error("write to", scratch, error))?;
-    loss.other.extend(
-        unreadable
-            .iter()
-            .map(|index| format!("Entry {index} of the log cannot be read: its write is missing.")),
-    );
     let find_result = async || {
         let entries = std::fs::read_dir(raft.join("snapshots")).into_iter().flatten().flatten();
         let mut names = entries.filter_map(|entry| entry.file_name().into_string().ok());
@@ -136,13 +142,13 @@ async fn apply_log(
     Ok((raft.join("snapshots").join(name).join(STATE_FILE), version.clone()))
 }
 
-/// Returns the bytes that the server has to load, and the entries that are left out.
+/// Returns the bytes that the server has to load.
 fn fill_raft_dir(
     raft: &Path,
     base: Option<&(PathBuf, SnapshotMeta)>,
     log: &RescuedRaftLog<'_>,
     index: u64,
-) -> io::Result<(u64, Vec<u64>)> {
+) -> io::Result<u64> {
     let create = |path: &Path| create_file(path).map_err(io::Error::other);
     private::create_private_dir(&raft.join("snapshots"))?;
     let mut bytes = 0;
@@ -155,10 +161,10 @@ fn fill_raft_dir(
     }
     let database = create(&raft.join("raft.db"))?;
     let after = base.map_or(0, |(_, meta)| meta.index);
-    let written = log.write_raft_db(after, index, BufWriter::new(&database)).map_err(io::Error::other)?;
-    database.write_all_at(&written.metas, 0)?;
+    let metas = log.write_raft_db(after, index, BufWriter::new(&database)).map_err(io::Error::other)?;
+    database.write_all_at(&metas, 0)?;
     // Without peers.info, a server deletes peers.json.
     private::write_private_file(&raft.join("peers.info"), b"")?;
     private::write_private_file(&raft.join("peers.json"), PEERS.as_bytes())?;
-    Ok((bytes + database.metadata()?.len(), written.unreadable))
+    Ok(bytes + database.metadata()?.len())
 }

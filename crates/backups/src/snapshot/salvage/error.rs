@@ -3,8 +3,10 @@
 use super::super::error::SaveError;
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
+use crate::format::bbolt::MAX_DATABASE_BYTES;
 use crate::format::source::Damage;
 use crate::offline::Unrecognised;
+use crate::value::format_bytes;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -15,6 +17,10 @@ pub enum SalvageError {
     /// What the files give does not pass as a snapshot.
     #[error("nothing can be rescued, because no server could use what is left: {0}")]
     Unusable(String),
+    #[error("no snapshot is sound, and no entry of the log is known to have had a majority")]
+    NothingConfirmed,
+    #[error("the database of {} has more than {}, which no server writes", .0.display(), format_bytes(MAX_DATABASE_BYTES))]
+    TooLarge(PathBuf),
     #[error("{0}")]
     NotOneCluster(String),
     #[error("{} already exists", .0.display())]
@@ -55,7 +61,16 @@ impl From<SalvageError> for Failure {
         let message = error.to_string();
         let (kind, hint) = match error {
             SalvageError::Unrecognised(error) => return error.into(),
+            // Exit code 2 would say that nothing can be rescued.
+            SalvageError::Save(SaveError::NoSpace { .. } | SaveError::File { .. }) => (
+                FailureKind::Undecided,
+                "nothing was written, and the damaged files are unchanged. Free some space, or give a FILE on another disk",
+            ),
             SalvageError::Save(error) => return error.into(),
+            SalvageError::NothingConfirmed => (FailureKind::Refused, "run it again without --confirmed-only"),
+            SalvageError::TooLarge(_) => {
+                (FailureKind::Usage, "if a failed copy has added zeros, shorten a copy of it with `truncate`")
+            }
             SalvageError::Nothing(_) | SalvageError::Unusable(_) => (
                 FailureKind::Failed,
                 "nothing was written. Keep these files, and look for a backup, a snapshot of the disk, or the files of another member. For etcd, give a backup as a further DATA_DIR: the log may go on where it ends",

@@ -4,11 +4,11 @@ use super::super::error::file_error;
 use super::super::placement::UnnamedSnapshot;
 use super::super::temporary::TemporaryFile;
 use super::{Rescued, SalvageError, SalvageRequest, SalvageStep};
-use crate::facts::SalvageLoss;
-use crate::format::bbolt::AppendError;
-use crate::format::etcd::salvage::{EtcdRemains, EtcdSalvage, EtcdSalvageError};
-use crate::format::etcd::{SnapshotDigest, has_digest, read_digest};
+use crate::format::bbolt::{AppendError, MAX_DATABASE_BYTES};
+use crate::format::etcd::salvage::{EtcdRemains, EtcdSalvage, EtcdSalvageError, RemainingDatabase, Stranger};
+use crate::format::etcd::{SnapshotDigest, UNKNOWN_TTL_S, has_digest, read_digest};
 use crate::format::source::Source;
+use crate::interrupt::RemovalOnSignal;
 use crate::offline::{ClusterTraits, EtcdMemberFiles, SnapshotContent, seal_database};
 use crate::value::format_count;
 use std::cell::Cell;
@@ -63,13 +63,25 @@ pub(super) fn salvage(request: &SalvageRequest<'_>, dir: &Path) -> Result<Rescue
     let members: Vec<EtcdMemberFiles> = members.collect::<Result<_, _>>()?;
     let meter =
         Meter { step: Cell::new(SalvageStep::Reading), bytes: Cell::new(0), report: request.progress };
-    let databases = members.iter().flat_map(|member| &member.databases);
-    let databases: Vec<MeteredSource<'_>> =
-        databases.map(|source| MeteredSource { source, meter: &meter }).collect();
-    let is_as_saved = are_as_saved(&members)?;
+    let files = members
+        .iter()
+        .zip(request.sources)
+        .flat_map(|(member, path)| member.databases.iter().map(move |file| (file, member, path)));
+    let files: Vec<_> = files
+        .map(|(source, member, path)| (MeteredSource { source, meter: &meter }, member.is_directory, path))
+        .collect();
+    if let Some((.., path)) = files.iter().find(|(file, ..)| file.len() > MAX_DATABASE_BYTES) {
+        return Err(SalvageError::TooLarge(path.to_path_buf()));
+    }
+    let databases = files.iter().map(|(source, is_member, _)| RemainingDatabase {
+        source,
+        is_member: *is_member,
+        is_as_saved: !is_member && is_as_saved(source),
+    });
     let remains = EtcdRemains {
-        is_as_saved,
-        databases: databases.iter().map(|source| source as &dyn Source).collect(),
+        databases: databases.collect(),
+        has_directory: members.iter().any(|member| member.is_directory),
+        is_confirmed_only: request.is_confirmed_only,
         logs: members.iter().map(EtcdMemberFiles::list_segments).filter(|log| !log.is_empty()).collect(),
         snap: members.iter().filter_map(|member| member.snap.clone()).max_by_key(|snap| snap.index),
     };
@@ -80,10 +92,6 @@ pub(super) fn salvage(request: &SalvageRequest<'_>, dir: &Path) -> Result<Rescue
             SalvageError::NotOneCluster(error.to_string())
         }
     })?;
-    let mut loss = salvage.loss().clone();
-    if remains.logs.is_empty() {
-        judge_without_log(&members, &salvage, is_as_saved, &mut loss);
-    }
     let cluster = salvage.list_members();
     let switch = if salvage.has_authentication() { "on" } else { "off" };
     let mut notes = vec![format!("Authentication is {switch} in the snapshot.")];
@@ -91,53 +99,32 @@ pub(super) fn salvage(request: &SalvageRequest<'_>, dir: &Path) -> Result<Rescue
         let writes = format_count(salvage.count_replayed_rows(), "write");
         notes.push(format!("{writes} came from the write-ahead log, because no page had them."));
     }
-    if salvage.count_uncommitted_entries() > 0 && cluster.len() != 1 {
-        let entries = format_count(salvage.count_uncommitted_entries(), "entry");
-        notes.push(format!(
-            "The last {entries} of the log may not have reached a majority. They are applied."
-        ));
+    if salvage.count_made_up_leases() > 0 {
+        let leases = format_count(salvage.count_made_up_leases(), "lease");
+        notes.push(format!("The time to live of {leases} is lost. Their keys expire {UNKNOWN_TTL_S} s after the start, unless a client renews them."));
     }
+    notes.extend(salvage.strangers.iter().filter_map(|(at, why)| {
+        let why = match why {
+            Stranger::Unrelated => "it shares no write with the other files",
+            Stranger::Ahead => {
+                "it goes on beyond the other files. If the cluster was not restored since it was saved, prefer it to this snapshot"
+            }
+            Stranger::Unproven => return None,
+        };
+        Some(format!("{} is left out, because {why}.", files[*at].2.display()))
+    }));
     Ok(Rescued {
         snapshot: write_snapshot(&salvage, &meter, dir)?,
-        loss,
+        verdict: salvage.verdict.clone(),
         notes,
         cluster_id: salvage.identity().map(|identity| format!("{:x}", identity.cluster)).unwrap_or_default(),
         origin: ClusterTraits::from_peers(cluster.iter().filter_map(|member| member.peer_urls.first())),
     })
 }
 
-fn are_as_saved(members: &[EtcdMemberFiles]) -> Result<bool, SalvageError> {
-    if members.iter().any(|member| member.is_directory) {
-        return Ok(false);
-    }
-    for file in members.iter().flat_map(|member| &member.databases) {
-        if !has_digest(file.len()) || !matches!(read_digest(file)?.0, SnapshotDigest::Matches { .. }) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-/// A snapshot never had a log, and its digest says whether a byte has changed.
-fn judge_without_log(
-    members: &[EtcdMemberFiles],
-    salvage: &EtcdSalvage<'_>,
-    is_as_saved: bool,
-    loss: &mut SalvageLoss,
-) {
-    if members.iter().any(|member| member.is_directory) {
-        let why = "there is no write-ahead log; if the server has --wal-dir, give that option";
-        loss.later_writes = Some(why.to_owned());
-        return;
-    }
-    loss.later_writes = (!salvage.has_whole_tree())
-        .then(|| "the last pages of the file may be among the lost ones".to_owned());
-    if !is_as_saved {
-        loss.other.push(
-            "No digest proves that the file is as it was saved. A changed byte inside a value cannot be found. If it is the database \
-             of a member, give the whole data directory: the log has the newest writes.".to_owned(),
-        );
-    }
+/// A file with a bad sector is still searched page by page.
+fn is_as_saved(file: &dyn Source) -> bool {
+    has_digest(file.len()) && matches!(read_digest(file), Ok((SnapshotDigest::Matches { .. }, _)))
 }
 
 fn write_snapshot(
@@ -146,6 +133,7 @@ fn write_snapshot(
     dir: &Path,
 ) -> Result<UnnamedSnapshot, SalvageError> {
     let temporary = TemporaryFile::create(dir).map_err(|error| file_error("create a file in", dir, error))?;
+    let _removal = RemovalOnSignal::register(temporary.path());
     let (file, failed) = (temporary.file(), |error| SalvageError::from(file_error("write to", dir, error)));
     let database = sync_meanwhile(file, || {
         meter.begin(SalvageStep::Writing);

@@ -8,15 +8,18 @@ mod vault;
 mod zookeeper;
 
 pub use error::SalvageError;
-pub use report::{ComparedBackup, KubernetesDoubts, SalvageReport, describe_doubt, describe_loss};
+pub use report::{
+    ComparedBackup, KubernetesDoubts, SalvageReport, describe_doubt, describe_loss, describe_proof,
+};
 
 use super::error::{SaveError, file_error};
 use super::placement::{SnapshotDestination, UnnamedSnapshot};
 use super::temporary::{TemporaryFile, remove_abandoned_files};
-use crate::facts::{BackendKind, SalvageLoss, SalvageMark};
+use crate::facts::{BackendKind, SalvageMark, SalvageVerdict};
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
 use crate::format::source::Source;
+use crate::interrupt::RemovalOnSignal;
 use crate::lab::servers::ServerSearch;
 use crate::offline::{
     ClusterTraits, MANIFEST_SCHEMA, SnapshotContent, SnapshotManifest, detect_backend, find_server_on,
@@ -32,6 +35,8 @@ pub struct SalvageRequest<'a> {
     pub sources: &'a [PathBuf],
     pub log_dir: Option<&'a Path>,
     pub file: &'a Path,
+    /// Leaves out the entries that may never have had a majority.
+    pub is_confirmed_only: bool,
     pub now: Timestamp,
     /// For the server that applies a log of Consul.
     pub search: ServerSearch<'a>,
@@ -51,7 +56,7 @@ pub enum SalvageStep {
 /// What the salvage of one system gives.
 struct Rescued {
     snapshot: UnnamedSnapshot,
-    loss: SalvageLoss,
+    verdict: SalvageVerdict,
     notes: Vec<String>,
     cluster_id: String,
     origin: ClusterTraits,
@@ -81,18 +86,21 @@ impl SalvageRequest<'_> {
         let (source, dir) = (&self.sources[0], place.directory());
         let rescued = match backend {
             BackendKind::Etcd => etcd::salvage(self, dir)?,
-            BackendKind::Zookeeper => zookeeper::salvage(source, self.log_dir, dir)?,
+            BackendKind::Zookeeper => zookeeper::salvage(self, source, dir)?,
             BackendKind::Consul => consul::salvage(self, source, dir).await?,
-            BackendKind::Vault => vault::salvage(source, dir)?,
+            BackendKind::Vault => vault::salvage(source, self.is_confirmed_only, dir)?,
         };
-        let Rescued { snapshot, loss, notes, cluster_id, origin } = rescued;
+        let Rescued { snapshot, mut verdict, notes, cluster_id, origin } = rescued;
+        if !verdict.is_complete() && verdict.loss.is_empty() {
+            verdict.loss.other.push("No rule proves the state that the snapshot builds on.".to_owned());
+        }
         let content = snapshot.content.clone();
         let file = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let sources = self.sources.iter().map(|path| path.display().to_string()).collect();
-        let mark = SalvageMark { sources, loss: describe_loss(&loss, &content) };
+        let mark = SalvageMark { sources, loss: describe_loss(&verdict.loss, &content) };
         let manifest = self.describe(content, file, (cluster_id, origin), mark);
         snapshot.save_with_manifest(&place, self.now, false, |_, _| manifest.clone())?;
-        Ok(SalvageReport::new(self.file, manifest, loss, notes))
+        Ok(SalvageReport::new(self.file, manifest, verdict, notes))
     }
 
     fn check(&self, place: &SnapshotDestination) -> Result<BackendKind, SalvageError> {
@@ -184,6 +192,7 @@ fn write_archive(
     write: impl FnOnce(&mut dyn Write) -> std::io::Result<()>,
 ) -> Result<UnnamedSnapshot, SalvageError> {
     let temporary = TemporaryFile::create(dir).map_err(|error| file_error("create a file in", dir, error))?;
+    let _removal = RemovalOnSignal::register(temporary.path());
     let failed = |error| file_error("write to", dir, error);
     write(&mut BufWriter::with_capacity(super::WRITE_BYTES, temporary.file())).map_err(failed)?;
     temporary.file().sync_all().map_err(failed)?;

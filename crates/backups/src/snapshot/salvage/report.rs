@@ -1,6 +1,6 @@
 //! What a salvage says about its result.
 
-use crate::facts::{BackendKind, KeyDoubt, SalvageLoss};
+use crate::facts::{BackendKind, KeyDoubt, ProofRule, SalvageLoss, SalvageProof, SalvageVerdict};
 use crate::format::kubernetes_objects::ObjectKey;
 use crate::offline::{SnapshotContent, SnapshotManifest};
 use crate::value::format_count;
@@ -19,13 +19,15 @@ pub struct SalvageReport {
     pub schema: &'static str,
     /// Where the snapshot is.
     pub path: String,
-    /// Whether no loss was found.
+    /// Whether all of it is proven.
     pub complete: bool,
+    /// What is proven, and by which rules.
+    pub proven: SalvageProof,
     /// What is missing or doubtful.
     pub loss: SalvageLoss,
     /// The doubtful keys that are objects of Kubernetes.
     pub kubernetes: Vec<KubernetesDoubts>,
-    /// What the files cannot show, even if no loss was found.
+    /// What the files cannot show, even if all is proven.
     pub cannot_know: Vec<&'static str>,
     /// How the snapshot was made.
     pub notes: Vec<String>,
@@ -61,9 +63,11 @@ impl SalvageReport {
     pub(super) fn new(
         path: &Path,
         manifest: SnapshotManifest,
-        loss: SalvageLoss,
+        verdict: SalvageVerdict,
         notes: Vec<String>,
     ) -> SalvageReport {
+        let complete = verdict.is_complete();
+        let SalvageVerdict { proven, loss } = verdict;
         let mut counts: BTreeMap<(&str, Option<&str>), u64> = BTreeMap::new();
         for object in loss.keys.iter().filter_map(|doubtful| ObjectKey::parse(doubtful.key.as_bytes())) {
             *counts.entry((object.resource, object.namespace)).or_default() += 1;
@@ -76,7 +80,8 @@ impl SalvageReport {
         SalvageReport {
             schema: "quorate.snapshot-salvage/v1",
             path: path.display().to_string(),
-            complete: loss.is_empty(),
+            complete,
+            proven,
             kubernetes: kubernetes.collect(),
             loss,
             cannot_know: list_limits(manifest.content.backend),
@@ -90,12 +95,18 @@ impl SalvageReport {
 fn list_limits(backend: BackendKind) -> Vec<&'static str> {
     let own: &[&str] = match backend {
         BackendKind::Etcd => &[
-            "a changed byte inside a value that is older than the log, and a wrong version or create_revision of a key whose earlier rows are lost",
+            "a changed byte inside a key or a value that is older than the log, and a wrong version or create_revision of a key whose earlier rows are lost",
             "the rest of a transaction that is older than the log, if it was alone on a lost page whose branch is lost too",
+            "an older page in the place of a newer one with the same first key, if both are older than the log",
         ],
         BackendKind::Consul => &["a changed byte inside an entry of raft.db"],
-        BackendKind::Vault => &["a changed byte inside a value, until Vault decrypts it"],
-        BackendKind::Zookeeper => &[],
+        BackendKind::Vault => &[
+            "a changed byte inside a path or a value, until Vault reads it",
+            "an older page in the place of a newer one with the same paths, if both are older than the log",
+        ],
+        BackendKind::Zookeeper => {
+            &["old writes that never had a majority, if syncLimit let a leader stay without one for minutes"]
+        }
     };
     let lost_end = "last writes that are gone from the end of the log without a trace";
     [&[lost_end], own, &["writes that only other members had"]].concat()
@@ -107,10 +118,29 @@ pub fn describe_doubt(doubt: KeyDoubt) -> &'static str {
         KeyDoubt::FreePage => "from free pages, possibly outdated or deleted",
         KeyDoubt::UnclearRequest => "with a request in the log whose result is not known",
         KeyDoubt::ChangedBytes => "with a value that may be damaged",
-        KeyDoubt::Replaced => "left out, because a lost write changed or deleted them",
+        KeyDoubt::Contradicted => "about which the files contradict each other",
+        KeyDoubt::Unconfirmed => "written or deleted by entries that may never have had a majority",
         KeyDoubt::LaterWrite => "with later writes that could not be applied",
         KeyDoubt::OlderThanGap => "last written before missing revisions, possibly outdated or deleted",
     }
+}
+
+/// `None` if no rule has held.
+pub fn describe_proof(proven: &SalvageProof) -> Option<String> {
+    let describe = |rule: &ProofRule| match rule {
+        ProofRule::Checksum => Some("the checksum of a snapshot"),
+        ProofRule::EmptyStore => Some("a log from the first write"),
+        ProofRule::Tree => Some("the tree of pages"),
+        ProofRule::Revisions => Some("revisions without a gap"),
+        ProofRule::Log => Some("consecutive entries of the log"),
+        ProofRule::Digest => Some("the digests of the server"),
+        ProofRule::End => None,
+    };
+    let rules: Vec<&str> = proven.rules.iter().filter_map(describe).collect();
+    let what =
+        proven.keys.map_or_else(|| "The state at this position".to_owned(), |keys| format_count(keys, "key"));
+    let end = if proven.rules.contains(&ProofRule::End) { " No file shows a later write." } else { "" };
+    (!rules.is_empty() && proven.keys != Some(0)).then(|| format!("{what}, by {}.{end}", rules.join(", ")))
 }
 
 /// Sentences, without the names of keys.
@@ -143,6 +173,11 @@ pub fn describe_loss(loss: &SalvageLoss, content: &SnapshotContent) -> Vec<Strin
             BackendKind::Consul | BackendKind::Vault => "raft index",
         };
         sentences.push(format!("Writes after {unit} {} may be missing: {why}.", content.position()));
+    }
+    if let Some(entries) = loss.unconfirmed {
+        let writes = format_count(entries.count, "write");
+        sentences
+            .push(format!("It includes {writes} at the end of the log that may never have had a majority."));
     }
     if loss.count_keys() > 0 {
         sentences.push(format!(

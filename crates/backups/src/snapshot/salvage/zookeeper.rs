@@ -3,22 +3,41 @@
 use super::super::error::file_error;
 use super::super::repair_fuzzy::CopiedSnapshot;
 use super::super::server_files::{VERSION_DIR, create_directory, create_file, finish_directory};
-use super::{Rescued, SalvageError};
+use super::{Rescued, SalvageError, SalvageRequest};
 use crate::facts::ZookeeperCompression;
 use crate::files::FileSource;
 use crate::format::zookeeper::{FileName, LOG_HEADER, Zxid, build_empty_snapshot, summarize_snapshot};
+use crate::interrupt::RemovalOnSignal;
 use crate::offline::ClusterTraits;
-use crate::offline::zookeeper::{ZookeeperRemains, find_zookeeper_remains};
+use crate::offline::zookeeper::{ZookeeperRemains, check_zookeeper_salvage, find_zookeeper_remains};
 use crate::trust;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
-pub(super) fn salvage(source: &Path, log_dir: Option<&Path>, dir: &Path) -> Result<Rescued, SalvageError> {
+pub(super) fn salvage(
+    request: &SalvageRequest<'_>,
+    source: &Path,
+    dir: &Path,
+) -> Result<Rescued, SalvageError> {
+    let rescued = salvage_until(source, request.log_dir, None, dir)?;
+    match rescued.verdict.loss.unconfirmed.filter(|_| request.is_confirmed_only) {
+        Some(unconfirmed) => salvage_until(source, request.log_dir, Some(Zxid(unconfirmed.after)), dir),
+        None => Ok(rescued),
+    }
+}
+
+fn salvage_until(
+    source: &Path,
+    log_dir: Option<&Path>,
+    confirmed: Option<Zxid>,
+    dir: &Path,
+) -> Result<Rescued, SalvageError> {
     let why = "no snapshot is sound and has all transactions that came while it was written, and the logs do not begin with the \
                first transaction. If the server has a dataLogDir, name it with --wal-dir";
-    let remains =
-        find_zookeeper_remains(source, log_dir)?.ok_or_else(|| SalvageError::Nothing(why.to_owned()))?;
+    let remains = find_zookeeper_remains(source, log_dir, confirmed.unwrap_or(Zxid(u64::MAX)))?
+        .ok_or_else(|| SalvageError::Nothing(why.to_owned()))?;
     let made = create_directory(dir)?;
+    let _removal = RemovalOnSignal::register(made.path());
     let inside = made.path().join(VERSION_DIR);
     let log = remains.first.map(|first| inside.join(format!("log.{:x}", first.0)));
     if let Some(log) = &log {
@@ -46,9 +65,15 @@ pub(super) fn salvage(source: &Path, log_dir: Option<&Path>, dir: &Path) -> Resu
     };
     let summary = summarize_snapshot(&copied, compression);
     CopiedSnapshot { path, zxid, compression, summary }.repair(log.as_slice())?;
+    let verdict = check_zookeeper_salvage(
+        (source, log_dir),
+        remains.snapshot.as_ref(),
+        log.as_deref(),
+        confirmed.unwrap_or_default(),
+    )?;
     Ok(Rescued {
         snapshot: finish_directory(made)?,
-        loss: remains.loss,
+        verdict,
         notes: vec![note],
         cluster_id: String::new(),
         origin: ClusterTraits::default(),

@@ -19,6 +19,7 @@ const READ_AHEAD_BYTES: usize = 1 << 20;
 /// The records of a small bucket.
 pub(in crate::format) type Records = BTreeMap<Vec<u8>, Vec<u8>>;
 
+#[derive(Clone)]
 pub(in crate::format) struct LoosePages<'s> {
     source: &'s dyn Source,
     page_size: u32,

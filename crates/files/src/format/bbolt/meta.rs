@@ -15,6 +15,7 @@ pub(super) const FREELIST_NOT_STORED: u64 = u64::MAX;
 /// Pages that a file may have before this reader refuses it: 512 GiB of 4 KiB pages. It bounds the page bitmaps to
 /// 16 MiB each; etcd's own advice is 8 GiB.
 const MAX_PAGES: u64 = 1 << 27;
+pub const MAX_DATABASE_BYTES: u64 = MAX_PAGES * 4096;
 
 /// What a valid meta page says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]

@@ -22,6 +22,6 @@ pub use append::{AppendError, GrowingDatabase, TreeBuilder};
 pub use cursor::{Cursor, TreeItem};
 pub use edit::{EditedDatabase, Patch};
 pub use head::{HeadBlocks, ParsedHead};
-pub use meta::{Database, MetaPage};
+pub use meta::{Database, MAX_DATABASE_BYTES, MetaPage};
 pub use walk::{BucketVisitor, WalkReport};
 pub use writer::build_database_file;

@@ -6,7 +6,7 @@ use super::log_queries::{ConsulWrite, parse_write};
 use crate::facts::{ApplicationKeys, KeyWrites, Landmark, Landmarks, LogTrail, TrailContent};
 use crate::format::applications::{ValueShape, forget_tree, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler};
-use crate::format::raft::log_entries::StoredEntry;
+use crate::format::raft::log_entries::{COORDINATES, StoredEntry};
 use crate::format::raft::log_store::LogStore;
 use crate::format::raft::log_store::read_sound_log;
 use crate::format::raft::msgpack::{MsgpackError, MsgpackReader, Token};
@@ -16,7 +16,6 @@ pub(super) const MAX_KEY_BYTES: usize = 4096;
 /// The shape of a value is judged by so many bytes.
 const VALUE_HEAD_BYTES: usize = 1024;
 const SESSION: u8 = 3;
-const COORDINATES: u8 = 6;
 const TRANSACTION: u8 = 8;
 /// Tokens of both kinds, prepared queries, transactions, intentions, config entries and peerings.
 const CLIENT_KINDS: [u8; 7] = [4, 17, 7, TRANSACTION, 12, 22, 35];
@@ -62,10 +61,7 @@ pub fn read_log_keys(store: &LogStore<'_>, state: &mut Landmarks) -> Result<KeyW
     let mut trail = LogTrail::default();
     let mut last_coordinates = 0;
     let log = read_sound_log(store, 0, &mut |entry| {
-        // A leader writes the next batch of coordinates only when the last one is committed.
-        if let (0, Some(COORDINATES), Some(index)) =
-            (entry.kind, entry.command.first().map(|kind| kind & 0x7f), entry.index)
-        {
+        if let Some(index) = entry.index.filter(|_| entry.is_coordinate_batch()) {
             trail.committed = std::mem::replace(&mut last_coordinates, index);
         }
         entry.add_to_trail(&mut trail, |hash| classify_command(entry, hash));

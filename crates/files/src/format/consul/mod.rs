@@ -26,6 +26,7 @@ pub use super::raft::new_archive::NewArchive;
 pub use super::raft::peers::parse_peers;
 pub use super::raft::product::RaftProduct;
 pub(crate) use super::raft::product::identify_archive;
+pub use super::raft::proof::{RaftClaim, check_entries};
 pub use super::raft::rescue::{RescuedRaftLog, list_written_keys};
 pub use super::raft::snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};
 pub use super::raft::wal::{SegmentFiles, SegmentList, WAL_META_FILE, Wal, is_segment_name};

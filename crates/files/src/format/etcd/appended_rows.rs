@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
 /// Of a lease that was gone before the shipper asked for it. Its keys must still expire, and a rebuild says how many they are.
-pub(super) const UNKNOWN_TTL_S: i64 = 60;
+pub const UNKNOWN_TTL_S: i64 = 60;
 
 /// The body of a [`ChangeKind::Lease`].
 pub fn encode_lease(id: i64, ttl: i64) -> Vec<u8> {

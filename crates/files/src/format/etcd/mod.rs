@@ -20,7 +20,7 @@ mod consistency;
 pub mod salvage;
 
 pub use accounts::{Account, Accounts, read_accounts};
-pub use appended_rows::{AppendedRows, encode_lease};
+pub use appended_rows::{AppendedRows, UNKNOWN_TTL_S, encode_lease};
 pub use buckets::{
     AlarmRecord, AuthRecords, ConfState, DowngradeRecord, LeaseRecord, MemberRecord, MetaRecords,
     RolePermission, SystemRecords, UserRecord,

@@ -11,6 +11,8 @@ pub const COMMAND_PART: &str = "part of a larger command";
 const MAX_HOLES: usize = 8;
 /// An address, or an id.
 const MAX_CANDIDATE_BYTES: usize = 256;
+/// A kind of command of Consul.
+pub(in crate::format) const COORDINATES: u8 = 6;
 /// Longer commands are cut; by default a value has at most 512 KiB.
 pub(super) const MAX_COMMAND_BYTES: usize = 4 << 20;
 /// Those of a part of a command have about 20.
@@ -38,6 +40,16 @@ pub(in crate::format) struct StoredEntry {
 }
 
 impl StoredEntry {
+    /// A leader of Consul writes the next batch of coordinates only when the last one is committed. No command of Vault begins so.
+    pub(in crate::format) fn is_coordinate_batch(&self) -> bool {
+        self.kind == 0 && !self.chunk && self.command.first().is_some_and(|kind| kind & 0x7f == COORDINATES)
+    }
+
+    /// Whether its command may be longer than what was read.
+    pub(super) fn is_cut(&self) -> bool {
+        self.command.len() >= MAX_COMMAND_BYTES
+    }
+
     /// `classify` gets the hash of a command.
     pub(in crate::format) fn add_to_trail(
         &self,

@@ -10,6 +10,7 @@ pub(super) mod command_parts;
 pub(super) mod new_archive;
 pub(super) mod peers;
 pub(super) mod product;
+pub(super) mod proof;
 mod raft_db;
 pub(super) mod rescue;
 pub(super) mod snapshot;

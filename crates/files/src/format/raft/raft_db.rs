@@ -83,6 +83,10 @@ fn add_entry(collector: &mut LogCollector<'_>, item: &TreeItem<'_>) {
     if entry.index != Some(index) {
         collector.damages.push(damage_at(item, format!("the entry stored as {index} is another")));
     }
+    // Half a page, because the entry begins anywhere on its own.
+    if item.value.as_chunks::<2048>().0.contains(&[0; 2048]) {
+        collector.log.zeroed = Some(index);
+    }
     collector.add_entry(index, &entry);
 }
 

@@ -1,7 +1,7 @@
 //! What a damaged log store still has. Every entry names its index and term, so no tree and no list of segments is needed.
 
 use super::command_parts::{Command, CommandParts};
-use super::log_entries::{CURRENT_TERM, MAX_COMMAND_BYTES, StoredEntry, parse_change};
+use super::log_entries::{CURRENT_TERM, StoredEntry, parse_change};
 use super::log_store::{LogStore, read_log_store};
 use super::msgpack::{encode_bytes, encode_map, encode_number};
 use super::raft_db::read_entry;
@@ -15,14 +15,7 @@ use std::io::Write;
 
 /// Raft's own type of an entry that goes to the state machine.
 const COMMAND: u64 = 0;
-const NOOP: u64 = 1;
-
-pub struct NewRaftDb {
-    /// They belong at the beginning of the file.
-    pub metas: Vec<u8>,
-    /// The entries whose commands are left out.
-    pub unreadable: Vec<u64>,
-}
+pub(super) const NOOP: u64 = 1;
 
 #[derive(Clone, Copy)]
 enum EntryPlace<'s> {
@@ -42,7 +35,9 @@ pub struct RescuedRaftLog<'s> {
     pages: Option<LoosePages<'s>>,
     entries: BTreeMap<u64, FoundEntry<'s>>,
     /// The last index, if the store itself still says it.
-    known_end: Option<u64>,
+    pub(super) known_end: Option<u64>,
+    /// The last index that a branch of any age names.
+    pub(super) last_named: Option<u64>,
 }
 
 /// The keys and prefixes that these entries of Consul write.
@@ -65,6 +60,8 @@ impl<'s> RescuedRaftLog<'s> {
         let pages = LoosePages::open(source);
         let mut log = RescuedRaftLog::default();
         pages.scan(&mut |page| {
+            let named = page.children().filter_map(|(key, _)| key.try_into().map(u64::from_be_bytes).ok());
+            log.last_named = log.last_named.max(named.max());
             for (element, (key, value)) in (0..page.count()).filter_map(|at| Some((at, page.record(at)?))) {
                 let index = key.try_into().map(u64::from_be_bytes).ok();
                 let entry =
@@ -74,8 +71,10 @@ impl<'s> RescuedRaftLog<'s> {
                 }
             }
         });
-        // A missing meta page may have been that of a later commit.
-        if let [newest, _] = pages.metas[..] {
+        // A meta page that is missing or too old may have been that of a later commit.
+        if let [newest, before] = pages.metas[..]
+            && newest.txid - before.txid <= 1
+        {
             let last = LogStore::BoltDb(pages.with_root(newest.root)).find_last_entry();
             let has_bucket = pages.find_bucket(newest.root, b"logs").is_some();
             log.known_end = last.ok().filter(|_| has_bucket).map(|last| last.map_or(0, |(_, index)| index));
@@ -147,19 +146,6 @@ impl<'s> RescuedRaftLog<'s> {
             .any(|(_, one)| one.is_command)
     }
 
-    /// Why entries may have followed this one, which is the last that can be applied.
-    pub fn explain_open_end(&self, (index, term): (u64, u64), is_proven_otherwise: bool) -> Option<String> {
-        match (self.list_later((index, term)).last().max(self.known_end), self.known_end) {
-            (Some(last), _) if last > index => {
-                Some(format!("entry {} of the log is lost, and the log went on to entry {last}", index + 1))
-            }
-            (_, None) if !is_proven_otherwise => {
-                Some("the log store no longer says where it ended".to_owned())
-            }
-            _ => None,
-        }
-    }
-
     pub(in crate::format) fn read(&self, index: u64) -> Result<StoredEntry, Damage> {
         let changed = || Damage::new(Location::File, "the log has changed while it was read");
         match self.entries.get(&index).ok_or_else(changed)?.place {
@@ -176,7 +162,7 @@ impl<'s> RescuedRaftLog<'s> {
         let mut command = Vec::new();
         for &index in parts {
             let entry = self.read(index)?;
-            if entry.command.len() >= MAX_COMMAND_BYTES {
+            if entry.is_cut() {
                 return Err(Damage::new(Location::File, format!("entry {index} is too large")));
             }
             command.extend(entry.command.into_iter().filter(|_| entry.kind == COMMAND));
@@ -185,17 +171,12 @@ impl<'s> RescuedRaftLog<'s> {
     }
 
     /// A new `raft.db` with the entries after the one index and up to the other. Each command is whole in the entry of its last part,
-    /// because a Consul that recovers from `peers.json` panics at a part.
-    pub fn write_raft_db(
-        &self,
-        after: u64,
-        until: u64,
-        output: impl Write,
-    ) -> Result<NewRaftDb, AppendError> {
+    /// because a Consul that recovers from `peers.json` panics at a part. Returns the meta pages, which belong at its beginning.
+    pub fn write_raft_db(&self, after: u64, until: u64, output: impl Write) -> Result<Vec<u8>, AppendError> {
         let empty = build_database_file(4096, &[(b"conf", &[]), (b"logs", &[])]);
         let mut database = GrowingDatabase::begin_copy(&Database::open(&empty)?, output)?;
         let (mut entries, mut settings) = (TreeBuilder::default(), TreeBuilder::default());
-        let (mut commands, mut unreadable) = (CommandParts::default(), Vec::new());
+        let mut commands = CommandParts::default();
         for index in self.find_run_start(after + 1)..=until {
             let entry = self.read(index)?;
             let command = commands.add(index, &entry);
@@ -207,9 +188,6 @@ impl<'s> RescuedRaftLog<'s> {
                 Command::Whole(parts) => self.read_command(parts).ok(),
                 Command::Unfinished | Command::Broken => None,
             };
-            if data.is_none() && !matches!(command, Command::Unfinished) {
-                unreadable.push(index);
-            }
             let record = encode_map(&[
                 ("Index", encode_number(index)),
                 ("Term", encode_number(entry.term.unwrap_or_default())),
@@ -225,6 +203,6 @@ impl<'s> RescuedRaftLog<'s> {
         )?;
         database.set_bucket(b"logs", &entries)?;
         database.set_bucket(b"conf", &settings)?;
-        Ok(NewRaftDb { metas: database.commit_with_empty_freelist()?.0, unreadable })
+        Ok(database.commit_with_empty_freelist()?.0)
     }
 }

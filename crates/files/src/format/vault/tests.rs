@@ -174,10 +174,10 @@ fn salvage_with_log(commands: &[LoggedCommand<'_>]) -> ([u8; 32], crate::facts::
     raft_db[..metas.len()].copy_from_slice(&metas);
     let log = crate::format::raft::rescue::RescuedRaftLog::from_raft_db(&raft_db);
     assert_eq!(log.find_run_end((0, 0)), commands.len() as u64);
-    let salvage = VaultSalvage::examine(database.get_ref(), log).expect("read").expect("a state");
+    let salvage = VaultSalvage::examine(database.get_ref(), log, false).expect("read").expect("a state");
     let mut result = Vec::new();
     salvage.write_archive(&mut result).expect("memory");
-    (read_archive(&result).expect("an archive").0.fingerprint, salvage.loss)
+    (read_archive(&result).expect("an archive").0.fingerprint, salvage.verdict.loss)
 }
 
 fn encode_state_with(value: &str) -> Vec<u8> {

@@ -10,7 +10,7 @@ use crate::format::landmarks::{KeyHash, LandmarkSampler, SHIPPER_LOCK_PREFIX};
 
 /// A leader without a quorum steps down after `syncLimit` ticks, by default 10 s. What it has logged longer before its last
 /// transaction is committed.
-const LONGEST_UNCOMMITTED_MS: i64 = 60_000;
+pub const LONGEST_UNCOMMITTED_MS: i64 = 60_000;
 
 /// `None` for a node of quorate. The lock of a shipper can be below a chroot.
 fn hash_path(path: &[u8]) -> Option<KeyHash> {

@@ -25,7 +25,7 @@ pub use epoch_log::build_epoch_log;
 pub use fuzzy::FuzzySnapshot;
 pub(super) use key_replay::replay_transaction;
 pub use key_replay::{decode_lifetime, load_snapshot, replay_log};
-pub use landmarks::{may_write_node, sample_transaction, trace_old_transaction};
+pub use landmarks::{LONGEST_UNCOMMITTED_MS, may_write_node, sample_transaction, trace_old_transaction};
 pub use log::{
     FILE_HEADER_BYTES, LOG_HEADER, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES,
 };

@@ -125,6 +125,12 @@ pub(in crate::offline) fn read_log(
             damages.more += found.more;
             found.first.into_iter().for_each(|damage| damages.push(place_in_log(store, damage)));
             facts.notes.extend(describe_wal_end(&log).filter(|_| is_unlocked(database)));
+            facts.notes.extend(log.zeroed.map(|index| {
+                format!(
+                    "entry {index} of raft.db has a page of zeros. The file has no checksums, so this is either the value of \
+                     a client or a write that the disk has lost"
+                )
+            }));
             return Some(ConsulLog { bytes: log.bytes.saturating_add(files.database.len()), ..log });
         }
         earlier = found;

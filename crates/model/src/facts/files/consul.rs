@@ -322,6 +322,9 @@ pub struct ConsulLog {
     /// What only a WAL has; `null` for BoltDB.
     #[serde(default)]
     pub wal: Option<ConsulWal>,
+    /// The last entry of `raft.db` that has a page of zeros.
+    #[serde(skip)]
+    pub zeroed: Option<u64>,
 }
 
 /// Type of a log store, as the setting `raft_logstore.backend` names it.

@@ -1,10 +1,56 @@
-//! What a snapshot that was salvaged from damaged files lacks.
+//! What is proven of a snapshot that was salvaged from damaged files, and what it lacks.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// Further keys are only counted.
 const MAX_NAMED_KEYS: usize = 500_000;
+
+/// The answer of a checker. The default one proves nothing.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SalvageVerdict {
+    pub proven: SalvageProof,
+    pub loss: SalvageLoss,
+}
+
+/// What the damaged files prove about the snapshot.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct SalvageProof {
+    /// Number of keys in the snapshot that are not doubtful; `null` where the proof is about entries of a log.
+    pub keys: Option<u64>,
+    /// The rules that have held.
+    pub rules: BTreeSet<ProofRule>,
+}
+
+/// A rule that clears a part of a snapshot of doubt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ProofRule {
+    /// It builds on a snapshot whose checksum is right.
+    Checksum,
+    /// The log begins with the first write of the cluster.
+    EmptyStore,
+    /// A tree of pages, in which each page fits its parent, says which keys existed.
+    Tree,
+    /// The pages have all rows of consecutive revisions.
+    Revisions,
+    /// Entries of the log follow each other without a gap, and their results are certain.
+    Log,
+    /// The digests that the server has recorded agree across an election.
+    Digest,
+    /// The log ends as a server leaves it, and no file shows a later write.
+    End,
+}
+
+/// The last entries of a log, of which no file shows that a majority had them. A client may have got an error for them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct UnconfirmedEntries {
+    /// Their number.
+    pub count: u64,
+    /// The raft index or zxid before the first of them.
+    pub after: u64,
+}
 
 /// Every difference from the last state of the server lies within this, as far as the files can show.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -15,6 +61,8 @@ pub struct SalvageLoss {
     pub missing_paths: Vec<MissingPaths>,
     /// Why writes after the position of the snapshot may be missing; `null` if the files show none.
     pub later_writes: Option<String>,
+    /// Entries that are applied, and may never have had a majority; `null` if there are none.
+    pub unconfirmed: Option<UnconfirmedEntries>,
     /// Keys that may differ.
     pub keys: Vec<DoubtfulKey>,
     /// Number of further such keys.
@@ -64,8 +112,10 @@ pub enum KeyDoubt {
     UnclearRequest,
     /// Its value may be damaged: its copies differ, or it has a whole page of zeros.
     ChangedBytes,
-    /// It was changed or deleted, and that write is lost.
-    Replaced,
+    /// The files contradict each other about it, or the snapshot.
+    Contradicted,
+    /// An entry that may never have had a majority has written or deleted it.
+    Unconfirmed,
     /// The log has a request for it after the place where the salvage had to stop.
     LaterWrite,
     /// It was last written before revisions that are missing.
@@ -88,6 +138,20 @@ impl SalvageMark {
         format!(
             "The snapshot was salvaged from {sources}. Its time is that of the salvage, not of its data. {loss}"
         )
+    }
+}
+
+impl SalvageVerdict {
+    pub fn prove(&mut self, rule: ProofRule) {
+        self.proven.rules.insert(rule);
+    }
+
+    /// The absence of a known loss is not enough: both the beginning and the end need a proof.
+    pub fn is_complete(&self) -> bool {
+        use ProofRule::{Checksum, EmptyStore, End, Revisions, Tree};
+        let rules = &self.proven.rules;
+        let has_base = [Checksum, EmptyStore, Tree, Revisions].iter().any(|rule| rules.contains(rule));
+        has_base && rules.contains(&End) && self.loss.is_empty()
     }
 }
 

@@ -2,7 +2,7 @@
 //! `auth/store.go` and `etcdserver/apply/`.
 
 use super::super::proto::{AlarmMember, Permission, Role, UserOptions};
-use super::super::wal::request::{Header, Request};
+use super::super::wal::request::{Header, LeaseGrant, Request};
 use super::log::{JoinedLog, KeySpan, read_request};
 use crate::format::base64::decode_base64;
 use crate::format::bbolt::loose::Records;
@@ -18,8 +18,11 @@ const ROOT: &str = "root";
 /// etcd's default.
 const BCRYPT_COST: u32 = 10;
 const MAX_BCRYPT_KEY_BYTES: usize = 72;
+const BCRYPT_BASE64: GeneralPurpose = GeneralPurpose::new(&base64::alphabet::BCRYPT, NO_PAD);
 pub(super) const NO_SPACE: i32 = 1;
 pub(super) const CORRUPT: i32 = 2;
+/// A server refuses a longer lease when it applies the entry (`MaxLeaseTTL` in lessor.go).
+const MAX_LEASE_TTL_S: i64 = 9_000_000_000;
 
 /// `authpb.User`. It has no `Debug` that shows the hash.
 #[derive(Clone, PartialEq, Message)]
@@ -105,13 +108,15 @@ pub(super) struct Access {
     roles: BTreeMap<Vec<u8>, Role>,
     /// Member and kind.
     alarms: Vec<(u64, i32)>,
+    /// By user. Up to 3.4 the log has these, and each server hashes them with a salt of its own.
+    passwords: BTreeMap<Vec<u8>, String>,
 }
 
 impl Default for Access {
     /// Of a new cluster.
     fn default() -> Access {
-        let (users, roles, alarms) = Default::default();
-        Access { is_enabled: false, revision: 1, users, roles, alarms }
+        let (users, roles, alarms, passwords) = Default::default();
+        Access { is_enabled: false, revision: 1, users, roles, alarms, passwords }
     }
 }
 
@@ -131,6 +136,11 @@ pub(super) fn changes_access(request: &Request) -> bool {
         || request.auth_enable.is_some()
         || request.auth_disable.is_some()
         || request.alarm.as_ref().is_some_and(|alarm| alarm.action != 0)
+}
+
+/// Whether a server without an alarm grants the lease.
+pub(super) fn is_valid_grant(grant: &LeaseGrant) -> bool {
+    grant.id != 0 && grant.ttl <= MAX_LEASE_TTL_S
 }
 
 /// The last entry after which the cluster had no users, roles or alarms, if the log proves that. It follows the log from the
@@ -179,7 +189,21 @@ impl Access {
             users: decode_all(read_bucket("authUsers")?)?,
             roles: decode_all(read_bucket("authRoles")?)?,
             alarms: read_bucket("alarm")?.into_keys().map(decode_alarm).collect::<Option<_>>()?,
+            passwords: BTreeMap::new(),
         })
+    }
+
+    /// Whether it is the same as what a database has, apart from the salts of passwords.
+    pub(super) fn is_stored_as(mut self, stored: &Access) -> bool {
+        for (name, password) in std::mem::take(&mut self.passwords) {
+            if let Some((own, theirs)) = self.users.get_mut(&name).zip(stored.users.get(&name))
+                && own.hash != theirs.hash
+                && read_salt(&theirs.hash).is_some_and(|salt| hash_password(&password, salt) == theirs.hash)
+            {
+                own.hash.clone_from(&theirs.hash);
+            }
+        }
+        self == *stored
     }
 
     pub(super) fn to_buckets(&self) -> [(&'static str, Records); 4] {
@@ -256,11 +280,13 @@ impl Access {
                 if options.no_password { Vec::new() } else { find_hash(&add.password, &add.hash, data)? };
             let user =
                 User { name: add.name.clone().into(), hash, roles: Vec::new(), options: Some(options) };
+            self.passwords.insert(user.name.clone(), add.password.clone());
             self.users.insert(user.name.clone(), user);
         } else if let Some(change) = &accounts.change_password {
             let user = self.users.get_mut(change.name.as_bytes())?;
             if user.options.as_ref().is_none_or(|options| !options.no_password) {
                 user.hash = find_hash(&change.password, &change.hash, data)?;
+                self.passwords.insert(user.name.clone(), change.password.clone());
             }
         } else if let Some(delete) = request.user_delete.as_ref().filter(|one| !is_protected(&one.name)) {
             self.users.remove(delete.name.as_bytes())?;
@@ -329,11 +355,19 @@ fn find_hash(password: &str, hash: &str, data: &[u8]) -> Option<Vec<u8>> {
     if password.is_empty() || !hash.is_empty() {
         return decode_base64(hash);
     }
-    let salt: [u8; 16] = Sha256::digest(data)[..16].try_into().ok()?;
+    Some(hash_password(password, Sha256::digest(data)[..16].try_into().ok()?))
+}
+
+fn hash_password(password: &str, salt: [u8; 16]) -> Vec<u8> {
     let key: Vec<u8> = password.bytes().chain([0]).take(MAX_BCRYPT_KEY_BYTES).collect();
     let computed = bcrypt::bcrypt(BCRYPT_COST, salt, &key);
-    let base64 = GeneralPurpose::new(&base64::alphabet::BCRYPT, NO_PAD);
-    Some(format!("$2a${BCRYPT_COST}${}{}", base64.encode(salt), base64.encode(&computed[..23])).into())
+    format!("$2a${BCRYPT_COST}${}{}", BCRYPT_BASE64.encode(salt), BCRYPT_BASE64.encode(&computed[..23]))
+        .into()
+}
+
+/// It has 22 characters, after the version and the cost.
+fn read_salt(hash: &[u8]) -> Option<[u8; 16]> {
+    BCRYPT_BASE64.decode(hash.get(7..29)?).ok()?.try_into().ok()
 }
 
 #[cfg(test)]

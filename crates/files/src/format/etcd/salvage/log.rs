@@ -1,13 +1,14 @@
 //! One log from those of several members, and the requests in it.
 
-use super::super::wal::request::{Put, Request, RequestOp, Txn};
+use super::super::wal::request::{Put, Request, RequestOp, Txn, V2Request};
 use super::super::wal::rescue::{RescuedEntry, RescuedLog};
 use super::super::wal::{EntryKind, LogIdentity};
+use super::access::changes_access;
 use crate::format::source::Damage;
 use prost::Message;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct JoinedLog<'s> {
     pub(super) identity: Option<LogIdentity>,
     /// By index. Some may be missing in between.
@@ -17,6 +18,49 @@ pub(super) struct JoinedLog<'s> {
     pub(super) begins_empty: bool,
     /// Why entries may have followed the last one.
     pub(super) open_end: Option<&'static str>,
+    /// For each member whose log ends in the newest term: its last index.
+    pub(super) ends: BTreeMap<u64, u64>,
+    /// For each log: its member, and whether it ends as a server leaves it.
+    pub(super) members: Vec<(Option<u64>, bool)>,
+}
+
+/// The store had this revision when it had applied this entry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Tie {
+    pub(super) index: u64,
+    pub(super) revision: i64,
+}
+
+/// The requests of a log that are not about keys.
+#[derive(Default, Clone)]
+pub(super) struct SideRequests {
+    /// Index and revision of each request for a compaction, also of those that were refused.
+    pub(super) compactions: Vec<(u64, i64)>,
+    /// For each lease: the index of the first request about it, and whether that is a grant.
+    pub(super) leases: HashMap<i64, (u64, bool)>,
+    /// The indexes of the requests that change users, roles or alarms.
+    pub(super) access_changes: Vec<u64>,
+    /// The indexes of the entries that cannot be decoded, such as a transaction that is nested too deep.
+    pub(super) undecoded: Vec<u64>,
+}
+
+impl SideRequests {
+    pub(super) fn add(&mut self, index: u64, request: &Request) {
+        let grant = request.lease_grant.as_ref().map(|grant| (grant.id, true));
+        if let Some((lease, is_grant)) =
+            grant.or(request.lease_revoke.as_ref().map(|revoke| (revoke.id, false)))
+        {
+            self.leases.entry(lease).or_insert((index, is_grant));
+        }
+        self.compactions.extend(request.compaction.as_ref().map(|one| (index, one.revision)));
+        self.access_changes.extend(changes_access(request).then_some(index));
+    }
+
+    /// Whether no entry after the one index and up to the other changes users, roles or alarms.
+    pub(super) fn keeps_access(&self, after: u64, until: u64) -> bool {
+        let changes = &self.access_changes;
+        changes.get(changes.partition_point(|change| *change <= after)).is_none_or(|change| *change > until)
+    }
 }
 
 impl<'s> JoinedLog<'s> {
@@ -26,6 +70,14 @@ impl<'s> JoinedLog<'s> {
             (log.entries.last().map(|last| (last.term, last.index)), log.open_end.is_none())
         });
         let begins_empty = logs.iter().any(has_origin);
+        let term = logs.last().and_then(|log| log.entries.last()).map(|last| last.term);
+        let find_end = |log: &RescuedLog<'_>| {
+            let last = log.entries.last().filter(|last| Some(last.term) == term)?;
+            Some((log.identity?.member, last.index))
+        };
+        let ends = logs.iter().filter_map(find_end).collect();
+        let members =
+            logs.iter().map(|log| (log.identity.map(|ids| ids.member), log.open_end.is_none())).collect();
         let Some(newest) = logs.pop() else { return JoinedLog::default() };
         let mut joined = JoinedLog {
             identity: newest.identity,
@@ -33,6 +85,8 @@ impl<'s> JoinedLog<'s> {
             commit: newest.commit,
             begins_empty,
             open_end: newest.open_end,
+            ends,
+            members,
         };
         for other in logs.iter().rev() {
             let mut entries: BTreeMap<u64, RescuedEntry<'s>> =
@@ -48,6 +102,14 @@ impl<'s> JoinedLog<'s> {
             joined.identity = joined.identity.or(other.identity);
         }
         joined
+    }
+
+    /// They then count as lost. `indexes` are ascending.
+    pub(super) fn remove_entries(&mut self, indexes: &[u64]) {
+        if indexes.last() == Some(&self.last_index()) {
+            self.open_end = Some("the last entry of the write-ahead log cannot be decoded");
+        }
+        self.entries.retain(|entry| indexes.binary_search(&entry.index).is_err());
     }
 
     pub(super) fn keep_last(&mut self, count: usize) {
@@ -71,6 +133,12 @@ impl<'s> JoinedLog<'s> {
         self.between(after, until).len() as u64 == until.saturating_sub(after)
     }
 
+    /// The first index after which no entry up to this one is missing.
+    pub(super) fn find_run_start(&self, until: u64) -> u64 {
+        let earlier = self.between(0, until).iter().rev();
+        until - earlier.zip(0..).take_while(|(entry, step)| until - entry.index == *step).count() as u64
+    }
+
     /// The last index up to which no entry after this one is missing.
     pub(super) fn find_run_end(&self, after: u64) -> u64 {
         let later = self.between(after, u64::MAX);
@@ -87,11 +155,22 @@ fn has_origin(log: &RescuedLog<'_>) -> bool {
 
 /// Empty for an entry that has no request of the v3 API.
 pub(super) fn read_request(entry: &RescuedEntry<'_>) -> Result<Request, Damage> {
+    Ok(decode_request(entry)?.unwrap_or_default())
+}
+
+/// `None` if it is a request of neither API.
+pub(super) fn decode_request(entry: &RescuedEntry<'_>) -> Result<Option<Request>, Damage> {
     if entry.kind != EntryKind::Normal {
-        return Ok(Request::default());
+        return Ok(Some(Request::default()));
     }
-    let request = Request::decode(entry.read_data()?.as_slice()).ok();
-    Ok(request.filter(|request| request.v2.is_none()).unwrap_or_default())
+    let data = entry.read_data()?;
+    Ok(match Request::decode(data.as_slice()) {
+        Ok(request) => Some(if request.v2.is_none() { request } else { Request::default() }),
+        Err(_) => V2Request::decode(data.as_slice())
+            .ok()
+            .filter(|old| !old.method.is_empty())
+            .map(|_| Request::default()),
+    })
 }
 
 /// A change of keys that a request asks for.
@@ -100,6 +179,17 @@ pub(super) enum Write<'r> {
     Put(&'r Put),
     Delete(KeySpan<'r>),
     Revoke(i64),
+}
+
+impl Write<'_> {
+    /// Whether both are the same operation of one request.
+    pub(super) fn is_same(&self, other: &Write<'_>) -> bool {
+        match (self, other) {
+            (Write::Put(one), Write::Put(other)) => std::ptr::eq(*one, *other),
+            (Write::Delete(one), Write::Delete(other)) => std::ptr::eq(one.key, other.key),
+            (one, other) => matches!((one, other), (Write::Revoke(_), Write::Revoke(_))),
+        }
+    }
 }
 
 /// One key or a range of keys, as requests and permissions give them.

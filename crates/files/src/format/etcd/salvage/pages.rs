@@ -1,9 +1,8 @@
 //! Every leaf and branch of the bucket `key` in a file, and every list of buckets, whether a tree reaches it or not.
 
 use super::super::buckets::{MetaRecords, SystemRecords};
-use super::super::revision::{Revision, Row, RowChange};
-use super::rebuild::anchors::LogSurvey;
-use crate::format::bbolt::loose::{BucketPlace, LoosePage, LoosePages};
+use super::super::revision::{KeyValue, Revision, Row, RowChange};
+use crate::format::bbolt::loose::{BucketPlace, LoosePage, LoosePages, Records};
 use crate::format::source::{Damage, Source};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -20,6 +19,46 @@ pub(super) const BUCKETS: [&str; 10] = [
     "members_removed",
     "meta",
 ];
+
+pub(super) const START: Revision = Revision { main: 0, sub: 0 };
+pub(super) const END: Revision = Revision { main: i64::MAX, sub: 0 };
+/// No tree of etcd is nearly as deep.
+pub(super) const MAX_DEPTH: usize = 12;
+
+/// From the first revision up to the second, which is not included.
+pub(super) type Span = (Revision, Revision);
+
+pub(super) fn after(revision: Revision) -> Revision {
+    Revision { sub: revision.sub + 1, ..revision }
+}
+
+pub(super) fn first_above(main: i64) -> Revision {
+    Revision { main: main + 1, sub: 0 }
+}
+
+/// Ascending: what lies in none of the spans.
+pub(super) fn list_uncovered(mut spans: Vec<Span>) -> Vec<Span> {
+    spans.sort_unstable();
+    let (mut holes, mut reached) = (Vec::new(), START);
+    for (low, high) in spans.into_iter().chain([(END, END)]) {
+        holes.extend((reached < low).then_some((reached, low)));
+        reached = reached.max(high);
+    }
+    holes
+}
+
+/// The parts of ascending holes that lie within the span.
+pub(super) fn list_within(holes: &[Span], (low, high): Span) -> impl Iterator<Item = Span> + '_ {
+    let later = holes[holes.partition_point(|hole| hole.1 <= low)..].iter();
+    later.map(move |hole| (hole.0.max(low), hole.1.min(high))).take_while(|(low, high)| low < high)
+}
+
+/// Length and CRC-32C.
+pub(super) type ValueDigest = (u32, u32);
+
+pub(super) fn digest_value(value: &[u8]) -> ValueDigest {
+    (value.len() as u32, crc32c::crc32c(value))
+}
 
 /// Where a leaf is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -51,8 +90,18 @@ impl BucketList {
     pub(super) fn applied(&self) -> u64 {
         self.meta.consistent_index.unwrap_or(0)
     }
+
+    pub(super) fn finished(&self) -> i64 {
+        self.meta.finished_compaction.unwrap_or(0)
+    }
+
+    /// The last compaction that was begun.
+    pub(super) fn scheduled(&self) -> i64 {
+        self.meta.scheduled_compaction.unwrap_or(0).max(self.finished())
+    }
 }
 
+#[derive(Clone)]
 pub(super) struct FilePages<'s> {
     pub(super) pages: LoosePages<'s>,
     /// By page.
@@ -62,16 +111,27 @@ pub(super) struct FilePages<'s> {
     /// The newest first.
     pub(super) lists: Vec<BucketList>,
     pub(super) rows: u64,
+    /// The revisions of the empty rows with which a restore has raised the revision.
+    pub(super) bumps: Vec<i64>,
 }
 
 impl<'s> FilePages<'s> {
-    /// `survey` sees each row.
-    pub(super) fn scan(file: u16, source: &'s dyn Source, survey: &mut LogSurvey) -> FilePages<'s> {
+    pub(super) fn scan(
+        file: u16,
+        source: &'s dyn Source,
+        each: &mut dyn FnMut(&KeyValue<'_>),
+    ) -> FilePages<'s> {
+        let mut bumps = Vec::new();
+        let mut each = |row: &Row<'_>| match &row.change {
+            RowChange::Put(put) => each(put),
+            RowChange::Bump => bumps.push(row.revision.main),
+            RowChange::Delete(_) => {}
+        };
         let pages = LoosePages::open(source);
         let (mut leaves, mut branches, mut roots, mut rows) = (Vec::new(), BTreeMap::new(), Vec::new(), 0);
         let mut add_leaf = |page: &LoosePage, is_inline: bool| {
             let at = LeafAt { file, page: u32::try_from(page.id()).ok()?, is_inline };
-            leaves.push(describe_leaf(page, at, survey)?);
+            leaves.push(describe_leaf(page, at, &mut each)?);
             rows += page.count() as u64;
             Some(())
         };
@@ -88,12 +148,25 @@ impl<'s> FilePages<'s> {
             }
         });
         let lists = read_lists(&pages, &roots);
-        FilePages { pages, leaves, branches, lists, rows }
+        FilePages { pages, leaves, branches, lists, rows, bumps }
     }
 
     pub(super) fn find_leaf(&self, page: u64, is_inline: bool) -> Option<&Leaf> {
         let at = self.leaves.binary_search_by_key(&page, |leaf| leaf.at.page.into()).ok()?;
         Some(&self.leaves[at]).filter(|leaf| leaf.at.is_inline == is_inline)
+    }
+
+    pub(super) fn find_last_row(&self) -> Option<Revision> {
+        self.leaves.iter().map(|leaf| leaf.last).max()
+    }
+
+    /// `None` unless each record fits the bucket: its page may have been used for another one since.
+    pub(super) fn read_bucket(&self, list: &BucketList, name: &str) -> Option<Records> {
+        let records = self.pages.read_bucket(list.page, name.as_bytes())?;
+        let is_valid = |(key, value): (&Vec<u8>, &Vec<u8>)| {
+            SystemRecords::default().add_record(name.as_bytes(), key, value).is_ok()
+        };
+        records.iter().all(is_valid).then_some(records)
     }
 
     pub(super) fn read_leaf(&self, at: LeafAt) -> Result<LoosePage, Damage> {
@@ -114,18 +187,14 @@ pub(super) fn is_plausible(revision: &Revision) -> bool {
 }
 
 /// `None` unless each element is a row.
-fn describe_leaf(page: &LoosePage, at: LeafAt, survey: &mut LogSurvey) -> Option<Leaf> {
+fn describe_leaf(page: &LoosePage, at: LeafAt, each: &mut dyn FnMut(&Row<'_>)) -> Option<Leaf> {
     let parse = |element| page.record(element).and_then(|(key, value)| Row::parse(key, value).ok());
     let rows: Vec<Row<'_>> = (0..page.count()).map(parse).collect::<Option<_>>()?;
     let is_in_order = rows.is_sorted_by(|one, next| one.revision < next.revision);
     if !is_in_order || !rows.iter().all(|row| is_plausible(&row.revision)) {
         return None;
     }
-    for row in &rows {
-        if let RowChange::Put(put) = &row.change {
-            survey.add_row(put);
-        }
-    }
+    rows.iter().for_each(each);
     Some(Leaf { at, first: rows.first()?.revision, last: rows.last()?.revision })
 }
 

@@ -1,18 +1,11 @@
 //! Ties the log to revisions. The log has requests and no revisions, but a row whose key and value are in exactly one request was
 //! written by that one.
 
-use super::super::log::{JoinedLog, Write, list_writes, read_request};
+use super::super::log::{JoinedLog, SideRequests, Tie, Write, decode_request, list_writes};
 use crate::format::etcd::revision::KeyValue;
 use crate::format::source::Damage;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
-
-/// The store had this revision when it had applied this entry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Anchor {
-    pub(super) index: u64,
-    pub(super) revision: i64,
-}
 
 /// What the requests of a log name.
 #[derive(Default)]
@@ -25,34 +18,37 @@ pub(in super::super) struct LogSurvey {
     /// Index and revision of each request for a compaction.
     compactions: Vec<(u64, i64)>,
     pub(super) last_compaction: i64,
-    /// For each lease: the index of the first request about it, and whether that is a grant.
-    pub(super) leases: HashMap<i64, (u64, bool)>,
-    /// The indexes of the requests that change users, roles or alarms.
-    pub(super) access_changes: Vec<u64>,
+    /// Keys with a put that keeps the value or the lease. It repeats the row of another put.
+    repeated: HashSet<u64>,
 }
 
 impl LogSurvey {
-    pub(super) fn read(log: &JoinedLog<'_>) -> Result<LogSurvey, Damage> {
-        let mut survey = LogSurvey::default();
+    pub(in super::super) fn read(log: &JoinedLog<'_>) -> Result<(LogSurvey, SideRequests), Damage> {
+        let (mut survey, mut side) = (LogSurvey::default(), SideRequests::default());
         let mut ranges = Vec::new();
         for entry in &log.entries {
-            let request = read_request(entry)?;
+            let Some(request) = decode_request(entry)? else {
+                side.undecoded.push(entry.index);
+                continue;
+            };
             for write in list_writes(&request) {
                 match write {
                     Write::Put(put) => {
                         survey.keys.insert(fingerprint(&put.key));
                         let known = survey.puts.entry(fingerprint_put(&put.key, &put.value, put.lease));
                         let (index, _) = known.or_insert((entry.index, 0));
-                        // Such a put repeats the value of another one, whose row it could be taken for.
-                        if *index != entry.index || put.ignore_value || put.ignore_lease {
+                        if *index != entry.index {
                             *index = 0;
                         }
+                        survey
+                            .repeated
+                            .extend((put.ignore_value || put.ignore_lease).then(|| fingerprint(&put.key)));
                     }
                     Write::Delete(span) if span.range_end.is_empty() => {
                         survey.keys.insert(fingerprint(span.key));
                     }
                     Write::Delete(span) => ranges.push((span.key.to_vec(), span.end())),
-                    Write::Revoke(lease) => drop(survey.leases.entry(lease).or_insert((entry.index, false))),
+                    Write::Revoke(_) => {}
                 }
             }
             for span in request.txn.iter().flat_map(super::requests::list_compared) {
@@ -61,16 +57,10 @@ impl LogSurvey {
                     _ => ranges.push((span.key.to_vec(), span.end())),
                 }
             }
-            if let Some(grant) = &request.lease_grant {
-                survey.leases.entry(grant.id).or_insert((entry.index, true));
-            }
-            survey.compactions.extend(request.compaction.as_ref().map(|one| (entry.index, one.revision)));
-            survey
-                .access_changes
-                .extend(super::super::access::changes_access(&request).then_some(entry.index));
+            side.add(entry.index, &request);
         }
-        survey.ranges = join_ranges(ranges);
-        Ok(survey)
+        (survey.ranges, survey.compactions) = (join_ranges(ranges), side.compactions.clone());
+        Ok((survey, side))
     }
 
     /// Whether a request reads or writes the key. Rarely also true for another key.
@@ -81,26 +71,27 @@ impl LogSurvey {
             || range.is_some_and(|(_, end)| end.as_ref().is_none_or(|end| key < end.as_slice()))
     }
 
-    pub(in super::super) fn add_row(&mut self, row: &KeyValue<'_>) {
-        if self.keys.contains(&fingerprint(row.key))
-            && let Some((_, revision)) = self.puts.get_mut(&fingerprint_put(row.key, row.value, row.lease))
-        {
-            // An earlier row is from before the log.
-            *revision = row.mod_revision.max(*revision);
-        }
+    /// Returns whether the log has a put of this key and value.
+    pub(in super::super) fn add_row(&mut self, row: &KeyValue<'_>) -> bool {
+        let key = fingerprint(row.key);
+        let is_named = self.keys.contains(&key) && !self.repeated.contains(&key);
+        let known =
+            is_named.then(|| self.puts.get_mut(&fingerprint_put(row.key, row.value, row.lease))).flatten();
+        // An earlier row is from before the log.
+        known.map(|(_, revision)| *revision = row.mod_revision.max(*revision)).is_some()
     }
 
     /// The longest run that can be true: an entry adds at most one revision.
     ///
     /// A client can write again what the store had before the log. So a row that the database had at `stored` is taken for the
     /// row of a later entry only after an anchor that is not in this doubt.
-    pub(super) fn take_anchors(&mut self, stored: Option<Anchor>) -> Vec<Anchor> {
+    pub(super) fn take_anchors(&mut self, stored: Option<Tie>) -> Vec<Tie> {
         let found = std::mem::take(&mut self.puts).into_values();
         let found = found.filter(|(index, revision)| *index > 0 && *revision > 0);
-        let mut found: Vec<Anchor> = found.map(|(index, revision)| Anchor { index, revision }).collect();
+        let mut found: Vec<Tie> = found.map(|(index, revision)| Tie { index, revision }).collect();
         found.sort_unstable_by_key(|anchor| (anchor.revision, anchor.index));
         found.dedup_by_key(|anchor| anchor.revision);
-        let is_repeated = |anchor: &Anchor| {
+        let is_repeated = |anchor: &Tie| {
             stored.is_some_and(|stored| anchor.index > stored.index && anchor.revision <= stored.revision)
         };
         let mut anchors = find_longest_run(&found);
@@ -111,7 +102,7 @@ impl LogSurvey {
         // The log also has refused requests for a revision of the future.
         self.compactions.retain(|&(index, revision)| {
             let later = anchors.get(anchors.partition_point(|anchor| anchor.index < index));
-            let highest = |last: &Anchor| last.revision.saturating_add_unsigned(index - last.index);
+            let highest = |last: &Tie| last.revision.saturating_add_unsigned(index - last.index);
             let highest = later.map(|later| later.revision).or_else(|| anchors.last().map(highest));
             (1..=highest.unwrap_or(index.cast_signed())).contains(&revision)
         });
@@ -124,13 +115,13 @@ impl LogSurvey {
     }
 }
 
-impl Anchor {
+impl Tie {
     /// It never falls, and rises with each entry that writes nothing.
     fn count_idle_entries(self) -> i128 {
         i128::from(self.index) - i128::from(self.revision)
     }
 
-    pub(super) fn can_follow(self, earlier: Anchor) -> bool {
+    pub(super) fn can_follow(self, earlier: Tie) -> bool {
         self.index > earlier.index
             && self.revision >= earlier.revision
             && self.count_idle_entries() >= earlier.count_idle_entries()
@@ -138,7 +129,7 @@ impl Anchor {
 }
 
 /// `found` is in the order of revisions.
-fn find_longest_run(found: &[Anchor]) -> Vec<Anchor> {
+fn find_longest_run(found: &[Tie]) -> Vec<Tie> {
     // For each length, the position of the best last anchor.
     let mut ends: Vec<usize> = Vec::new();
     let mut before: Vec<Option<usize>> = Vec::with_capacity(found.len());
@@ -151,7 +142,7 @@ fn find_longest_run(found: &[Anchor]) -> Vec<Anchor> {
         }
     }
     let positions = std::iter::successors(ends.last().copied(), |at| before[*at]);
-    let mut run: Vec<Anchor> = positions.map(|at| found[at]).collect();
+    let mut run: Vec<Tie> = positions.map(|at| found[at]).collect();
     run.reverse();
     run
 }
@@ -185,7 +176,7 @@ mod tests {
     #[test]
     fn a_row_from_before_the_log_is_no_anchor() {
         let found = [(900, 5), (100, 50), (103, 52), (101, 53), (110, 54), (111, 55)];
-        let run = find_longest_run(&found.map(|(index, revision)| Anchor { index, revision }));
+        let run = find_longest_run(&found.map(|(index, revision)| Tie { index, revision }));
         assert_eq!(run.iter().map(|anchor| anchor.revision).collect::<Vec<_>>(), [50, 52, 54, 55]);
     }
 

@@ -1,26 +1,25 @@
 //! A snapshot is a copy of a whole file, so its free pages have lists and rows of the cluster that sent it, even of commits after
 //! the snapshot. A restore keeps these pages, and counts entries from 1 again, so they can seem newer than all that followed.
 
-use super::super::log::JoinedLog;
+use super::super::RemainingDatabase;
+use super::super::log::{JoinedLog, Tie};
 use super::super::pages::{BucketList, FilePages};
-use super::anchors::Anchor;
-use super::trees::{find_last_row, finished};
+use super::super::proof::trees::find_list_revision;
 
 /// Where the newest meta page says that the database is.
-pub(super) fn find_stored_state(file: &FilePages<'_>) -> Option<Anchor> {
+pub(super) fn find_stored_state(file: &FilePages<'_>) -> Option<Tie> {
     find_state(file, file.lists.iter().find(|list| list.is_current)?)
 }
 
-fn find_state(file: &FilePages<'_>, list: &BucketList) -> Option<Anchor> {
-    let revision = find_last_row(file, list.rows)?.main.max(finished(list));
-    Some(Anchor { index: list.applied(), revision })
+fn find_state(file: &FilePages<'_>, list: &BucketList) -> Option<Tie> {
+    Some(Tie { index: list.applied(), revision: find_list_revision(file, list)? })
 }
 
 pub(super) fn forget_earlier_life(
     file: &mut FilePages<'_>,
     log: &JoinedLog<'_>,
-    anchors: &[Anchor],
-    is_as_saved: bool,
+    anchors: &[Tie],
+    RemainingDatabase { is_member, is_as_saved, .. }: RemainingDatabase<'_>,
 ) {
     let current = file.lists.iter().find(|list| list.is_current).map(BucketList::applied);
     // An entry is in the log before it is applied.
@@ -34,7 +33,8 @@ pub(super) fn forget_earlier_life(
         applied.zip(find_state(file, list)).is_some_and(|(applied, state)| state.revision < applied.revision)
     };
     let is_foreign = |list: &&BucketList| {
-        !list.is_current && !log.begins_empty && (is_after_the_end(list) || lacks_writes(list))
+        let is_own = list.is_current && (is_member || !lacks_writes(list));
+        !is_own && !log.begins_empty && (is_after_the_end(list) || lacks_writes(list))
     };
     let foreign: Vec<u64> = file.lists.iter().filter(is_foreign).map(|list| list.page).collect();
     let is_restored = is_as_saved || file.lists.iter().filter(is_foreign).any(is_after_the_end);

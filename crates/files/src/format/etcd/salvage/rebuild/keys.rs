@@ -1,11 +1,11 @@
 //! The keys whose state has to be followed, and how sure that state is. All other keys are as their rows say.
 
 use super::super::log::KeySpan;
-use super::super::pages::LeafAt;
+use super::super::pages::{LeafAt, ValueDigest, digest_value};
 use super::rows::{FoundRow, RowSigns};
 use crate::facts::KeyDoubt;
 use crate::format::etcd::revision::{Revision, RowChange};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Bound;
 
 /// Values stay in their files.
@@ -13,13 +13,6 @@ use std::ops::Bound;
 pub(super) enum ValueAt {
     Row { leaf: LeafAt, element: u16 },
     Request { index: u64, put: u32 },
-}
-
-/// Length and CRC-32C.
-pub(super) type ValueDigest = (u32, u32);
-
-pub(super) fn digest_value(value: &[u8]) -> ValueDigest {
-    (value.len() as u32, crc32c::crc32c(value))
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -77,7 +70,7 @@ pub(super) struct KeyState {
     pub(super) was_in_tree: bool,
     /// Whether the doubt is about revisions that no tree covers.
     pub(super) is_doubt_in_hole: bool,
-    /// Whether a doubt outlasts the floor: its leaf may be older than the compaction, or a guess of the replay has changed it.
+    /// Whether a doubt outlasts the floor: a guess of the replay has changed it.
     pub(super) keeps_doubt: bool,
     /// Whether a replay without any guess has made this change.
     pub(super) is_proven: bool,
@@ -85,7 +78,10 @@ pub(super) struct KeyState {
 
 #[derive(Default)]
 pub(super) struct KeyTable {
+    /// Of keys that exist, or may.
     states: BTreeMap<Box<[u8]>, KeyState>,
+    /// Apart from the others, so that a range does not pass over them again and again.
+    deleted: HashMap<Box<[u8]>, KeyState>,
     by_lease: BTreeSet<(i64, Box<[u8]>)>,
     /// Ascending: the first and the last revision of each run in which any key may have changed unseen.
     unseen: Vec<(i64, i64)>,
@@ -104,16 +100,18 @@ impl KeyTable {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<&KeyState> {
-        self.states.get(key)
+        self.states.get(key).or_else(|| self.deleted.get(key))
     }
 
     /// Returns the state before.
     pub(super) fn set(&mut self, key: &[u8], state: Option<KeyState>) -> Option<KeyState> {
-        let before = match (state, self.states.get_mut(key)) {
+        let is_deleted = |state: &KeyState| state.stored.is_none() && state.doubt.is_none();
+        let before = match (state.filter(|state| !is_deleted(state)), self.states.get_mut(key)) {
             (Some(state), Some(known)) => Some(std::mem::replace(known, state)),
-            (Some(state), None) => self.states.insert(key.into(), state),
-            (None, _) => self.states.remove(key),
+            (Some(state), None) => self.states.insert(key.into(), state).or_else(|| self.deleted.remove(key)),
+            (None, _) => self.states.remove(key).or_else(|| self.deleted.remove(key)),
         };
+        self.deleted.extend(state.filter(is_deleted).map(|state| (key.into(), state)));
         let lease_of = |state: Option<KeyState>| state?.stored.map(|one| one.lease).filter(|id| *id != 0);
         if lease_of(before) != lease_of(state) {
             lease_of(before).map(|lease| self.by_lease.remove(&(lease, key.into())));
@@ -123,14 +121,15 @@ impl KeyTable {
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], &KeyState)> {
-        self.states.iter().map(|(key, state)| (&**key, state))
+        self.states.iter().chain(&self.deleted).map(|(key, state)| (&**key, state))
     }
 
-    /// Also those that are deleted.
+    /// A single key also if it is deleted.
     pub(super) fn in_span(&self, span: KeySpan<'_>) -> impl Iterator<Item = (&[u8], &KeyState)> {
         let end = span.end();
         let bounds = (Bound::Included(span.key), end.as_deref().map_or(Bound::Unbounded, Bound::Excluded));
-        self.states.range::<[u8], _>(bounds).map(|(key, state)| (&**key, state))
+        let deleted = self.deleted.get_key_value(span.key).filter(|_| span.range_end.is_empty());
+        self.states.range::<[u8], _>(bounds).chain(deleted).map(|(key, state)| (&**key, state))
     }
 
     pub(super) fn with_lease(&self, lease: i64) -> impl Iterator<Item = (&[u8], &KeyState)> {

@@ -1,9 +1,8 @@
 //! Replays the entries after one anchor, beside the rows that the pages have for the same revisions. These rows decide each guess
 //! that they can, and the number of revisions up to the next anchor shows whether the others were right.
 
-use super::super::log::{Write, list_writes, read_request};
+use super::super::log::{Tie, Write, list_writes, read_request};
 use super::Evidence;
-use super::anchors::Anchor;
 use super::keys::{Change, KeyState, KeyTable};
 use super::requests::Prediction;
 use super::rows::RowMerge;
@@ -53,7 +52,7 @@ pub(super) struct Stretch {
     /// A row contradicts the log.
     pub(super) has_failed: bool,
     /// The state before the first guess that no row has decided.
-    pub(super) first_guess: Option<Anchor>,
+    pub(super) first_guess: Option<Tie>,
     guessed_a_write: bool,
     guessed_no_write: bool,
 }
@@ -71,17 +70,18 @@ pub(super) struct Replay<'a, 'e, 's> {
     pub(super) settings: &'a mut Settings<'e>,
     pub(super) rows: &'a mut RowQueue<'e, 's>,
     pub(super) seen_after: u64,
+    pub(super) is_server_strict: bool,
 }
 
 impl Replay<'_, '_, '_> {
     /// Up to the entry `last_index`, after which the store has `last_revision`, if that is known.
     pub(super) fn run(
         self,
-        from: Anchor,
+        from: Tie,
         last_index: u64,
         last_revision: Option<i64>,
     ) -> Result<Stretch, Damage> {
-        let Replay { evidence, keys, settings, rows, seen_after } = self;
+        let Replay { evidence, keys, settings, rows, seen_after, is_server_strict } = self;
         let mut stretch = Stretch { revision: from.revision, ..Stretch::default() };
         let mut before: Vec<(Vec<u8>, Option<KeyState>)> = Vec::new();
         let mut next_rows: Option<Vec<Change>> = None;
@@ -105,7 +105,7 @@ impl Replay<'_, '_, '_> {
                     revision: stretch.revision,
                     seen_after,
                     is_checked: last_revision.is_some() || !found.is_empty(),
-                    is_server_strict: evidence.is_server_strict,
+                    is_server_strict,
                     is_guess: false,
                     presumed: Vec::new(),
                 };
@@ -120,7 +120,7 @@ impl Replay<'_, '_, '_> {
                 if is_guess {
                     stretch
                         .first_guess
-                        .get_or_insert(Anchor { index: entry.index - 1, revision: stretch.revision });
+                        .get_or_insert(Tie { index: entry.index - 1, revision: stretch.revision });
                     stretch.guessed_a_write |= !changes.is_empty();
                     stretch.guessed_no_write |= changes.is_empty();
                 }

@@ -1,13 +1,14 @@
 //! What a request does to the keys, as etcd's `etcdserver/txn` decides it. Where the keys, leases or users of that moment are not
 //! fully known, the answer is the likely one, and says that it is a guess.
 
-use super::super::access::{Access, CORRUPT, NO_SPACE, Right};
 use super::super::log::{KeySpan, Write, as_write, list_puts, list_writes};
-use super::keys::{Change, KeyState, KeyTable, Stored, ValueAt, digest_value};
+use super::super::pages::digest_value;
+use super::super::permit::{Permit, judge_request};
+use super::keys::{Change, KeyState, KeyTable, Stored, ValueAt};
 use super::settings::{Gate, Settings};
 use crate::facts::KeyDoubt;
 use crate::format::etcd::revision::Revision;
-use crate::format::etcd::wal::request::{Compare, Header, KeyRange, Put, Request, RequestOp, Txn};
+use crate::format::etcd::wal::request::{Compare, Put, Request, RequestOp, Txn};
 use crate::format::source::Damage;
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -24,8 +25,14 @@ pub(super) fn list_compared(txn: &Txn) -> Vec<KeySpan<'_>> {
     own.chain(nested.flat_map(list_compared)).collect()
 }
 
-fn to_span(range: &KeyRange) -> KeySpan<'_> {
-    KeySpan { key: &range.key, range_end: &range.range_end }
+/// Each key of which the transaction expects one revision; 0 means that it does not exist.
+pub(super) fn list_compared_revisions(txn: &Txn) -> impl Iterator<Item = (&[u8], i64)> + Clone {
+    let is_exact = |one: &&Compare| one.result == EQUAL && one.range_end.is_empty();
+    txn.compare.iter().filter(is_exact).filter_map(|one| match one.target {
+        MODIFIED => Some((&one.key[..], one.modified)),
+        CREATED | VERSION => (one.created == 0 && one.version == 0).then_some((&one.key[..], 0)),
+        _ => None,
+    })
 }
 
 pub(super) struct Prediction<'a, 'r> {
@@ -53,7 +60,7 @@ impl<'r> Prediction<'_, 'r> {
         if all.is_empty() {
             return Ok(Some(all));
         }
-        if !self.is_let_through(&all) {
+        if !self.is_let_through() {
             return Ok(None);
         }
         let mut writes = Vec::new();
@@ -75,7 +82,7 @@ impl<'r> Prediction<'_, 'r> {
         Ok(writes)
     }
 
-    fn is_let_through(&mut self, all: &[Write<'r>]) -> bool {
+    fn is_let_through(&mut self) -> bool {
         let header = self.request.header.clone().unwrap_or_default();
         let settings = self.settings;
         let access = match &settings.gate {
@@ -87,56 +94,14 @@ impl<'r> Prediction<'_, 'r> {
                 return self.is_checked || has_no_users || header.username == "root";
             }
         };
-        let operations = self.request.txn.iter().flat_map(|txn| txn.success.iter().chain(&txn.failure));
-        let needs_space = self.request.put.is_some() || operations.into_iter().any(|one| one.put.is_some());
-        if access.has_alarm(CORRUPT) || needs_space && access.has_alarm(NO_SPACE) {
-            return false;
-        }
-        if !access.is_enabled {
-            return true;
-        }
-        let Some(txn) = &self.request.txn else {
-            let delete = self.request.delete_range.as_ref();
-            return all.iter().all(|write| self.may_write(access, &header, write, true))
-                && delete.is_none_or(|delete| may_read_previous(access, &header, delete));
-        };
-        // Older servers check neither nested transactions nor the leases and previous values of puts in a transaction.
-        let [by_older, by_newer] =
-            [false, true].map(|is_strict| self.may_run(access, &header, txn, is_strict));
-        self.is_guess |= by_older != by_newer;
-        by_newer || by_older && self.is_checked && !self.is_server_strict
-    }
-
-    fn may_run(&self, access: &Access, header: &Header, txn: &Txn, is_strict: bool) -> bool {
-        let may_read = |span: KeySpan<'_>| access.permits(header, Right::Read, span);
-        let may_do = |operation: &RequestOp| {
-            operation.range.as_ref().is_none_or(|range| may_read(to_span(range)))
-                && as_write(operation).is_none_or(|write| self.may_write(access, header, &write, is_strict))
-                && operation
-                    .delete_range
-                    .as_ref()
-                    .is_none_or(|delete| may_read_previous(access, header, delete))
-                && operation
-                    .txn
-                    .as_ref()
-                    .is_none_or(|nested| !is_strict || self.may_run(access, header, nested, true))
-        };
-        txn.compare.iter().all(|one| may_read(KeySpan { key: &one.key, range_end: &one.range_end }))
-            && txn.success.iter().chain(&txn.failure).all(may_do)
-    }
-
-    fn may_write(&self, access: &Access, header: &Header, write: &Write<'_>, is_strict: bool) -> bool {
-        let permits = |right, key| access.permits(header, right, KeySpan::of_key(key));
-        let owns_lease = |lease: i64| {
-            access.is_admin(header) || self.keys.with_lease(lease).all(|(key, _)| permits(Right::Write, key))
-        };
-        match write {
-            Write::Put(put) => {
-                let may_read = !put.returns_previous || permits(Right::Read, &put.key);
-                permits(Right::Write, &put.key) && (!is_strict || may_read && owns_lease(put.lease))
+        let leased = |lease| self.keys.with_lease(lease).map(|(key, _)| key.to_vec()).collect();
+        match judge_request(access, self.request, &leased) {
+            Permit::Yes => true,
+            Permit::No => false,
+            Permit::OnlyByOlderServers => {
+                self.is_guess = true;
+                self.is_checked && !self.is_server_strict
             }
-            Write::Delete(span) => access.permits(header, Right::Write, *span),
-            Write::Revoke(lease) => owns_lease(*lease),
         }
     }
 
@@ -357,8 +322,4 @@ impl<'r> Prediction<'_, 'r> {
         };
         rows.iter().all(|row| writes.iter().any(|write| makes(write, row)))
     }
-}
-
-fn may_read_previous(access: &Access, header: &Header, delete: &KeyRange) -> bool {
-    delete.returns_previous == 0 || access.permits(header, Right::Read, to_span(delete))
 }

@@ -2,7 +2,7 @@
 //! that overlap are in memory.
 
 use super::super::pages::{FilePages, Leaf, LeafAt, parse_row_key};
-use super::trees::{Coverage, Standing};
+use super::trees::Coverage;
 use crate::format::bbolt::loose::LoosePage;
 use crate::format::etcd::revision::{Revision, Row};
 use crate::format::source::{Damage, Location};
@@ -16,7 +16,6 @@ const MAX_OPEN_BYTES: usize = 64 << 20;
 pub(super) struct RowSigns {
     /// A leaf of the believed tree has it.
     pub(super) is_in_tree: bool,
-    pub(super) standing: Standing,
     /// A leaf has earlier and later rows, and not this one: a compaction has removed it.
     pub(super) is_compacted: bool,
     /// One leaf has rows on both sides of the gap before it.
@@ -87,10 +86,8 @@ impl<'a, 's> RowMerge<'a, 's> {
         let Some((best, key, value, row)) = parsed.filter(|(.., row)| row.revision == revision) else {
             return Err(Damage::new(Location::File, "it has changed while it was read"));
         };
-        let standings = self.holders.iter().filter_map(|leaf| self.coverage.leaves.get(&leaf.at));
         let mut signs = RowSigns {
             is_in_tree: self.holders.iter().any(|leaf| leaf.is_in_tree),
-            standing: standings.min().copied().unwrap_or_default(),
             is_compacted: !self.open.is_empty(),
             is_gap_spanned,
             is_suspect: is_doubted(best),
@@ -112,7 +109,7 @@ impl<'a, 's> RowMerge<'a, 's> {
             self.holders.push(next.remove());
         }
         while let Some(leaf) = self.waiting.pop_if(|leaf| leaf.first == revision) {
-            let is_in_tree = self.coverage.leaves.contains_key(&leaf.at);
+            let is_in_tree = self.coverage.leaves.contains(&leaf.at);
             if is_in_tree || self.open_bytes < MAX_OPEN_BYTES {
                 let page = self.files[usize::from(leaf.at.file)].read_leaf(leaf.at)?;
                 self.open_bytes += page.memory_bytes();

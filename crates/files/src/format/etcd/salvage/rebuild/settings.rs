@@ -1,10 +1,9 @@
 //! Everything beside the keys, as it is at each entry of the log: leases, users, alarms and members. A list of buckets gives it for
 //! one moment, and the log for the others.
 
-use super::super::access::{Access, CORRUPT, NO_SPACE, changes_access};
-use super::super::log::JoinedLog;
+use super::super::access::{Access, CORRUPT, NO_SPACE, changes_access, is_valid_grant};
+use super::super::log::{JoinedLog, SideRequests};
 use super::super::pages::{BucketList, FilePages};
-use super::anchors::LogSurvey;
 use crate::format::bbolt::loose::Records;
 use crate::format::etcd::appended_rows::encode_lease;
 use crate::format::etcd::buckets::{MemberRecord, SystemRecords};
@@ -18,8 +17,6 @@ use std::collections::{BTreeMap, HashSet};
 
 /// Lists whose small buckets are read, the newest ones.
 const MAX_LISTS: usize = 64;
-/// A server refuses a longer lease when it applies the entry (`MaxLeaseTTL` in lessor.go).
-const MAX_LEASE_TTL_S: i64 = 9_000_000_000;
 const CLUSTER_BUCKETS: [&str; 4] = ["cluster", "members", "members_removed", "meta"];
 
 /// What the lists of buckets still have.
@@ -42,19 +39,19 @@ impl StoredSettings {
         lists.sort_by_key(|(_, list)| std::cmp::Reverse(list.applied()));
         let mut access: BTreeMap<u64, Access> = BTreeMap::new();
         for (file, list) in &lists {
-            let read = Access::read(&|name| read_valid(file, list, name));
+            let read = Access::read(&|name| file.read_bucket(list, name));
             if let Some(read) = read.filter(|read| access.values().next() != Some(read)) {
                 access.entry(list.applied()).or_insert(read);
             }
         }
         let mut leases =
-            lists.iter().find_map(|(file, list)| Some((list.applied(), read_valid(file, list, "lease")?)));
+            lists.iter().find_map(|(file, list)| Some((list.applied(), file.read_bucket(list, "lease")?)));
         if log.begins_empty {
             access.insert(0, Access::default());
             leases.get_or_insert_default();
         }
         let cluster = lists.iter().find_map(|(file, list)| {
-            let buckets = CLUSTER_BUCKETS.iter().map(|name| Some((*name, read_valid(file, list, name)?)));
+            let buckets = CLUSTER_BUCKETS.iter().map(|name| Some((*name, file.read_bucket(list, name)?)));
             Some((list.applied(), buckets.collect::<Option<_>>()?))
         });
         StoredSettings { access, leases, cluster: cluster.unwrap_or_else(|| describe_snap(snap)) }
@@ -66,15 +63,6 @@ impl StoredSettings {
             self.access.insert(index, Access::default());
         }
     }
-}
-
-/// The page of a bucket may have been used for another one since.
-fn read_valid(file: &FilePages<'_>, list: &BucketList, name: &str) -> Option<Records> {
-    let records = file.pages.read_bucket(list.page, name.as_bytes())?;
-    let is_valid = |(key, value): (&Vec<u8>, &Vec<u8>)| {
-        SystemRecords::default().add_record(name.as_bytes(), key, value).is_ok()
-    };
-    records.iter().all(is_valid).then_some(records)
 }
 
 fn describe_snap(snap: Option<&SnapFile>) -> (u64, BTreeMap<&'static str, Records>) {
@@ -101,7 +89,7 @@ pub(super) enum Gate {
 #[derive(Clone)]
 pub(super) struct Settings<'a> {
     stored: &'a StoredSettings,
-    survey: &'a LogSurvey,
+    requests: &'a SideRequests,
     log: &'a JoinedLog<'a>,
     /// Of the entry that was applied last.
     index: u64,
@@ -118,12 +106,12 @@ pub(super) struct Settings<'a> {
 impl<'a> Settings<'a> {
     pub(super) fn new(
         stored: &'a StoredSettings,
-        survey: &'a LogSurvey,
+        requests: &'a SideRequests,
         log: &'a JoinedLog<'a>,
     ) -> Settings<'a> {
         let (known_at, mut leases) = stored.leases.clone().unwrap_or_default();
         let mut presumed_leases = HashSet::new();
-        for (id, (index, is_grant)) in &survey.leases {
+        for (id, (index, is_grant)) in &requests.leases {
             if *index <= known_at || stored.leases.is_none() {
                 leases.remove(&id.to_be_bytes()[..]);
                 presumed_leases.extend((!is_grant && !log.begins_empty).then_some(*id));
@@ -135,7 +123,7 @@ impl<'a> Settings<'a> {
         let gate = earlier.filter(|(at, _)| *at == index || is_newest(*at));
         Settings {
             stored,
-            survey,
+            requests,
             log,
             index,
             gate: gate.map_or(Gate::Unknown, |(_, access)| Gate::Known(access)),
@@ -161,9 +149,7 @@ impl<'a> Settings<'a> {
         if let Some((_, access)) = passed.filter(|(at, _)| **at == before || later.is_none()) {
             self.gate = Gate::Known(access.clone());
         } else if let Some((at, access)) = later.filter(|_| !matches!(self.gate, Gate::Known(_))) {
-            let changes = &self.survey.access_changes;
-            let next_change = changes.get(changes.partition_point(|change| *change < index));
-            if next_change.is_none_or(|change| change > at) && self.log.is_unbroken(before, *at) {
+            if self.requests.keeps_access(before, *at) && self.log.is_unbroken(before, *at) {
                 self.gate = Gate::Known(access.clone());
             }
         }
@@ -178,16 +164,16 @@ impl<'a> Settings<'a> {
     /// Also says whether that is certain.
     pub(super) fn has_lease(&self, id: i64) -> (bool, bool) {
         match self.leases.contains_key(&id.to_be_bytes()[..]) {
-            true => (true, !self.has_lease_gap || self.survey.leases.contains_key(&id)),
+            true => (true, !self.has_lease_gap || self.requests.leases.contains_key(&id)),
             false if self.presumed_leases.contains(&id) => (true, false),
-            false if self.has_lease_gap && !self.survey.leases.contains_key(&id) => (true, false),
+            false if self.has_lease_gap && !self.requests.leases.contains_key(&id) => (true, false),
             false => (false, true),
         }
     }
 
     /// Whether all keys of the lease were put after this entry.
     pub(super) fn is_granted_after(&self, id: i64, index: u64) -> bool {
-        self.survey.leases.get(&id).is_some_and(|(first, is_grant)| *is_grant && *first > index)
+        self.requests.leases.get(&id).is_some_and(|(first, is_grant)| *is_grant && *first > index)
     }
 
     /// A row shows that the request was let through.
@@ -210,7 +196,7 @@ impl<'a> Settings<'a> {
         self.index = entry.index;
         let has_alarm = |kind| matches!(&self.gate, Gate::Known(access) if access.has_alarm(kind));
         if let Some(grant) = &request.lease_grant {
-            if !has_alarm(NO_SPACE) && !has_alarm(CORRUPT) && grant.id != 0 && grant.ttl <= MAX_LEASE_TTL_S {
+            if !has_alarm(NO_SPACE) && !has_alarm(CORRUPT) && is_valid_grant(grant) {
                 self.leases.entry(grant.id.to_be_bytes().into()).or_insert(encode_lease(grant.id, grant.ttl));
             }
         } else if let Some(revoke) = request.lease_revoke.as_ref().filter(|_| is_permitted) {
@@ -267,38 +253,21 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// The buckets after the last entry, and what is lost of them.
-    pub(super) fn finish(mut self) -> (BTreeMap<&'static str, Records>, Vec<String>) {
+    /// The buckets after the last entry.
+    pub(super) fn finish(mut self) -> BTreeMap<&'static str, Records> {
         let newest = [self.stored.access.keys().next_back(), self.stored.leases.as_ref().map(|(at, _)| at)];
         let last = self.index;
         let mut moments: Vec<u64> = newest.into_iter().flatten().copied().filter(|at| *at >= last).collect();
         moments.sort_unstable();
         moments.into_iter().for_each(|at| self.move_before(at.saturating_add(1)));
-        let mut lost = Vec::new();
         let access = match &self.gate {
             Gate::Known(access) => access.clone(),
             Gate::Open | Gate::Unknown => {
                 self.stored.access.values().next_back().cloned().unwrap_or_default()
             }
         };
-        match (self.stored.access.keys().next_back(), &self.gate) {
-            (None, Gate::Open) => {
-                lost.push("Users and roles are lost, if there were any. Authentication was off.".to_owned())
-            }
-            (None, _) => lost.push(
-                "Users and roles are lost, and authentication may have been on. It is OFF in the snapshot: any client \
-                 has all rights until you create the users again and run `etcdctl auth enable`."
-                    .to_owned(),
-            ),
-            (Some(at), _) if !self.log.is_unbroken(*at, last) => lost.push(format!(
-                "The log lacks entries after entry {at}: changes of users, roles and leases in them are missing. Authentication \
-                 is {} in the snapshot.",
-                if access.is_enabled { "on" } else { "off" }
-            )),
-            (Some(_), _) => {}
-        }
         self.cluster.extend(access.to_buckets());
         self.cluster.insert("lease", self.leases);
-        (self.cluster, lost)
+        self.cluster
     }
 }

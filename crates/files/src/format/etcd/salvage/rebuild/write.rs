@@ -1,9 +1,10 @@
 //! The rescued store as a new database.
 
 use super::super::pages::BUCKETS;
+use super::super::proof::{Claim, RowVisitor};
 use super::keys::Change;
 use super::rows::RowMerge;
-use super::{EtcdSalvage, Evidence};
+use super::{Evidence, Outcome};
 use crate::format::bbolt::{AppendError, Database, GrowingDatabase, TreeBuilder, build_database_file};
 use crate::format::etcd::revision::{KeyValueMessage, Revision, RowChange, encode_revision};
 use crate::format::source::Damage;
@@ -12,17 +13,22 @@ use std::io::Write;
 
 const PAGE_BYTES: usize = 4096;
 
-impl EtcdSalvage<'_> {
-    /// Writes to `output` from its first byte. Returns the meta pages, which belong at its beginning, and its length.
-    pub fn write_database(&self, output: impl Write) -> Result<(Vec<u8>, u64), AppendError> {
+impl Outcome {
+    pub(in super::super) fn write_database(
+        &self,
+        evidence: &Evidence<'_>,
+        output: impl Write,
+    ) -> Result<(Vec<u8>, u64), AppendError> {
         let empty = build_database_file(PAGE_BYTES, &BUCKETS.map(|name| (name.as_bytes(), &[][..])));
         let mut database = GrowingDatabase::begin_copy(&Database::open(&empty)?, output)?;
         for name in BUCKETS {
             let mut tree = TreeBuilder::default();
             if name == "key" {
-                self.list_rows(&mut |key, value| Ok(database.add_record(&mut tree, key, value)?))?;
+                self.visit_rows(evidence, &mut |key, value| {
+                    Ok::<_, AppendError>(database.add_record(&mut tree, key, value)?)
+                })?;
             }
-            for (key, value) in self.outcome.buckets.get(name).into_iter().flatten() {
+            for (key, value) in self.buckets.get(name).into_iter().flatten() {
                 database.add_record(&mut tree, key, value)?;
             }
             database.set_bucket(name.as_bytes(), &tree)?;
@@ -30,20 +36,46 @@ impl EtcdSalvage<'_> {
         Ok(database.commit()?)
     }
 
-    fn list_rows(
+    pub(in super::super) fn to_claim<'a>(
+        &'a self,
+        evidence: &'a Evidence<'_>,
+        visit_rows: &'a dyn Fn(&mut RowVisitor<'_>) -> Result<(), Damage>,
+    ) -> Claim<'a> {
+        Claim {
+            revision: self.revision,
+            index: self.applied,
+            ties: &evidence.anchors,
+            buckets: &self.buckets,
+            visit_rows,
+        }
+    }
+
+    /// The rows that are written.
+    pub(in super::super) fn show_rows(
         &self,
-        each: &mut impl FnMut(&[u8], &[u8]) -> Result<(), AppendError>,
-    ) -> Result<(), AppendError> {
-        let outcome = &self.outcome;
+        evidence: &Evidence<'_>,
+        each: &mut RowVisitor<'_>,
+    ) -> Result<(), Damage> {
+        self.visit_rows(evidence, &mut |key, value| {
+            each(key, value);
+            Ok(())
+        })
+    }
+
+    fn visit_rows<E: From<Damage>>(
+        &self,
+        evidence: &Evidence<'_>,
+        each: &mut dyn FnMut(&[u8], &[u8]) -> Result<(), E>,
+    ) -> Result<(), E> {
         let is_erased =
-            |key: &[u8], revision: Revision| outcome.erased.get(key).is_some_and(|last| revision <= *last);
-        let mut rows = RowMerge::new(&self.evidence.files, &outcome.coverage);
-        let mut added = outcome.added.values().filter(|row| !is_erased(&row.key, row.revision)).peekable();
+            |key: &[u8], revision: Revision| self.erased.get(key).is_some_and(|last| revision <= *last);
+        let mut rows = RowMerge::new(&evidence.files, &self.coverage);
+        let mut added = self.added.values().filter(|row| !is_erased(&row.key, row.revision)).peekable();
         loop {
-            let found = rows.next_until(outcome.revision)?;
+            let found = rows.next_until(self.revision)?;
             let next = found.as_ref().map(|found| found.row.revision);
             while let Some(change) = added.next_if(|change| next.is_none_or(|next| change.revision <= next)) {
-                let (key, value) = encode_row(change, &self.evidence)?;
+                let (key, value) = encode_row(change, evidence)?;
                 each(&key, &value)?;
             }
             let Some(found) = found else { return Ok(()) };
@@ -53,8 +85,8 @@ impl EtcdSalvage<'_> {
                 RowChange::Delete(key) => is_erased(key, revision),
                 RowChange::Bump => false,
             };
-            let is_believed = found.signs.is_in_tree || revision.main > outcome.floor;
-            if is_believed && !is_left_out && !outcome.added.contains_key(&revision) {
+            let is_believed = found.signs.is_in_tree || revision.main > self.floor;
+            if is_believed && !is_left_out && !self.added.contains_key(&revision) {
                 each(found.key, found.value)?;
             }
         }

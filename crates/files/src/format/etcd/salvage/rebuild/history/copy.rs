@@ -2,27 +2,21 @@
 
 use super::super::keys::Change;
 use super::super::rows::RowSigns;
-use super::super::trees::{Span, Standing, after, first_above};
-use super::{History, Mixture, Requests};
-use crate::facts::MissingSpan;
+use super::{History, Requests};
 use crate::format::etcd::revision::{Revision, RowChange};
 use crate::format::etcd::salvage::log::{list_writes, read_request};
+use crate::format::etcd::salvage::pages::{Span, after, first_above};
 use crate::format::source::Damage;
 
-/// Further spans are added to the last one.
-const MAX_MISSING: usize = 10_000;
-
 impl History<'_, '_> {
-    /// Returns whether the pages have all rows up to this revision.
-    pub(super) fn copy_rows(&mut self, last: i64, requests: Requests) -> Result<bool, Damage> {
-        let mut is_complete = true;
+    pub(super) fn copy_rows(&mut self, last: i64, requests: Requests) -> Result<(), Damage> {
         let first = self.found.revision + 1;
         self.found.keys.ceiling = self.ceiling;
         if requests == Requests::Lost && first <= last.min(self.floor) {
             self.found.keys.add_unseen(first, last.min(self.floor));
         }
         while let Some(row) = self.rows.returned.pop_front_if(|row| row.revision.main <= last) {
-            is_complete &= self.reach_row(row.revision, row.signs.unwrap_or_default(), requests);
+            self.reach_row(row.revision, row.signs.unwrap_or_default(), requests);
             self.add_change(row, false);
         }
         while let Some(found) = self.rows.merge.next_until(last)? {
@@ -36,7 +30,7 @@ impl History<'_, '_> {
                     let coverage = self.coverage;
                     let holes = coverage.list_holes((self.next_row, revision));
                     for hole in holes.filter(|_| !signs.is_gap_spanned) {
-                        is_complete &= self.add_gap(hole, requests);
+                        self.add_gap(hole, requests);
                     }
                     (self.next_row, self.found.revision) = (first_above(revision.main), revision.main);
                     continue;
@@ -45,56 +39,44 @@ impl History<'_, '_> {
             let is_old = revision.main <= self.floor;
             let is_garbage =
                 is_old && !signs.is_in_tree && (signs.is_compacted || !self.coverage.is_in_hole(revision));
-            let is_unsure = signs.is_compacted
-                || signs.is_suspect
-                || signs.standing == Standing::Contested
-                || (is_old || self.is_after_log) && !signs.is_in_tree;
-            let is_followed = !is_garbage && (is_unsure || is_special || self.follows_all_keys)
+            let is_unsure = signs.is_compacted || signs.is_suspect || is_old && !signs.is_in_tree;
+            let is_followed = !is_garbage && (is_unsure || is_special)
                 || self.evidence.survey.names(key)
                 || self.found.keys.get(key).is_some();
-            if signs.is_in_tree
-                && revision.main < self.floor
-                && matches!(found.row.change, RowChange::Delete(_))
-            {
-                self.found.mixture = self.found.mixture.max(Mixture::Possible);
-            }
             let change = is_followed.then(|| Change::from_row(&found)).flatten();
-            is_complete &= self.reach_row(revision, signs, requests);
+            self.reach_row(revision, signs, requests);
             change.into_iter().for_each(|change| self.add_change(change, false));
         }
         if self.found.revision < last {
-            is_complete &= self.reach_row(first_above(last), RowSigns::default(), requests);
+            self.reach_row(first_above(last), RowSigns::default(), requests);
             (self.next_row, self.found.revision) = (first_above(last), last);
         } else if self.next_row.sub > 0 {
             // A replay goes on from here, and would not notice that the end of this revision is lost.
             let (later, end) = (self.rows.peek(), first_above(self.next_row.main));
             if self.is_cut(later) && !self.is_one_put(self.next_row.main)? {
-                is_complete &= self.add_gap((self.next_row, end), requests);
+                self.add_gap((self.next_row, end), requests);
             }
             self.next_row = end;
         }
-        Ok(is_complete)
+        Ok(())
     }
 
-    /// Returns whether nothing is missing between the last row and this one.
-    fn reach_row(&mut self, revision: Revision, signs: RowSigns, requests: Requests) -> bool {
+    fn reach_row(&mut self, revision: Revision, signs: RowSigns, requests: Requests) {
         let next = self.next_row;
         let has_ended =
             next.sub > 0 && revision.main > next.main && !self.is_cut(Some((revision, signs.is_gap_spanned)));
         let (low, border) = (if has_ended { first_above(next.main) } else { next }, first_above(self.floor));
-        let mut is_complete = true;
         if low < revision {
             let coverage = self.coverage;
             for hole in coverage.list_holes((low, revision.min(border))).filter(|_| !signs.is_gap_spanned) {
-                is_complete &= self.add_gap(hole, requests);
+                self.add_gap(hole, requests);
             }
             if revision > border {
                 self.pass_floor();
-                is_complete &= self.add_gap((low.max(border), revision), requests);
+                self.add_gap((low.max(border), revision), requests);
             }
         }
         (self.next_row, self.found.revision) = (after(revision), revision.main);
-        is_complete
     }
 
     /// Whether the revision of the last row may go on in a lost leaf. `later` is as `RowMerge::peek` gives it.
@@ -121,31 +103,20 @@ impl History<'_, '_> {
         Ok(list_writes(&read_request(entry)?).len() == 1)
     }
 
-    /// Returns whether it has no revision.
-    fn add_gap(&mut self, (low, high): Span, requests: Requests) -> bool {
+    fn add_gap(&mut self, (low, high): Span, requests: Requests) {
         let (first, last) = (low.main.max(2), high.main - i64::from(high.sub == 0));
         if first > last || low >= high {
-            return true;
+            return;
         }
         let found = &mut self.found;
-        let may_hide_deletions = last > self.floor;
-        if may_hide_deletions {
+        if last > self.floor {
             found.last_incomplete = last;
         }
         if requests == Requests::Known {
-            return false;
+            return;
         }
         found.keys.add_unseen(first, last);
         found.keys.last_missing = last;
-        let span =
-            MissingSpan { first: first.cast_unsigned(), last: last.cast_unsigned(), may_hide_deletions };
-        let is_full = found.missing.len() >= MAX_MISSING;
-        match found.missing.last_mut() {
-            Some(before) if is_full || before.last + 1 >= span.first => {
-                *before = MissingSpan { first: before.first, ..span };
-            }
-            _ => found.missing.push(span),
-        }
-        false
+        found.missing.push((first, last));
     }
 }

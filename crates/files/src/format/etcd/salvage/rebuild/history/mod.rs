@@ -1,51 +1,38 @@
-//! Goes through all revisions once. Between two anchors the log is replayed; elsewhere the pages are all there is. Each revision
-//! that neither has is a stated loss.
+//! Goes through all revisions once. Between two anchors the log is replayed; elsewhere the pages are all there is.
 
 mod copy;
 mod states;
 
 use super::Evidence;
-use super::anchors::Anchor;
 use super::keys::{Change, KeyState, KeyTable};
 use super::replay::{Replay, RowQueue, Stretch};
 use super::rows::RowMerge;
 use super::settings::Settings;
-use super::trees::{Coverage, Span, after, first_above};
-use crate::facts::{KeyDoubt, MissingSpan};
+use super::trees::Coverage;
+use crate::facts::KeyDoubt;
 use crate::format::etcd::revision::Revision;
-use crate::format::etcd::salvage::log::{Write, list_writes, read_request};
+use crate::format::etcd::salvage::log::{Tie, Write, list_writes, read_request};
+use crate::format::etcd::salvage::pages::{Span, after, first_above};
 use crate::format::source::Damage;
 use std::collections::{BTreeMap, HashMap, VecDeque};
-
-/// Signs that the believed tree has pages from before its compaction.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Mixture {
-    #[default]
-    None,
-    /// It has rows that a compaction removes. A restore with raised revisions leaves such rows too.
-    Possible,
-    Certain,
-}
 
 /// What a walk through the revisions has found.
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) keys: KeyTable,
     pub(super) revision: i64,
-    /// Of the last entry that is applied.
+    /// Of the last entry that the log or a database has applied.
     pub(super) index: u64,
+    /// Of the last entry that was replayed.
+    pub(super) applied: u64,
     /// Rows that are written although the believed tree, or above the floor any page, does not have them like this.
     pub(super) added: BTreeMap<Revision, Change>,
     /// The rows of these keys are left out, up to this revision.
     pub(super) erased: HashMap<Vec<u8>, Revision>,
-    pub(super) missing: Vec<MissingSpan>,
+    /// The first and the last revision of each run that neither pages nor log have.
+    pub(super) missing: Vec<(i64, i64)>,
     /// The last revision above the floor whose rows are not all known.
     pub(super) last_incomplete: i64,
-    /// Why writes after the last revision may be missing.
-    pub(super) open_end: Option<String>,
-    /// The first revision at which the log contradicts rows that are all there.
-    pub(super) contradiction: Option<i64>,
-    pub(super) mixture: Mixture,
     /// Index and revision of the first write that is proven by the log, and that the believed tree lacks or has otherwise.
     pub(super) first_unstored: Option<(u64, i64)>,
     /// Index and revision of the last write of the log that the believed tree has.
@@ -74,10 +61,7 @@ pub(super) struct History<'e, 's> {
     next_row: Revision,
     is_above_floor: bool,
     seen_after: u64,
-    /// Whether a log without damage has ended. Rows of free pages that follow may be of the cluster before a restore.
-    is_after_log: bool,
-    /// So that every key that is older than a loss can be named.
-    follows_all_keys: bool,
+    is_server_strict: bool,
 }
 
 impl<'e, 's> History<'e, 's> {
@@ -85,29 +69,28 @@ impl<'e, 's> History<'e, 's> {
         evidence: &'e Evidence<'s>,
         coverage: &'e Coverage,
         (floor, ceiling): (i64, i64),
-        follows_all_keys: bool,
+        is_server_strict: bool,
     ) -> History<'e, 's> {
         let merge = RowMerge::new(&evidence.files, coverage);
         History {
             evidence,
             coverage,
             rows: RowQueue { merge, returned: VecDeque::new(), disputed: 0 },
-            settings: Settings::new(&evidence.stored, &evidence.survey, &evidence.log),
+            settings: Settings::new(&evidence.stored, &evidence.requests, &evidence.log),
             found: Findings { keys: KeyTable::new(floor, ceiling), revision: 1, ..Findings::default() },
             floor,
             ceiling,
             next_row: first_above(1),
             is_above_floor: false,
             seen_after: 0,
-            is_after_log: false,
-            follows_all_keys,
+            is_server_strict,
         }
     }
 
     /// `stored` is where a whole database says that it is.
-    pub(super) fn run(mut self, stored: Option<Anchor>) -> Result<(Findings, Settings<'e>), Damage> {
+    pub(super) fn run(mut self, stored: Option<Tie>) -> Result<(Findings, Settings<'e>), Damage> {
         let log = &self.evidence.log;
-        let mut last = log.begins_empty.then_some(Anchor { index: 0, revision: 1 });
+        let mut last = log.begins_empty.then_some(Tie { index: 0, revision: 1 });
         if last.is_some() {
             self.found.keys.ceiling = 0;
         }
@@ -128,17 +111,24 @@ impl<'e, 's> History<'e, 's> {
         Ok((self.found, self.settings))
     }
 
-    fn replay(&mut self, from: Anchor, index: u64, revision: Option<i64>) -> Result<Stretch, Damage> {
+    fn replay(&mut self, from: Tie, index: u64, revision: Option<i64>) -> Result<Stretch, Damage> {
         if from.revision >= self.floor {
             self.pass_floor();
         }
         let (keys, settings, rows) = (&mut self.found.keys, &mut self.settings, &mut self.rows);
-        Replay { evidence: self.evidence, keys, settings, rows, seen_after: self.seen_after }
-            .run(from, index, revision)
+        Replay {
+            evidence: self.evidence,
+            keys,
+            settings,
+            rows,
+            seen_after: self.seen_after,
+            is_server_strict: self.is_server_strict,
+        }
+        .run(from, index, revision)
     }
 
     /// The last leaf can be older than the index that the database stores.
-    fn is_stale(&mut self, last: Option<Anchor>, stored: Anchor) -> Result<bool, Damage> {
+    fn is_stale(&mut self, last: Option<Tie>, stored: Tie) -> Result<bool, Damage> {
         let Some(last) = last.filter(|last| self.evidence.log.is_unbroken(last.index, stored.index)) else {
             return Ok(false);
         };
@@ -149,11 +139,11 @@ impl<'e, 's> History<'e, 's> {
         Ok(tried.revision > stored.revision)
     }
 
-    fn advance(&mut self, from: Option<Anchor>, to: Anchor) -> Result<(), Damage> {
+    fn advance(&mut self, from: Option<Tie>, to: Tie) -> Result<(), Damage> {
         let Some(from) = from.filter(|from| self.evidence.log.is_unbroken(from.index, to.index)) else {
             self.pass_entries(to)?;
             self.seen_after = to.index;
-            return self.copy_rows(to.revision, Requests::Lost).map(drop);
+            return self.copy_rows(to.revision, Requests::Lost);
         };
         let stretch = self.replay(from, to.index, Some(to.revision))?;
         if !stretch.has_failed && stretch.revision == to.revision {
@@ -162,15 +152,12 @@ impl<'e, 's> History<'e, 's> {
         }
         self.rows.give_back(stretch.found);
         self.seen_after = to.index;
-        let is_complete = self.copy_rows(to.revision, Requests::Known)?;
-        if is_complete && from.revision >= self.floor {
-            self.found.contradiction.get_or_insert(from.revision + 1);
-        }
-        self.doubt_requests(from, to.index, to.revision, KeyDoubt::UnclearRequest)
+        self.copy_rows(to.revision, Requests::Known)?;
+        self.doubt_requests(from, to.index, to.revision)
     }
 
     /// Leases and users change also where the keys cannot be followed.
-    fn pass_entries(&mut self, to: Anchor) -> Result<(), Damage> {
+    fn pass_entries(&mut self, to: Tie) -> Result<(), Damage> {
         for entry in self.evidence.log.between(self.found.index, to.index) {
             let request = read_request(entry)?;
             self.settings.move_before(entry.index);
@@ -183,9 +170,8 @@ impl<'e, 's> History<'e, 's> {
         Ok(())
     }
 
-    fn replay_end(&mut self, last: Option<Anchor>) -> Result<(), Damage> {
+    fn replay_end(&mut self, last: Option<Tie>) -> Result<(), Damage> {
         let (evidence, log) = (self.evidence, &self.evidence.log);
-        let mut open_end = log.open_end.map(str::to_owned);
         let mut applied = evidence.newest_index();
         match last {
             Some(last) => {
@@ -194,57 +180,26 @@ impl<'e, 's> History<'e, 's> {
                 if stretch.has_failed {
                     self.rows.give_back(stretch.found);
                     applied = last.index;
-                    open_end =
-                        Some(format!("the log contradicts the database after revision {}", last.revision));
                 } else {
                     let guess = stretch.first_guess;
                     self.accept(stretch, guess, applied)?;
-                    if applied < log.last_index().max(log.commit).max(evidence.newest_index()) {
-                        open_end = Some(format!("entry {} of the write-ahead log is lost", applied + 1));
-                    }
                 }
             }
-            None => {
-                self.pass_entries(Anchor { index: applied, revision: self.floor })?;
-                open_end = Some("no row of the database shows at which revision the log begins".to_owned());
-            }
+            None => self.pass_entries(Tie { index: applied, revision: self.floor })?,
         }
-        let replayed = self.found.revision;
         // The rest of the last revision may have been on the next leaf, and half of a transaction is no state.
-        let last_row = evidence
-            .files
-            .iter()
-            .flat_map(|file| &file.leaves)
-            .map(|leaf| leaf.last)
-            .max()
-            .unwrap_or_default();
+        let last_row =
+            evidence.files.iter().filter_map(|file| file.find_last_row()).max().unwrap_or_default();
         let next_row = self.coverage.lost_rows.range(after(last_row)..).next();
         let is_ended = self.coverage.is_whole || next_row == Some(&first_above(last_row.main));
-        self.is_after_log = !log.entries.is_empty()
-            && log.open_end.is_none()
-            && applied >= log.last_index().max(evidence.newest_index());
         self.copy_rows((last_row.main - i64::from(!is_ended)).max(self.floor), Requests::Lost)?;
         self.pass_floor();
-        let left_out = self.rows.take_until(i64::MAX)?;
-        left_out
-            .iter()
-            .for_each(|row| self.doubt_key(&row.key, (row.revision, row.revision), KeyDoubt::LaterWrite));
-        let named = self.coverage.lost_rows.last().map_or(0, |row| row.main);
-        if self.found.revision > replayed || named.max(last_row.main) > self.found.revision {
-            open_end.get_or_insert_with(|| "the write-ahead log ends before the database".to_owned());
-        }
-        let later = Anchor {
-            index: applied.max(evidence.newest_index() * u64::from(last.is_none())),
-            revision: replayed,
-        };
-        self.doubt_requests(later, u64::MAX, i64::MAX, KeyDoubt::LaterWrite)?;
-        self.found.index = applied.max(evidence.newest_index());
-        self.found.open_end = open_end;
+        (self.found.applied, self.found.index) = (applied, applied.max(evidence.newest_index()));
         Ok(())
     }
 
     /// `guess` is the state before the first guess that is not proven.
-    fn accept(&mut self, stretch: Stretch, guess: Option<Anchor>, index: u64) -> Result<(), Damage> {
+    fn accept(&mut self, stretch: Stretch, guess: Option<Tie>, index: u64) -> Result<(), Damage> {
         let sure_until = guess.map_or(u64::MAX, |guess| guess.index);
         let proven_until = stretch.first_guess.map_or(u64::MAX, |guess| guess.index);
         let mut unsure = Vec::new();
@@ -273,23 +228,15 @@ impl<'e, 's> History<'e, 's> {
         let Some(guess) = guess else { return Ok(()) };
         self.seen_after = index;
         let span = (first_above(guess.revision), first_above(stretch.revision));
-        unsure.iter().for_each(|key| self.doubt_key(key, span, KeyDoubt::UnclearRequest));
-        self.doubt_requests(guess, index, stretch.revision, KeyDoubt::UnclearRequest)
+        unsure.iter().for_each(|key| self.doubt_key(key, span));
+        self.doubt_requests(guess, index, stretch.revision)
     }
 
     /// The keys that these entries may write get a doubt, unless a page has their row of the last revision.
-    fn doubt_requests(
-        &mut self,
-        from: Anchor,
-        index: u64,
-        revision: i64,
-        doubt: KeyDoubt,
-    ) -> Result<(), Damage> {
+    fn doubt_requests(&mut self, from: Tie, index: u64, revision: i64) -> Result<(), Damage> {
         let span = (first_above(from.revision), first_above(revision.min(self.found.revision)));
-        if doubt == KeyDoubt::UnclearRequest {
-            self.found.keys.add_unclear(from.revision + 1, revision);
-            self.found.index = index;
-        }
+        self.found.keys.add_unclear(from.revision + 1, revision);
+        self.found.index = index;
         for entry in self.evidence.log.between(from.index, index) {
             for write in list_writes(&read_request(entry)?) {
                 let keys = &self.found.keys;
@@ -302,7 +249,7 @@ impl<'e, 's> History<'e, 's> {
                 for key in named {
                     let state = self.found.keys.get(&key);
                     if !state.is_some_and(|state| state.is_on_page && state.revision.main >= revision) {
-                        self.doubt_key(&key, span, doubt);
+                        self.doubt_key(&key, span);
                     }
                 }
             }
@@ -311,9 +258,10 @@ impl<'e, 's> History<'e, 's> {
     }
 
     /// `span` has the revisions at which it may have changed.
-    fn doubt_key(&mut self, key: &[u8], span: Span, doubt: KeyDoubt) {
+    fn doubt_key(&mut self, key: &[u8], span: Span) {
         let mut state = self.found.keys.get(key).copied().unwrap_or_default();
-        state.doubt = state.doubt.filter(|known| *known == KeyDoubt::ChangedBytes).or(Some(doubt));
+        state.doubt =
+            state.doubt.filter(|known| *known == KeyDoubt::ChangedBytes).or(Some(KeyDoubt::UnclearRequest));
         state.is_doubt_in_hole |= self.coverage.list_holes(span).next().is_some();
         self.found.keys.set(key, Some(state));
     }

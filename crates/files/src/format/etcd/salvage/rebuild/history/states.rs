@@ -1,8 +1,7 @@
 //! The state of each followed key: after each of its rows, and at the floor.
 
 use super::super::keys::{Change, KeyState};
-use super::super::trees::Standing;
-use super::{History, Mixture};
+use super::History;
 use crate::facts::KeyDoubt;
 use crate::format::etcd::revision::Revision;
 
@@ -15,27 +14,21 @@ impl History<'_, '_> {
         }
         let signs = change.signs.unwrap_or_default();
         let was_in_tree = self.found.keys.get(&change.key).is_some_and(|state| state.was_in_tree);
-        if is_old && signs.is_in_tree {
-            let is_removed = signs.is_compacted && self.evidence.last_compaction() <= self.floor;
-            let mixture = if was_in_tree { Mixture::Possible } else { Mixture::None };
-            self.found.mixture = self.found.mixture.max(if is_removed { Mixture::Certain } else { mixture });
-        }
-        let is_loose = (is_old || self.is_after_log) && !signs.is_in_tree && !change.is_replayed;
-        let standing = if is_old && change.stored.is_some() { signs.standing } else { Standing::Believed };
+        let is_loose = is_old && !signs.is_in_tree && !change.is_replayed;
         let state = KeyState {
             revision: change.revision,
             stored: change.stored,
             doubt: signs
                 .is_suspect
                 .then_some(KeyDoubt::ChangedBytes)
-                .or((is_loose || standing == Standing::Contested).then_some(KeyDoubt::FreePage))
+                .or(is_loose.then_some(KeyDoubt::FreePage))
                 .or(change.is_unsure.then_some(KeyDoubt::UnclearRequest)),
             is_on_page: change.signs.is_some(),
             is_compacted: signs.is_compacted,
             is_settled: is_old && signs.is_in_tree,
             was_in_tree: was_in_tree || is_old && signs.is_in_tree,
             is_doubt_in_hole: false,
-            keeps_doubt: standing != Standing::Believed,
+            keeps_doubt: false,
             is_proven,
         };
         self.found.keys.set(&change.key, Some(state));
@@ -68,7 +61,6 @@ impl History<'_, '_> {
             // Another member, or a later commit, may have had a later compaction.
             let is_lacking = is_alive && !is_in_hole && self.evidence.last_compaction() <= self.floor;
             if state.was_in_tree || is_lacking {
-                found.mixture = Mixture::Certain;
                 found.first_unstored =
                     found.first_unstored.or(outweighs_tree.then_some((0, state.revision.main)));
             }
@@ -99,8 +91,6 @@ impl History<'_, '_> {
                 found.added.insert(state.revision, change);
             }
         }
-        found.keys.limit_unseen(
-            found.missing.iter().map(|span| (span.first.cast_signed(), span.last.cast_signed())),
-        );
+        found.keys.limit_unseen(found.missing.iter().copied());
     }
 }
