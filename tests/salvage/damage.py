@@ -19,14 +19,14 @@ def list_used_pages(file):
     return pages
 
 
-def keeps_branches(file, commits):
-    """Whether some branch of these commits still names each leaf that none of them has changed.
-
-    Otherwise nothing tells such a leaf from a free page that a compaction has replaced.
-    """
-    branches = [[(number, one.page(number)) for number in list_used_pages(one) if one.page(number)[8] == 1] for one in commits]
-    unchanged = set.intersection(*({child for _, page in tree for child in list_elements(page)} for tree in branches))
-    return unchanged <= {child for tree in branches for number, page in tree if file.page(number) == page for child in list_elements(page)}
+def list_loose_values(file):
+    """The values on all leaves, whether a tree reaches them or not."""
+    values = set()
+    for number in range(2, file.count_pages()):
+        own, flags, _, overflow = struct.unpack_from("<QHHI", file.page(number))
+        if (own, flags) == (number, 2):
+            values.update(value for _, value in list_elements(file.read(number * PAGE, (1 + overflow) * PAGE)))
+    return values
 
 
 def zero_pages(random, file, sound):

@@ -15,7 +15,7 @@ from servers import Server, find_port, find_server, until
 DATABASE = "member/snap/db"
 LAST_COMMITS = 15
 # How the server has lived. Unless it says otherwise, the first file of its log is purged, and it was compacted twice.
-LIVES = ["usual", "compacting", "users", "uncompacted", "young", "restored", "three"]
+LIVES = ["usual", "compacting", "users", "uncompacted", "young", "restored", "three", "aged"]
 
 
 def encode(text):
@@ -64,6 +64,11 @@ class Etcd(Server):
     def commit(self):
         self.call("maintenance/hash")
         return File((self.data / DATABASE).read_bytes())
+
+    def save(self, path):
+        self.commit()
+        subprocess.run([self.tools / "etcdctl", f"--endpoints=127.0.0.1:{self.port}", "snapshot", "save", path], check=True, capture_output=True)
+        return File(path.read_bytes())
 
 
 def describe(one):
@@ -190,12 +195,17 @@ def record(version, life, home, seed):
         for number in range(700):
             client.swap(f"/registry/secrets/old/s{number:03}")
         client.send("kv/deleterange", key=encode("/registry/secrets/old/s2"), range_end=encode("/registry/secrets/old/s26"))
+        files = {"backups/first.db": server.save(home / "first.db")}
         client.work(100)
+        # These compactions and deletions are older than the log.
+        for turn in range(3 if life == "aged" else 0):
+            client.compact()
+            files[f"backups/old-{turn}.db"] = server.save(home / f"old-{turn}.db")
+            client.send("kv/deleterange", key=encode(f"/registry/secrets/old/s{turn * 3}1"), range_end=encode(f"/registry/secrets/old/s{turn * 3}4"))
+            client.work(100)
         if life == "restored":
             client.note_events()
-            save = [server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "snapshot", "save", home / "saved.db"]
-            server.commit()
-            subprocess.run(save, check=True, capture_output=True)
+            server.save(home / "saved.db")
             server.kill()
             server.data.rename(home / "before")
             server.restore(home / "saved.db", *[] if version < "3.5" else ["--bump-revision=1000", "--mark-compacted"])
@@ -213,10 +223,10 @@ def record(version, life, home, seed):
                 server.commit()
             if life != "uncompacted":
                 client.compact()
+            files[f"backups/at-{client.revision}.db"] = server.save(home / f"at-{client.revision}.db")
         client.work(20)
         if life == "users":
             client.add_users()
-        files = {}
         for step in range(LAST_COMMITS):
             files[f"moments/{step:02}"] = server.commit()
             client.work_as_user(step) if life == "users" else client.work(8)
@@ -251,7 +261,17 @@ def read_store(file):
     return fold(events, 0), buckets
 
 
+def has_all_rows(file, sound, before, events):
+    """Whether some page still has the row of each key that none of the lost commits has written."""
+    old, alive = read_buckets(before)["key"], {(key.encode(), state[1]) for key, state in fold(events, events[-1][1]).items()}
+    rows = (row for revision, row in read_buckets(sound)["key"].items() if revision in old and (read_message(row).get(1), read_message(row).get(3)) in alive)
+    found = damage.list_loose_values(file)
+    return all(row in found for row in rows)
+
+
 class Case:
+    backup = None
+
     def __init__(self, random, files, facts):
         self.facts, self.sound = facts, files[f"m1/{DATABASE}"]
         self.moments = [file for name, file in sorted(files.items()) if name.startswith("moments/")]
@@ -266,16 +286,32 @@ class Case:
             else:
                 self.damage(random, member, files[f"{name}/{DATABASE}"], kind)
         self.source_is_file = kind == 3 and len(names) == 1
+        backups = [file for name, file in sorted(files.items()) if name.startswith("backups/")]
+        if backups and random.random() < 0.4:
+            self.add_backup(random, random.choice(backups))
+        if backups and kind < 3 and random.random() < 0.2:
+            self.damage(random, self.members["m1"], None, 9)
+            self.must_be_exact, self.kind = False, "last commits, and the log"
+
+    @property
+    def has_sound_log(self):
+        return self.has_only_page_damage and not self.source_is_file
+
+    def add_backup(self, random, sound):
+        self.backup = sound.copy()
+        self.done.append("a backup is added")
+        if random.random() < 0.25:
+            harm = random.choice(damage.PAGE_DAMAGES)
+            harm(random, self.backup, sound)
+            self.done.append(f"{harm.__name__} of the backup")
 
     def lose_last_commits(self, random, member):
         first = random.choice([LAST_COMMITS - 1, random.randrange(LAST_COMMITS)])
         damage.lose_writes(random, member[DATABASE], self.moments[first:])
         self.done.append(f"lose_writes since {first}")
-        # A compaction moves rows that are older than the log.
-        is_in_log = self.facts["life"] != "compacting" or first > 9
-        has_branches = damage.keeps_branches(member[DATABASE], [*self.moments[first:], self.sound])
-        self.must_be_exact = is_in_log and has_branches
-        self.kind = "last commits" if self.must_be_exact else "last commits, and a compaction or all copies of a branch"
+        # A compaction moves rows that are older than the log, so both of their pages can be lost.
+        self.must_be_exact = has_all_rows(member[DATABASE], self.sound, self.moments[first], self.facts["events"])
+        self.kind = "last commits" if self.must_be_exact else "last commits, with all copies of an old row"
 
     def damage(self, random, member, sound, kind):
         log = member[max(name for name in member if name.endswith(".wal"))]
@@ -295,7 +331,10 @@ class Case:
     def write(self, home):
         for name, member in self.members.items():
             write_directory(home / name, member)
-        return [home / "m1" / DATABASE] if self.source_is_file else [home / name for name in self.members]
+        sources = [home / "m1" / DATABASE] if self.source_is_file else [home / name for name in self.members]
+        if self.backup:
+            write_directory(home, {"backup.db": self.backup})
+        return sources + [home / "backup.db"] * bool(self.backup)
 
     def judge(self, report, path):
         """Returns whether it is exact."""
@@ -318,12 +357,14 @@ class Case:
         )
         has_settings = summarize(buckets) == summarize(real)
         assert has_settings or loss["other"] or loss["later_writes"], f"users or leases differ: {summarize(buckets)}, {summarize(real)}"
-        is_exact = keys == fold(events, last) and has_settings and revision == last
+        final = fold(events, last)
+        self.different = sum(keys.get(key) != final.get(key) for key in keys.keys() | final.keys())
+        is_exact = not self.different and has_settings and revision == last
         assert is_exact or not report["complete"], "it is called complete"
         assert is_exact or not self.must_be_exact, "only the last commits were lost"
         return is_exact
 
-    def judge_sound_verdict(self, home, has_servers):
+    def judge_sound_verdict(self, _said, home, has_servers):
         """`inspect` has found no damage in the first member."""
         if self.has_only_page_damage:
             file = self.members["m1"][DATABASE]

@@ -31,38 +31,45 @@ def note_moment(files, server, step, names):
     files |= {f"moments/{name}/{step}": File((server.data / name).read_bytes()) for name in names if (server.data / name).exists()}
 
 
-def differs_only_inside_values(file, sound):
-    """An entry of raft.db has no checksum, and whole pages of zeros in the middle of a large value can be what a client wrote."""
-    found, real = read_buckets(file), read_buckets(sound)
-    shape = lambda buckets: {(name, key, len(value), value[:32], value[-32:]) for name in buckets for key, value in buckets[name].items()}  # noqa: E731
-    changed = (number for number in damage.list_used_pages(sound) if file.page(number) != sound.page(number))
-    return found == real or shape(found) == shape(real) and not any(changed)
-
-
 class RaftCase:
     source_is_file = False
 
     def __init__(self, files, facts):
         self.facts, self.sound, self.files, self.done = facts, select(files, "m1/"), select(files, "m1/"), []
-        self.moments, self.may_lack_last_writes = select(files, "moments/"), False
+        self.moments, self.has_lost_writes = select(files, "moments/"), False
 
     def damage_database(self, random, name):
         earlier = [file for moment, file in sorted(self.moments.items()) if moment.startswith(name)]
         harm = random.choice([*damage.PAGE_DAMAGES, damage.zero_all, damage.lose_writes, damage.lose_writes])
         harm(random, self.files[name], earlier[random.randrange(len(earlier)) :] if harm is damage.lose_writes else self.sound[name])
         # A meta page that is older, or an older last leaf, looks like a log that ended earlier.
-        self.may_lack_last_writes |= harm is damage.lose_writes and name == LOG
+        self.has_lost_writes |= harm is damage.lose_writes and name == LOG
         self.done.append(f"{harm.__name__} of {name}")
 
     def write(self, home):
         write_directory(home / "m1", self.files)
         return [home / "m1"]
 
-    def judge_sound_verdict(self, *_):
+    def judge_sound_verdict(self, said, *_):
+        """No checksum covers raft.db, so `inspect` has to say what it cannot decide."""
         for name, file in self.files.items():
-            if name.endswith(".db") and file.data != self.sound[name].data and not self.may_lack_last_writes:
-                known = [self.sound[name], *(file for moment, file in self.moments.items() if moment.startswith(name))]
-                assert name != LOG or any(differs_only_inside_values(file, one) for one in known), f"{name} is called sound"
+            known = [self.sound[name], *(file for moment, file in self.moments.items() if moment.startswith(name))]
+            if name == LOG and not any(read_buckets(file) == read_buckets(one) for one in known):
+                assert "has a page of zeros" in said or "The log ends at entry" in said or self.is_older_log(), f"{name} is called sound"
+
+    def is_older_log(self):
+        """Whether the tree of the log is as a server had it earlier."""
+        found, real = (read_buckets(files[LOG])["logs"] for files in (self.files, self.sound))
+        return self.has_lost_writes and all(real.get(index, entry) == entry for index, entry in found.items())
+
+    def judge_end(self, report, is_at_end):
+        """A loss may go unstated only if no page has a trace of it, and the result names that limit."""
+        if is_at_end or report["loss"]["later_writes"]:
+            return
+        index = report["manifest"]["revision"]
+        later = {entry for at, entry in read_buckets(self.sound[LOG])["logs"].items() if int.from_bytes(at, "big") > index} if self.has_lost_writes else None
+        assert later and not later & damage.list_loose_values(self.files[LOG]), f"entries after {index} are lost in silence"
+        assert any("without a trace" in limit for limit in report["cannot_know"])
 
 
 class Consul(Server):
@@ -126,7 +133,7 @@ class ConsulCase(RaftCase):
     def judge(self, report, path):
         index, events = report["manifest"]["revision"], self.facts["events"]
         count = sum(written <= index for _, written, _ in events)
-        assert count == len(events) or report["loss"]["later_writes"] or self.may_lack_last_writes, f"entries after {index} are lost in silence"
+        self.judge_end(report, count == len(events))
         # The index of a write is known to lie before that of its clock, and after that of the clock before it.
         states = [{key: value for key, _, value in events[:number]} for number in (count, count + 1)]
         self.possible = [{key: value for key, value in state.items() if value} for state in states]
@@ -209,7 +216,7 @@ class VaultCase(RaftCase):
             entries[entry[1]] = entry.get(2, b"")
         loss, index = report["loss"], report["manifest"]["revision"]
         last, final = read_applied(self.sound["vault.db"])
-        assert index >= last or loss["later_writes"] or self.may_lack_last_writes, f"entries after {index} are lost in silence"
+        self.judge_end(report, index >= last)
         known = dict(read_applied(file) for name, file in self.moments.items() if name.startswith("vault.db")) | {last: final}
         truth, named = known.get(min(index, last), entries), {one["key"].encode() for one in loss["keys"]}
         for key in (entries.keys() | truth.keys()) - named:
@@ -217,12 +224,6 @@ class VaultCase(RaftCase):
             assert entries.get(key) == truth.get(key) or key not in entries and is_stated, f"{key} differs"
         self.is_exact = entries == final
         return self.is_exact
-
-    def judge_sound_verdict(self, *arguments):
-        """A log that ends before vault.db is also what a snapshot from the leader leaves. It has lost no data if all was applied."""
-        find_end = lambda file: int.from_bytes(max(read_buckets(file)["logs"], default=b""), "big")  # noqa: E731
-        if not find_end(self.files[LOG]) < find_end(self.sound[LOG]) == read_applied(self.files["vault.db"])[0]:
-            super().judge_sound_verdict(*arguments)
 
     def load(self, path, home):
         if not self.is_exact:

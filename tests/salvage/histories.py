@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import subprocess
 import tempfile
 from pathlib import Path
 
@@ -26,15 +25,10 @@ def create(server, key, value):
     server.call("kv/txn", compare=[absent], success=[{"request_put": {"key": encode(key), "value": encode(value)}}])
 
 
-def save(server, path):
-    server.commit()
-    subprocess.run([server.tools / "etcdctl", f"--endpoints=127.0.0.1:{server.port}", "snapshot", "save", path], check=True, capture_output=True)
-
-
 def restore(server):
     """The old directory stays as `before`, with one more write."""
     saved = server.home / "saved.db"
-    save(server, saved)
+    server.save(saved)
     put(server, "/only-before", "1")
     server.commit()
     server.kill()
@@ -91,7 +85,7 @@ def try_backup_with_log(version, run_quorate):
         put(server, "/old", "1")
         restore(server)
         put(server, "/saved", "1")
-        save(server, home / "backup.db")
+        server.save(home / "backup.db")
         put(server, "/new", "1")
         keys = server.read_keys()
         server.kill()
@@ -184,12 +178,173 @@ def try_misleading_damage(version, run_quorate):
         assert json.loads(ran.stdout)["loss"]["later_writes"], ran.stdout
 
 
+def read_result(path):
+    return read_store(File(path.read_bytes()))[0]
+
+
+def start_three(version, home, stack):
+    """The leader is the first of them."""
+    servers = [stack.enter_context(Etcd(version, home / name, name)) for name in ("m1", "m2", "m3")]
+    for server in servers:
+        server.cluster = ",".join(f"{one.name}={one.peer}" for one in servers)
+        server.start("--election-timeout=3000")
+    assert all(server.wait() for server in servers)
+    return sorted(servers, key=lambda one: (status := one.call("maintenance/status"))["leader"] != status["header"]["member_id"])
+
+
+def try_unconfirmed_deletion(version, run_quorate):
+    """The leader has lost both followers, and logs a deletion that times out."""
+    with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
+        home = Path(home)
+        leader, *followers = start_three(version, home, stack)
+        put(leader, "/kept", "1")
+        leader.commit()
+        keys = leader.read_keys()
+        for follower in followers:
+            follower.kill()
+        assert "header" not in leader.call("kv/deleterange", key=encode("/kept"))
+        leader.kill()
+        lose_metas(leader)
+        ran = run_quorate(home, "snapshot", "salvage", leader.data, home / "out")
+        assert ran.returncode == 1 and "/kept" in ran.stdout and "--confirmed-only" in ran.stdout, ran.stdout + ran.stderr
+        assert not read_result(home / "out")
+        ran = run_quorate(home, "snapshot", "salvage", leader.data, home / "before", "--confirmed-only")
+        assert ran.returncode == 1 and read_result(home / "before") == keys, ran.stdout + ran.stderr
+
+
+def try_log_alone(version, run_quorate):
+    """The database is gone, and the log does not reach back to the first write."""
+    with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
+        home = Path(home)
+        start(server)
+        put(server, "/old", "1")
+        restore(server)
+        for key, value in ("/new", "1"), ("/new", "2"), ("/deleted", "1"):
+            put(server, key, value)
+        create(server, "/new", "refused")
+        server.call("kv/deleterange", key=encode("/deleted"))
+        server.kill()
+        (server.data / DATABASE).write_bytes(b"")
+        ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")
+        assert ran.returncode == 1 and json.loads(ran.stdout)["proven"]["keys"] == 0, ran.stdout + ran.stderr
+        assert {key: state[0] for key, state in read_result(home / "out").items()} == {"/new": "2"}
+
+
+def try_foreign_backup(version, run_quorate):
+    """It has more revisions than the damaged member, and none of its keys may get into the result."""
+    with tempfile.TemporaryDirectory() as home, Etcd(version, Path(home, "own")) as server, Etcd(version, Path(home, "other")) as other:
+        home = Path(home)
+        for one, count in (server, 20), (other, 60):
+            start(one)
+            for number in range(count):
+                put(one, f"/{one.home.name}/{number % 10}", str(number))
+            one.call("kv/compaction", revision=count, physical=True)
+        other.save(home / "other.db")
+        server.commit()
+        keys = server.read_keys()
+        server.kill()
+        lose_metas(server)
+        for name, step in ("one", 1), ("other-way", -1):
+            ran = run_quorate(home, "snapshot", "salvage", *[server.data, home / "other.db"][::step], home / f"{name}.db")
+            is_left_out = "is left out" in " ".join(ran.stdout.split()) and read_result(home / f"{name}.db") == keys
+            assert ran.returncode == 4 or is_left_out, ran.stdout + ran.stderr
+        (server.data / DATABASE).unlink()
+        ran = run_quorate(home, "snapshot", "salvage", server.data, home / "other.db", home / "log-alone.db")
+        assert ran.returncode == 0 and read_result(home / "log-alone.db") == keys, ran.stdout + ran.stderr
+
+
+def try_backup_of_a_given_up_history(version, run_quorate):
+    """The cluster went back to an older backup. The newer one has more revisions, and a compaction hides where they part."""
+    with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
+        home = Path(home)
+        start(server)
+        for number in range(40):
+            put(server, f"/shared/{number}", str(number) * 100)
+        server.save(home / "older.db")
+        for number in range(200):
+            put(server, f"/given-up/{number % 5}", str(number))
+        server.call("kv/compaction", revision=241, physical=True)
+        server.call("maintenance/defragment")
+        server.save(home / "newer.db")
+        server.kill()
+        server.data.rename(home / "before")
+        server.restore(home / "older.db")
+        start(server)
+        for number in range(20):
+            put(server, f"/new/{number}", str(number))
+        server.commit()
+        keys = server.read_keys()
+        server.kill()
+        ran = run_quorate(home, "snapshot", "salvage", home / "newer.db", server.data, home / "out")
+        assert ran.returncode == 1 and read_result(home / "out") == keys, ran.stdout + ran.stderr
+
+
+def try_lagging_member(version, run_quorate):
+    """Its sound log must not stand in for the damaged end of a longer one."""
+    with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
+        home = Path(home)
+        leader, lagging, _ = start_three(version, home, stack)
+        for number in range(10):
+            put(leader, f"/early/{number}", f"early-{number}")
+        until(lambda: len(lagging.read_keys()) == 10, "the follower to have the keys")
+        lagging.commit()
+        lagging.kill()
+        for number in range(10):
+            put(leader, f"/late/{number}", "late")
+        leader.kill()
+        (leader.data / DATABASE).write_bytes(b"")
+        [segment] = leader.data.glob("member/wal/*.wal")
+        with segment.open("r+b") as file:
+            written = file.read(1 << 20).rstrip(b"\0")
+            file.seek(at := written.index(b"early-7"))
+            file.write(b"\xff" * (len(written) - at))
+        ran = run_quorate(home, "snapshot", "salvage", leader.data, lagging.data, home / "out", "-o", "json")
+        assert json.loads(ran.stdout)["loss"]["later_writes"], ran.stdout
+
+
+def try_deep_transaction(version, run_quorate):
+    """etcd takes a transaction that is nested deeper than quorate decodes."""
+    with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
+        home = Path(home)
+        start(server)
+        put(server, "/first", "1")
+        server.commit()
+        before = (server.data / DATABASE).read_bytes()
+        request = {"success": [{"request_put": {"key": encode("/deep"), "value": encode("1")}}]}
+        for _ in range(55):
+            request = {"success": [{"request_txn": request}]}
+        assert server.call("kv/txn", **request)["succeeded"]
+        server.kill()
+        (server.data / DATABASE).write_bytes(before)
+        ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")
+        assert json.loads(ran.stdout)["loss"]["later_writes"], ran.stdout
+
+
+def users_are_added_to_a_new_cluster(server):
+    """Up to 3.4 the log has their passwords, and the database has hashes with other salts."""
+    put(server, "/first", "1")
+    server.call("auth/user/add", name="reader", password="secret")
+    server.commit()
+
+
 def try_all(version, run_quorate):
+    try_backup_of_a_given_up_history(version, run_quorate)
+    try_lagging_member(version, run_quorate)
+    try_deep_transaction(version, run_quorate)
     try_backup_with_log(version, run_quorate)
+    try_unconfirmed_deletion(version, run_quorate)
+    try_log_alone(version, run_quorate)
+    try_foreign_backup(version, run_quorate)
     try_misleading_damage(version, run_quorate)
     try_separate_log(version, run_quorate)
     try_follower_with_sent_database(version, run_quorate)
-    for history in free_pages_have_higher_indexes, the_same_values_are_put_again, keys_that_exist_are_created_again, a_lease_is_too_long:
+    for history in (
+        free_pages_have_higher_indexes,
+        the_same_values_are_put_again,
+        keys_that_exist_are_created_again,
+        a_lease_is_too_long,
+        users_are_added_to_a_new_cluster,
+    ):
         with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
             home = Path(home)
             start(server)

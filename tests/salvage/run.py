@@ -62,11 +62,18 @@ class Trial:
         report = json.loads(ran.stdout)
         assert report["complete"] == (ran.returncode == 0)
         is_exact = case.judge(report, out)
+        if getattr(case, "different", 0):
+            doubtful = len(report["loss"]["keys"]) + report["loss"]["more_keys"]
+            self.tally["partial, at most ten doubtful keys for each that differs"] += doubtful <= 10 * case.different
+            self.tally["partial"] += 1
+        if getattr(case, "has_sound_log", False):
+            self.tally["sound log"] += 1
+            self.tally["sound log, exact"] += is_exact
         if loads:
             case.load(out, home)
             self.tally["loaded by a server"] += 1
-        if not case.source_is_file and self.run_quorate(home, "inspect", sources[0]).returncode == 0:
-            case.judge_sound_verdict(home / "as-it-is", self.options.mode == "live")
+        if not case.source_is_file and (inspected := self.run_quorate(home, "inspect", sources[0])).returncode == 0:
+            case.judge_sound_verdict(" ".join(inspected.stdout.split()), home / "as-it-is", self.options.mode == "live")
         return "complete" if report["complete"] else "exact, with a stated doubt" if is_exact else "loss within the statement"
 
     def try_recording(self, name, files, facts, numbers):
