@@ -8238,7 +8238,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__salvage)
-            opts="-o -v -h --wal-dir --output --config --color --verbose --help"
+            opts="-o -v -h --wal-dir --confirmed-only --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

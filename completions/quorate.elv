@@ -922,6 +922,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --output 'Output: table or json'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]'
             cand --color 'When to use colour'
+            cand --confirmed-only 'Leave out writes that may have had no majority'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
             cand -h 'Print help (see more with ''--help'')'

@@ -139,6 +139,8 @@ def try_follower_with_sent_database(version, run_quorate):
         put(late, "/stored", "1")
         late.commit()
         put(late, "/logged", "1")
+        # With the next entry, which writes nothing, its log records that this one is committed.
+        late.call("maintenance/alarm", action="GET")
         keys = late.read_keys()
         late.kill()
         assert any(text in (late.home / "log").read_text() for text in ("applied snapshot", "finished applying incoming snapshot"))

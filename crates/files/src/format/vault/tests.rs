@@ -144,13 +144,14 @@ fn what_an_idle_server_writes_is_not_a_write_of_a_client() {
 /// The operations of one entry of the log.
 type LoggedCommand<'a> = &'a [(u32, &'a str, &'a str)];
 
-/// The database has applied entry 2, and has `logical/a` with the value `stored`. Returns the fingerprint of the result.
+/// The only voter has applied entry 2, and has `logical/a` with the value `stored`. Returns the fingerprint of the result.
 fn salvage_with_log(commands: &[LoggedCommand<'_>]) -> ([u8; 32], crate::facts::SalvageLoss) {
     use crate::format::raft::msgpack::{encode_bytes, encode_map, encode_number};
     let archive = pack(&encode_state_with("stored"), b"sealed");
     let sha256 = read_archive(&archive).expect("an archive").0.sha256;
     let mut database = Cursor::new(Vec::new());
-    let position = AppliedPosition { term: 1, index: 2, servers: Vec::new() };
+    let alone = crate::facts::ConsulStoredServer { id: "n1".into(), voter: true, ..Default::default() };
+    let position = AppliedPosition { term: 1, index: 2, servers: vec![alone] };
     build_database(&archive, &sha256, &position, &[], &mut database).expect("a database");
     let encode_entry = |(command, index): (&LoggedCommand<'_>, u64)| {
         let operations = command.iter().map(|&(op_type, key, value)| log::LogOperation {

@@ -7,9 +7,8 @@ use prost::Message;
 use std::collections::BTreeMap;
 use std::io::Read;
 
-/// A database and its log, which begins with the first write and has a gap.
-fn unpack_files() -> [Vec<u8>; 2] {
-    let packed: &[u8] = include_bytes!("../../../../../../tests/data/etcd/compacted-gap.tgz");
+/// A database and its log.
+fn unpack_files(packed: &[u8]) -> [Vec<u8>; 2] {
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(packed));
     let mut files = [Vec::new(), Vec::new()];
     for (entry, file) in archive.entries().expect("an archive").zip(&mut files) {
@@ -77,7 +76,8 @@ impl Rebuilt {
 /// The checker only sees the result, so it has to be right about that of any floor.
 #[test]
 fn no_floor_replays_wrongly_after_a_gap_in_a_log_that_begins_empty() {
-    let [database, log] = &unpack_files();
+    let [database, log] =
+        &unpack_files(include_bytes!("../../../../../../tests/data/etcd/compacted-gap.tgz"));
     let (remains, evidence) = read_files(database, log);
     assert!(evidence.log.begins_empty);
     let (key, true_revision) = ("/registry/secrets/old/s455", 1082);
@@ -91,7 +91,8 @@ fn no_floor_replays_wrongly_after_a_gap_in_a_log_that_begins_empty() {
 
 #[test]
 fn no_fault_of_the_rebuilding_is_called_complete() {
-    let [database, mut log] = unpack_files();
+    let [database, mut log] =
+        unpack_files(include_bytes!("../../../../../../tests/data/etcd/behind-its-log.tgz"));
     // As a server has allocated it.
     log.resize(64_000_000, 0);
     let (remains, evidence) = read_files(&database, &log);
