@@ -118,6 +118,7 @@ pub fn describe_doubt(doubt: KeyDoubt) -> &'static str {
         KeyDoubt::FreePage => "from free pages, possibly outdated or deleted",
         KeyDoubt::UnclearRequest => "with a request in the log whose result is not known",
         KeyDoubt::ChangedBytes => "with a value that may be damaged",
+        KeyDoubt::Replaced => "that a lost write has changed or deleted",
         KeyDoubt::Contradicted => "about which the files contradict each other",
         KeyDoubt::Unconfirmed => "written or deleted by entries that may never have had a majority",
         KeyDoubt::LaterWrite => "with later writes that could not be applied",

@@ -112,6 +112,8 @@ pub enum KeyDoubt {
     UnclearRequest,
     /// Its value may be damaged: its copies differ, or it has a whole page of zeros.
     ChangedBytes,
+    /// It was changed or deleted, and that write is lost.
+    Replaced,
     /// The files contradict each other about it, or the snapshot.
     Contradicted,
     /// An entry that may never have had a majority has written or deleted it.

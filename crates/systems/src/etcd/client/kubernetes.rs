@@ -131,7 +131,12 @@ impl StoreReader {
                 self.read_resource("secrets", secrets, DEFAULT_LIMIT, &mut store).await
             };
             if let Err(trouble) = read {
-                store.unfinished = Some(trouble.to_string());
+                let advice = if trouble.kind == TroubleKind::NoAnswer {
+                    " (a longer --timeout reads more)"
+                } else {
+                    ""
+                };
+                store.unfinished = Some(format!("{trouble}{advice}"));
             }
         }
         Ok(store)

@@ -198,7 +198,8 @@ impl Access {
         for (name, password) in std::mem::take(&mut self.passwords) {
             if let Some((own, theirs)) = self.users.get_mut(&name).zip(stored.users.get(&name))
                 && own.hash != theirs.hash
-                && read_salt(&theirs.hash).is_some_and(|salt| hash_password(&password, salt) == theirs.hash)
+                && read_recipe(&theirs.hash)
+                    .is_some_and(|(cost, salt)| hash_password(&password, cost, salt) == theirs.hash)
             {
                 own.hash.clone_from(&theirs.hash);
             }
@@ -355,19 +356,19 @@ fn find_hash(password: &str, hash: &str, data: &[u8]) -> Option<Vec<u8>> {
     if password.is_empty() || !hash.is_empty() {
         return decode_base64(hash);
     }
-    Some(hash_password(password, Sha256::digest(data)[..16].try_into().ok()?))
+    Some(hash_password(password, BCRYPT_COST, Sha256::digest(data)[..16].try_into().ok()?))
 }
 
-fn hash_password(password: &str, salt: [u8; 16]) -> Vec<u8> {
+fn hash_password(password: &str, cost: u32, salt: [u8; 16]) -> Vec<u8> {
     let key: Vec<u8> = password.bytes().chain([0]).take(MAX_BCRYPT_KEY_BYTES).collect();
-    let computed = bcrypt::bcrypt(BCRYPT_COST, salt, &key);
-    format!("$2a${BCRYPT_COST}${}{}", BCRYPT_BASE64.encode(salt), BCRYPT_BASE64.encode(&computed[..23]))
-        .into()
+    let computed = bcrypt::bcrypt(cost, salt, &key);
+    format!("$2a${cost:02}${}{}", BCRYPT_BASE64.encode(salt), BCRYPT_BASE64.encode(&computed[..23])).into()
 }
 
-/// It has 22 characters, after the version and the cost.
-fn read_salt(hash: &[u8]) -> Option<[u8; 16]> {
-    BCRYPT_BASE64.decode(hash.get(7..29)?).ok()?.try_into().ok()
+/// The cost and the salt of a hash. A higher cost would take seconds.
+fn read_recipe(hash: &[u8]) -> Option<(u32, [u8; 16])> {
+    let cost = str::from_utf8(hash.get(4..6)?).ok()?.parse().ok().filter(|cost| (4..=14).contains(cost))?;
+    Some((cost, BCRYPT_BASE64.decode(hash.get(7..29)?).ok()?.try_into().ok()?))
 }
 
 #[cfg(test)]

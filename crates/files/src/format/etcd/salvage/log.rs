@@ -6,7 +6,7 @@ use super::super::wal::{EntryKind, LogIdentity};
 use super::access::changes_access;
 use crate::format::source::Damage;
 use prost::Message;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 #[derive(Default, Clone)]
 pub(super) struct JoinedLog<'s> {
@@ -38,6 +38,8 @@ pub(super) struct SideRequests {
     pub(super) compactions: Vec<(u64, i64)>,
     /// For each lease: the index of the first request about it, and whether that is a grant.
     pub(super) leases: HashMap<i64, (u64, bool)>,
+    /// The leases whose last request is a revocation.
+    pub(super) revoked: HashSet<i64>,
     /// The indexes of the requests that change users, roles or alarms.
     pub(super) access_changes: Vec<u64>,
     /// The indexes of the entries that cannot be decoded, such as a transaction that is nested too deep.
@@ -51,6 +53,7 @@ impl SideRequests {
             grant.or(request.lease_revoke.as_ref().map(|revoke| (revoke.id, false)))
         {
             self.leases.entry(lease).or_insert((index, is_grant));
+            _ = if is_grant { self.revoked.remove(&lease) } else { self.revoked.insert(lease) };
         }
         self.compactions.extend(request.compaction.as_ref().map(|one| (index, one.revision)));
         self.access_changes.extend(changes_access(request).then_some(index));

@@ -173,7 +173,9 @@ fn rebuild_and_check(
         let outcome = evidence.rebuild(floor)?;
         let (verdict, date) =
             proof::check(remains, &outcome.to_claim(evidence, &|each| outcome.show_rows(evidence, each)))?;
-        let contradicted = verdict.loss.keys.iter().filter(|key| key.why == KeyDoubt::Contradicted).count();
+        let doubts = verdict.loss.keys.iter().map(|key| key.why);
+        let contradicted =
+            doubts.filter(|why| matches!(why, KeyDoubt::Contradicted | KeyDoubt::Replaced)).count();
         let is_too_long = verdict.loss.missing.last().is_some_and(|span| {
             span.last.cast_signed() == outcome.revision && outcome.revision > evidence.find_last_row()
         });

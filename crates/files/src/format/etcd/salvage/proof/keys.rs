@@ -77,7 +77,7 @@ impl Keys {
 
     /// Whether the key has no later write, although a compaction has removed its row.
     pub(super) fn is_alive_and_removed(&self, key: &Key) -> bool {
-        self.judge(key, i64::MAX).1 == Some(Doubt::Named(KeyDoubt::Contradicted))
+        self.judge(key, i64::MAX).1 == Some(Doubt::Named(KeyDoubt::Replaced))
     }
 
     /// When the store was at the revision `now`.
@@ -94,7 +94,7 @@ impl Keys {
         let why = match value {
             _ if key.is_expected => KeyDoubt::UnclearRequest,
             Some(_) if key.is_suspect => KeyDoubt::ChangedBytes,
-            None if is_last && key.value.is_some() => KeyDoubt::Contradicted,
+            None if is_last && key.value.is_some() => KeyDoubt::Replaced,
             _ if is_last => return (value, None),
             Some(_) if key.known_until < key.unclear_until => KeyDoubt::UnclearRequest,
             Some(_) if key.is_in_tree => KeyDoubt::OlderThanGap,

@@ -106,6 +106,7 @@ fn follow<'a, 's>(
         is_misdated: false,
         last_unclear: 0,
         has_lost_puts: false,
+        peeked: None,
         verdict: SalvageVerdict::default(),
     };
     let mut is_tied = log.begins_empty;
@@ -160,7 +161,9 @@ fn find_maker(
             false => rows.iter().all(|row| explains(&writes, row, row.is_suspect)),
         };
         if is_maker {
-            return Ok(Some((entry.index, !rows.is_empty())));
+            let has_rows = !rows.is_empty();
+            walk.peeked = Some((entry.index, request));
+            return Ok(Some((entry.index, has_rows)));
         }
     }
     Ok(None)

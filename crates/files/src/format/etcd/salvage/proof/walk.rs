@@ -43,6 +43,8 @@ pub(super) struct Walk<'a, 's> {
     pub(super) is_misdated: bool,
     pub(super) last_unclear: i64,
     pub(super) has_lost_puts: bool,
+    /// The request of the next tie, with its index. It saves one reading of the whole log.
+    pub(super) peeked: Option<(u64, Request)>,
     pub(super) verdict: SalvageVerdict,
 }
 
@@ -107,7 +109,8 @@ impl<'s> Walk<'_, 's> {
         let entries = self.log.between(self.index, index);
         let mut each_writes = false;
         for (at, entry) in entries.iter().enumerate() {
-            let request = read_request(entry)?;
+            let peeked = self.peeked.take_if(|(index, _)| *index == entry.index);
+            let request = peeked.map_or_else(|| read_request(entry), |(_, request)| Ok(request))?;
             self.gate.move_to(entry.index - 1);
             let Outcome { mut is_permitted, writes, is_certain, has_rows } = self.store().evaluate(&request);
             let writes = match has_rows {

@@ -43,15 +43,17 @@ pub(super) fn conclude(evidence: &Evidence<'_>, mut found: Findings, settings: S
     let mut made_up = BTreeSet::new();
     let mut incomplete = found.last_incomplete;
     for (key, state) in found.keys.iter() {
-        let is_replaced = state.stored.is_some() && state.is_compacted;
+        let lease = state.stored.map(|stored| stored.lease);
+        let lacking = lease.filter(|lease| *lease != 0 && !leases.contains_key(&lease.to_be_bytes()[..]));
+        let is_revoked = lacking.is_some_and(|lease| evidence.requests.revoked.contains(&lease));
+        let is_replaced = is_revoked || state.stored.is_some() && state.is_compacted;
         guessed_keys += u64::from(is_replaced || state.doubt.is_some());
         if is_replaced {
             found.erased.insert(key.to_vec(), state.revision);
             incomplete = incomplete.max(state.revision.main);
             continue;
         }
-        let lease = state.stored.map(|stored| stored.lease).filter(|lease| *lease != 0);
-        made_up.extend(lease.filter(|lease| !leases.contains_key(&lease.to_be_bytes()[..])));
+        made_up.extend(lacking);
     }
     leases.extend(made_up.iter().map(|id| (id.to_be_bytes().into(), encode_lease(*id, UNKNOWN_TTL_S))));
     let meta = buckets.entry("meta").or_default();
