@@ -58,7 +58,7 @@ pub(super) fn check(remains: &Remains<'_>, claim: &Claim<'_>) -> Result<(Salvage
     let last_row = remains.files.iter().filter_map(FilePages::find_last_row).max().unwrap_or_default();
     let compactions: BTreeSet<i64> = requested.filter(|at| *at <= last_row.main).chain(listed).collect();
     let ceiling = compactions.last().copied().unwrap_or(0);
-    let mut limit = i64::MAX;
+    let (mut limit, mut is_lowered) = (i64::MAX, false);
     loop {
         let covers = Covers::find(remains, claim.ties, limit);
         let (mut walk, is_tied) = follow(remains, claim, &lists, &covers, ceiling)?;
@@ -67,8 +67,12 @@ pub(super) fn check(remains: &Remains<'_>, claim: &Claim<'_>) -> Result<(Salvage
         let is_refuted = walk.is_misdated
             || walk.contradictions.first().is_some_and(|at| *at <= date)
             || walk.keys.open.values().any(|key| walk.keys.is_alive_and_removed(key));
-        if is_refuted && date > 0 && limit == i64::MAX {
-            limit = compactions.range(..date).next_back().copied().unwrap_or(0);
+        if is_refuted && date > 0 && !is_lowered {
+            (limit, is_lowered) = (compactions.range(..date).next_back().copied().unwrap_or(0), true);
+            continue;
+        }
+        if !walk.contradictions.is_empty() && limit == i64::MAX {
+            limit = date;
             continue;
         }
         report::judge_end(&mut walk, remains, &lists, (claim.revision, is_tied))?;

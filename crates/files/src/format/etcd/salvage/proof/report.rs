@@ -2,9 +2,11 @@
 
 use super::super::access::changes_access;
 use super::super::log::{list_writes, read_request};
+use super::super::pages::FilePages;
 use super::super::{Remains, Stranger};
 use super::gate::Moment;
 use super::keys::{Doubt, Value};
+use super::trees::find_list_revision;
 use super::walk::{Walk, find_last_revision};
 use super::{Claim, Lists};
 use crate::facts::{KeyDoubt, MissingSpan, ProofRule, SalvageVerdict, UnconfirmedEntries};
@@ -42,12 +44,20 @@ pub(super) fn judge_end(
         lists.voters.iter().filter(|voter| log.members.contains(&(Some(**voter), true))).count();
     let may_lag = log.members.iter().any(|(_, is_sound)| !is_sound) && sound_voters * 2 <= lists.voters.len();
     let has_later_backup = remains.strangers.iter().any(|(_, why)| *why == Stranger::Ahead);
+    // A backup can have a sound end, and be older than a file that has lost its own.
+    let has_end = |file: &FilePages<'_>| {
+        let mut current = file.lists.iter().filter(|list| list.is_current);
+        file.rows == 0 && file.pages.metas.is_empty()
+            || current.any(|list| find_list_revision(file, list).is_some())
+    };
     let why = match log.open_end {
         _ if log.entries.is_empty() && remains.has_directory => {
             Some("there is no write-ahead log; if the server has --wal-dir, give that option".to_owned())
         }
-        _ if log.entries.is_empty() => (applied.is_none() || has_later_rows)
-            .then(|| "the last pages of the file may be among the lost ones".to_owned()),
+        _ if log.entries.is_empty() => {
+            (applied.is_none() || has_later_rows || !remains.files.iter().all(has_end))
+                .then(|| "the last pages of the file may be among the lost ones".to_owned())
+        }
         _ if !is_tied => Some("no row of the database shows at which revision the log begins".to_owned()),
         _ if walk.index < log.find_run_end(walk.index) => {
             Some(format!("the write-ahead log is applied only up to entry {}", walk.index))

@@ -43,7 +43,7 @@ pub(in super::super) struct Covers {
 }
 
 impl Covers {
-    /// No compaction after `limit` is believed.
+    /// No compaction after `limit` is believed. With a limit, a top page is not believed merely because the newest list names it.
     pub(in super::super) fn find(remains: &Remains<'_>, ties: &[Tie], limit: i64) -> Covers {
         let log = &remains.log;
         // No tree from before a compaction reaches the first revision after its request, which may be older than a whole log.
@@ -97,6 +97,17 @@ pub(in super::super) fn find_list_revision(file: &FilePages<'_>, list: &BucketLi
         _ => return None,
     };
     Some(last.max(list.scheduled()))
+}
+
+/// The earliest row on the top page of any list that has finished this compaction. A page that was used again since has no earlier
+/// row than the tree, so a tree that begins later has lost its top.
+fn find_earliest_top(file: &FilePages<'_>, compaction: i64) -> Option<Revision> {
+    let first = |list: &BucketList| {
+        let BucketPlace::Root(page) = list.rows else { return None };
+        let leaf = || Some(file.leaves[find_leaf(file, page, false, (START, END))?].first);
+        file.branches.get(&page).map(|children| children[0].0).or_else(leaf)
+    };
+    file.lists.iter().filter(|list| list.finished() >= compaction).filter_map(first).min()
 }
 
 /// In order, without those that are lost.
@@ -165,8 +176,9 @@ impl<'a, 's> FileCovers<'a, 's> {
             let is_newest = is_listed && (list.is_current || list.applied() == file.lists[0].applied());
             let has_end = is_newest && (is_as_saved || newest_leaf.is_some_and(|leaf| leaf.last == reach));
             // A lost write can leave a tree from before the compaction in the place of this one.
-            let later = find_later_revision(list.scheduled()).or(newest_leaf.map(|leaf| leaf.first.main));
-            if !has_end && date > 0 && Some(reach.main) < later {
+            let last_leaf = newest_leaf.map(|leaf| leaf.first.main).filter(|_| is_listed);
+            let later = find_later_revision(list.scheduled()).or(last_leaf);
+            if !has_end && date > 0 && later.is_none_or(|later| reach.main < later) {
                 continue;
             }
             let has_hole = self.add_tree(&tree, list, date, has_end);
@@ -175,7 +187,8 @@ impl<'a, 's> FileCovers<'a, 's> {
             };
             let is_first = file.leaves.iter().all(|leaf| leaf.first >= *first)
                 || tree.parts.len() > 1 && !file.branches.values().any(ends_before);
-            heads.push((*first, date, has_end || is_first));
+            let is_named = list.is_current || file.pages.metas.is_empty();
+            heads.push((*first, date, is_first || has_end && is_named && limit == i64::MAX));
             let is_confirmed =
                 is_first || heads.iter().filter(|head| **head == (*first, date, true)).count() > 1;
             if !has_hole && is_confirmed && heads[0] == (*first, date, true) && is_listed {
@@ -186,6 +199,7 @@ impl<'a, 's> FileCovers<'a, 's> {
         let date = heads.iter().map(|(_, date, _)| *date).max()?;
         let (first, _, is_top) =
             heads.into_iter().filter(|head| head.1 == date).min_by_key(|head| (head.0, !head.2))?;
+        let is_top = is_top && (is_as_saved || find_earliest_top(file, date).is_none_or(|row| row >= first));
         is_top.then_some(((START, first.min(first_above(date))), date))
     }
 

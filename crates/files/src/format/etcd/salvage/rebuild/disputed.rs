@@ -50,7 +50,7 @@ pub fn find_disputed_write(
 }
 
 /// The row with which other commits since the same compaction begin, if this tree begins later: its top page is then a lower one.
-/// One such commit is no proof, because a lost write can have left an older tree in its place.
+/// A lost write can have left an older tree in the place of one commit, so one is enough only if this tree begins like a child of it.
 fn find_lost_head(file: &FilePages<'_>, root: BucketPlace) -> Option<Revision> {
     let compaction =
         |list: &BucketList| Some(list.finished()).filter(|at| list.meta.scheduled_compaction == Some(*at));
@@ -66,7 +66,9 @@ fn find_lost_head(file: &FilePages<'_>, root: BucketPlace) -> Option<Revision> {
         BTreeSet::from_iter(others.filter(|(row, page)| *row < first && file.branches.contains_key(page)))
             .into_iter()
             .collect();
-    earlier.windows(2).find(|pair| pair[0].0 == pair[1].0).map(|pair| pair[0].0)
+    let is_parent = |page: &u64| file.branches[page].iter().any(|(child, _)| *child == first);
+    let parent = earlier.iter().find(|(_, page)| is_parent(page));
+    parent.or_else(|| Some(&earlier.windows(2).find(|pair| pair[0].0 == pair[1].0)?[0])).map(|(row, _)| *row)
 }
 
 fn find_first_row(file: &FilePages<'_>, page: u64, is_inline: bool) -> Option<Revision> {
