@@ -57,6 +57,22 @@ cases!(a_recorded_loss_is_stated {
     a_leaf_ends_with_the_first_put_after_a_lost_entry("3.7.5", "young", "65"),
 });
 
+fn a_misleading_page_proves_nothing(version: &str, life: &str, case: &str) {
+    run_python(
+        "salvage/run.py",
+        &["replay", "etcd", version, "--life", life, "--seed", "90417", "--only", case],
+    );
+}
+
+cases!(a_misleading_page_proves_nothing {
+    a_lower_branch_is_the_top("3.4.23", "compacting", "231"),
+    the_last_leaf_is_the_top_of_the_only_list("3.4.23", "compacting", "417"),
+    two_lists_name_the_last_leaf("3.7.5", "usual", "336"),
+    inspect_notices_a_lower_top("3.6.18", "users", "196"),
+    a_backup_has_a_branch_from_before_its_compaction("3.6.18", "users", "596"),
+    a_backup_is_not_the_end_of_a_cut_file("3.5.37", "uncompacted", "263"),
+});
+
 #[test]
 fn the_first_leaf_in_the_place_of_its_branch_hides_no_key() {
     run_python(
@@ -65,7 +81,7 @@ fn the_first_leaf_in_the_place_of_its_branch_hides_no_key() {
     );
 }
 
-/// A release gets 2,000 cases for etcd, and 200 for each other system.
+/// A release gets 2,300 cases for etcd, and 200 for each other system.
 fn loss_is_within_the_statement_as_root(system: &str, version: &str, cases_of_each_life: u32) {
     needs::root();
     let cases = if is_whole_matrix() { cases_of_each_life } else { cases_of_each_life / 6 };
