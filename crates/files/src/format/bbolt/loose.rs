@@ -162,6 +162,11 @@ impl LoosePage {
         touched.any(|(number, page)| end > number * self.page_size + 1 && position_of_nonzero(page).is_none())
     }
 
+    /// Whether the record reaches into an overflow page, which has no header that would show a lost write.
+    pub(in crate::format) fn overflows(&self, at: usize) -> bool {
+        self.page.element_extent(at).is_some_and(|(_, end, _)| end > self.page_size)
+    }
+
     /// Whether `value`, a part of a record of this page, begins to differ from `written` where an overflow page begins. A lost
     /// write does that; two values of a client rarely do.
     pub(in crate::format) fn is_torn(&self, value: &[u8], written: &[u8]) -> bool {

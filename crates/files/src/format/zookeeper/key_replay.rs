@@ -152,7 +152,7 @@ fn replay_operation(header: &TxnHeader, mut body: JuteReader<'_>, table: &mut Ke
         DELETE | DELETE_CONTAINER => table.delete(body.read_bytes()?),
         CREATE | CREATE_WITH_STAT | CREATE_CONTAINER | CREATE_TTL => {
             let path = body.read_bytes()?;
-            let parent = find_parent(path).filter(|parent| table.keys.contains_key(*parent));
+            let parent = find_parent(path).filter(|parent| table.keys.contains_key(parent));
             if parent.is_some() || table.wants(path) {
                 let (state, number) = read_new_node(header, body)?;
                 parent.into_iter().for_each(|parent| table.count_child(parent, number.into()));

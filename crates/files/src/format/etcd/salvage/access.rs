@@ -194,7 +194,7 @@ impl Access {
     }
 
     /// Whether it is the same as what a database has, apart from the salts of passwords.
-    pub(super) fn is_stored_as(mut self, stored: &Access) -> bool {
+    pub(super) fn agrees_with(mut self, stored: &Access) -> bool {
         for (name, password) in std::mem::take(&mut self.passwords) {
             if let Some((own, theirs)) = self.users.get_mut(&name).zip(stored.users.get(&name))
                 && own.hash != theirs.hash

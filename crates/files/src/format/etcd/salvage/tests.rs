@@ -99,7 +99,8 @@ fn no_fault_of_the_rebuilding_is_called_complete() {
     let (outcome, verdict) = rebuild_and_check(&remains, &evidence).expect("an outcome");
     assert!(verdict.is_complete(), "{verdict:?}");
     let right = Rebuilt::new(&outcome, &evidence);
-    let faults: [(&str, &dyn Fn(&mut Rebuilt)); 12] = [
+    type Fault<'a> = &'a dyn Fn(&mut Rebuilt);
+    let faults: [(&str, Fault<'_>); 12] = [
         ("a live key is left out", &|wrong| {
             _ = wrong.rows.remove(&wrong.find_newest(|row| row.version == 1))
         }),

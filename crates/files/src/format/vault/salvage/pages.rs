@@ -90,7 +90,7 @@ impl PageSurvey {
         &self,
         pages: &LoosePages<'_>,
         list: u64,
-        each: &mut dyn FnMut(&[u8], &[u8], bool),
+        each: &mut impl FnMut(&[u8], &[u8], bool),
     ) -> Option<Base> {
         let file = pages.with_root(list);
         let mut base = Base { list: Some(list), position: read_position(&file).ok()?, ..Base::default() };

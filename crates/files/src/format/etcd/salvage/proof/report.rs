@@ -25,6 +25,9 @@ pub(super) fn judge_end(
     (revision, is_tied): (i64, bool),
 ) -> Result<(), Damage> {
     let (log, logged) = (&remains.log, walk.revision);
+    if is_tied && !log.entries.is_empty() {
+        walk.rows.logged_until = logged;
+    }
     walk.copy_pages(revision)?;
     let applied = lists.ends.iter().filter(|end| end.revision == revision).map(|end| end.index).max();
     let mut later: Vec<Vec<u8>> = walk.rows.take_until(i64::MAX)?.into_iter().map(|row| row.key).collect();
@@ -131,7 +134,7 @@ pub(super) fn conclude(
     if !proven
         .access
         .zip(written.access.as_ref())
-        .is_some_and(|(proven, written)| proven.is_stored_as(written))
+        .is_some_and(|(proven, written)| proven.agrees_with(written))
     {
         loss.other.push(match written.access.is_some_and(|access| access.is_enabled) {
             true => "Users and roles are not proven, and may be outdated. Authentication is on in the snapshot.".to_owned(),

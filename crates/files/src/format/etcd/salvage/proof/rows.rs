@@ -22,6 +22,7 @@ pub(super) struct PageRow {
     pub(super) is_suspect: bool,
     copies: usize,
     has_zero_page: bool,
+    overflows: bool,
 }
 
 pub(super) struct PageRows<'a, 's> {
@@ -29,11 +30,13 @@ pub(super) struct PageRows<'a, 's> {
     covers: &'a Covers,
     unread: &'a [Cover],
     pending: BTreeMap<Revision, PageRow>,
+    /// Later rows are of the last commits, and no log vouches for them. A power cut can have torn their values.
+    pub(super) logged_until: i64,
 }
 
 impl<'a, 's> PageRows<'a, 's> {
     pub(super) fn new(files: &'a [FilePages<'s>], covers: &'a Covers) -> PageRows<'a, 's> {
-        PageRows { files, covers, unread: &covers.leaves, pending: BTreeMap::new() }
+        PageRows { files, covers, unread: &covers.leaves, pending: BTreeMap::new(), logged_until: i64::MAX }
     }
 
     /// The next row, if it is not above this revision.
@@ -45,7 +48,11 @@ impl<'a, 's> PageRows<'a, 's> {
             self.read_leaf(cover)?;
         }
         let row = self.pending.first_entry().filter(|next| next.key().main <= last).map(|next| next.remove());
-        Ok(row.map(|row| PageRow { is_removed: self.covers.count_spans(row.revision) > row.copies, ..row }))
+        Ok(row.map(|row| PageRow {
+            is_removed: self.covers.count_spans(row.revision) > row.copies,
+            is_suspect: row.is_suspect || row.overflows && row.revision.main > self.logged_until,
+            ..row
+        }))
     }
 
     pub(super) fn has_more(&self) -> bool {
@@ -86,6 +93,7 @@ impl<'a, 's> PageRows<'a, 's> {
                 is_suspect: has_zero_page,
                 copies: 1,
                 has_zero_page,
+                overflows: page.overflows(element),
             };
             match self.pending.entry(row.revision) {
                 Entry::Vacant(place) => drop(place.insert(copy)),

@@ -65,6 +65,12 @@ impl Covers {
                 .named
                 .extend(file.branches.values().flatten().map(|(first, _)| *first).filter(|_| !is_as_saved));
         }
+        // Another file can have the rows that a tree lacks. After a contradiction, any such row is enough.
+        covers.heads.retain(|((_, first), date)| {
+            let is_believed =
+                |cover: &Cover| limit < i64::MAX || cover.is_in_tree && cover.alive_until >= *date;
+            !covers.leaves.iter().any(|cover| cover.span.0 < *first && is_believed(cover))
+        });
         covers.leaves.sort_unstable_by_key(|cover| (cover.span.0, cover.at));
         let spans: Vec<Span> = covers
             .leaves
@@ -188,7 +194,7 @@ impl<'a, 's> FileCovers<'a, 's> {
             let is_first = file.leaves.iter().all(|leaf| leaf.first >= *first)
                 || tree.parts.len() > 1 && !file.branches.values().any(ends_before);
             let is_named = list.is_current || file.pages.metas.is_empty();
-            heads.push((*first, date, is_first || has_end && is_named && limit == i64::MAX));
+            heads.push((*first, date, is_listed && is_first || has_end && is_named && limit == i64::MAX));
             let is_confirmed =
                 is_first || heads.iter().filter(|head| **head == (*first, date, true)).count() > 1;
             if !has_hole && is_confirmed && heads[0] == (*first, date, true) && is_listed {

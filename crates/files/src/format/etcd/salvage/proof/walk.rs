@@ -223,6 +223,9 @@ impl<'s> Walk<'_, 's> {
                 (last.min(most), most + 1)
             }
         };
+        if unclear_until > last && self.log.open_end.is_some() {
+            self.rows.logged_until = self.revision;
+        }
         let mut rows = self.rows.take_until(last)?;
         let mut gaps = Gaps::after_revision(self.covers, self.revision);
         let mut found: Vec<Span> = rows.iter().filter_map(|row| gaps.pass(row)).collect();

@@ -148,10 +148,11 @@ impl<'a> Settings<'a> {
         let passed = self.stored.access.range(self.index.min(before)..=before).next_back();
         if let Some((_, access)) = passed.filter(|(at, _)| **at == before || later.is_none()) {
             self.gate = Gate::Known(access.clone());
-        } else if let Some((at, access)) = later.filter(|_| !matches!(self.gate, Gate::Known(_))) {
-            if self.requests.keeps_access(before, *at) && self.log.is_unbroken(before, *at) {
-                self.gate = Gate::Known(access.clone());
-            }
+        } else if let Some((at, access)) = later.filter(|_| !matches!(self.gate, Gate::Known(_)))
+            && self.requests.keeps_access(before, *at)
+            && self.log.is_unbroken(before, *at)
+        {
+            self.gate = Gate::Known(access.clone());
         }
         let passed = self.stored.leases.as_ref().filter(|(at, _)| (self.index..=before).contains(at));
         if let Some((at, leases)) = passed.filter(|_| self.has_lease_gap) {

@@ -65,7 +65,7 @@ impl Outcome {
     fn visit_rows<E: From<Damage>>(
         &self,
         evidence: &Evidence<'_>,
-        each: &mut dyn FnMut(&[u8], &[u8]) -> Result<(), E>,
+        each: &mut impl FnMut(&[u8], &[u8]) -> Result<(), E>,
     ) -> Result<(), E> {
         let is_erased =
             |key: &[u8], revision: Revision| self.erased.get(key).is_some_and(|last| revision <= *last);
