@@ -73,6 +73,24 @@ cases!(a_misleading_page_proves_nothing {
     a_backup_is_not_the_end_of_a_cut_file("3.5.37", "uncompacted", "263"),
 });
 
+fn a_rare_damage_is_judged_rightly(version: &str, life: &str, seed: &str, case: &str) {
+    let recordings = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/salvage/recorded/more");
+    let which = ["--recordings", recordings, "--life", life, "--seed", seed, "--only", case];
+    run_python("salvage/run.py", &[&["replay", "etcd", version][..], &which].concat());
+}
+
+cases!(a_rare_damage_is_judged_rightly {
+    the_last_value_is_torn_and_the_log_is_cut("3.4.23", "aged", "55831", "580"),
+    a_guessed_revision_is_that_of_a_lost_entry("3.6.18", "compacting", "55831", "532"),
+    unclear_requests_end_with_the_compaction_of_a_sound_file("3.6.18", "compacting", "55831", "-1"),
+    a_stale_comparison_names_a_deleted_key("3.5.37", "usual", "55831", "73"),
+    another_member_contradicts_the_top("3.7.5", "three", "55831", "112"),
+    a_leaf_lacks_a_guessed_row("3.6.18", "aged", "90417", "213"),
+    an_old_list_of_buckets_is_the_top("3.6.18", "aged", "90417", "293"),
+    a_put_names_a_lease_that_never_existed("3.7.5", "restored", "90417", "10"),
+    a_backup_has_a_row_between_two_branches("3.4.23", "usual", "2", "148"),
+});
+
 #[test]
 fn the_first_leaf_in_the_place_of_its_branch_hides_no_key() {
     run_python(

@@ -215,7 +215,7 @@ def try_unconfirmed_deletion(version, run_quorate):
 
 
 def try_log_alone(version, run_quorate):
-    """The database is gone, and the log does not reach back to the first write."""
+    """The database is gone, and the log does not reach back to the first write. Nothing then shows whose a backup is."""
     with tempfile.TemporaryDirectory() as home, Etcd(version, home) as server:
         home = Path(home)
         start(server)
@@ -230,6 +230,14 @@ def try_log_alone(version, run_quorate):
         ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")
         assert ran.returncode == 1 and json.loads(ran.stdout)["proven"]["keys"] == 0, ran.stdout + ran.stderr
         assert {key: state[0] for key, state in read_result(home / "out").items()} == {"/new": "2"}
+
+        with Etcd(version, home / "other") as other:
+            start(other)
+            put(other, "/foreign", "1")
+            other.save(home / "other.db")
+        ran = run_quorate(home, "snapshot", "salvage", server.data, home / "other.db", home / "mixed", "-o", "json")
+        report = json.loads(ran.stdout)
+        assert ran.returncode == 1 and not report["proven"]["keys"] and "same cluster" in str(report["loss"]["other"]), ran.stdout
 
 
 def try_foreign_backup(version, run_quorate):

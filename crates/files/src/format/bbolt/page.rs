@@ -28,8 +28,8 @@ pub(super) struct TreePage {
     pub(super) kind: PageKind,
     pub(super) count: usize,
     bytes: Vec<u8>,
-    /// Whether one of its overflow pages has a header of its own: one of the two is from another time.
-    has_foreign_page: bool,
+    /// The length without overflow pages, whose end a lost write can have left from another time.
+    own_bytes: usize,
 }
 
 /// An element of a leaf.
@@ -77,9 +77,7 @@ impl TreePage {
             spare[..size].copy_from_slice(&first);
             read_exact(database.source, (id + 1) * size as u64, &mut spare[size..])?;
         }
-        let is_own = |(id, page): (u64, &[u8])| u64_at(page, 0) == Some(id);
-        let has_foreign_page = (id..).zip(spare.chunks(size)).skip(1).any(is_own);
-        TreePage { id, kind: head.kind, count: head.count, bytes: spare, has_foreign_page }.check_elements()
+        TreePage { id, kind: head.kind, count: head.count, bytes: spare, own_bytes: size }.check_elements()
     }
 
     /// The page of an inline bucket, which stands in the value of `page`'s element.
@@ -89,7 +87,7 @@ impl TreePage {
             return Err(Damage::new(Location::Page(page), "an inline bucket that is not a single leaf"));
         }
         let (count, bytes) = (head.count, bytes.to_vec());
-        TreePage { id: page, kind: PageKind::Leaf, count, bytes, has_foreign_page: false }.check_elements()
+        TreePage { id: page, kind: PageKind::Leaf, count, own_bytes: bytes.len(), bytes }.check_elements()
     }
 
     /// Bytes in memory.
@@ -104,10 +102,10 @@ impl TreePage {
     /// Whether `bbolt surgery` has removed elements: it leaves their bytes behind, where bbolt itself writes zeros.
     pub(super) fn shows_surgery(&self) -> bool {
         let last = self.count.checked_sub(1).and_then(|last| self.element_extent(last));
-        let rest = &self.bytes[last.map_or(PAGE_HEADER_BYTES, |(_, end, _)| end)..];
+        let end = last.map_or(PAGE_HEADER_BYTES, |(_, end, _)| end);
+        let rest = self.bytes.get(end..self.own_bytes).unwrap_or_default();
         // A stray byte is no element.
         position_of_nonzero(rest)
-            .filter(|_| !self.has_foreign_page)
             .is_some_and(|first| rest[first..].iter().filter(|byte| **byte != 0).nth(3).is_some())
     }
 

@@ -296,6 +296,10 @@ impl BucketVisitor for Summarizer<'_> {
         let name = path.last().map(Vec::as_slice).unwrap_or_default();
         self.survey.status_hash = crc32c::crc32c_append(self.survey.status_hash, name);
         self.bucket_name = path.iter().map(|part| printable_key(part)).collect::<Vec<_>>().join("/");
+        if let [outer, inner] = path {
+            let what = "it is a bucket, and etcd nests none: a lost write has left an older list of buckets";
+            self.report_damage(&printable_key(outer), &printable_key(inner), what);
+        }
     }
 
     fn visit_record(&mut self, path: &[Vec<u8>], item: &TreeItem<'_>) {

@@ -93,3 +93,38 @@ fn find_unconfirmed(
     let count = (after..claim.last).filter(|before| log.has_commands(*before, before + 1)).count() as u64;
     Ok((count > 0).then_some(UnconfirmedEntries { count, after }))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::log_entries::COORDINATES;
+    use super::super::msgpack::{encode_bytes, encode_map, encode_number};
+    use super::*;
+    use crate::format::bbolt::build_database_file;
+    use crate::format::consul::kinds::KEY_VALUE;
+
+    /// The last entry that is proven to have had a majority. Each entry is its term and the kind of its command.
+    fn find_confirmed(entries: &[(u64, u8)], voters: usize) -> u64 {
+        let encode = |(index, (term, kind)): (u64, &(u64, u8))| {
+            let numbers =
+                [("Index", index), ("Term", *term), ("Type", 0)].map(|(name, is)| (name, encode_number(is)));
+            (index.to_be_bytes(), encode_map(&[&numbers[..], &[("Data", encode_bytes(&[*kind]))]].concat()))
+        };
+        let records: Vec<_> = (1..).zip(entries).map(encode).collect();
+        let records: Vec<(&[u8], &[u8])> =
+            records.iter().map(|(key, value)| (&key[..], &value[..])).collect();
+        let file = build_database_file(4096, &[(b"conf", &[]), (b"logs", &records)]);
+        let last = entries.len() as u64;
+        let claim = RaftClaim { base: (0, 0), last, applied: 0, voters };
+        let verdict = check_entries(&RescuedRaftLog::from_raft_db(&file), &claim).expect("the log is read");
+        verdict.loss.unconfirmed.map_or(last, |entries| entries.after)
+    }
+
+    #[test]
+    fn only_two_batches_of_coordinates_of_one_term_prove_a_majority() {
+        let [write, batch] = [KEY_VALUE, COORDINATES].map(|kind| (2, kind));
+        assert_eq!(find_confirmed(&[write, batch, write], 3), 0);
+        assert_eq!(find_confirmed(&[write, batch, write, batch, write], 3), 2);
+        assert_eq!(find_confirmed(&[write, batch, write, (3, COORDINATES)], 3), 0);
+        assert_eq!(find_confirmed(&[write, batch, write], 1), 3);
+    }
+}

@@ -213,3 +213,24 @@ fn collect_paths(record: &LogRecord, paths: &mut BTreeSet<Vec<u8>>) -> bool {
     }
     has_path
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_file_that_goes_on_across_an_election_proves_that_nothing_was_lost_there() {
+        const LOG: &[u8] = include_bytes!("../../../../../tests/data/zookeeper/log.100000001");
+        let home = tempfile::tempdir().expect("a directory");
+        let (dir, written) = (home.path().join("version-2"), home.path().join("written"));
+        std::fs::create_dir(&dir).and_then(|()| std::fs::write(&written, LOG)).expect("it is written");
+        let last_before =
+            LOG.windows(3).position(|path| path == b"/a4").expect("the last node of the first epoch");
+        for (length, is_doubted) in [(LOG.len(), false), (last_before, true)] {
+            std::fs::write(dir.join("log.100000001"), &LOG[..length]).expect("it is written");
+            let verdict = check_zookeeper_salvage((home.path(), None), None, Some(&written), Zxid::default());
+            let other = verdict.expect("the files are read").loss.other;
+            assert_eq!(!other.is_empty(), is_doubted, "{other:?}");
+        }
+    }
+}

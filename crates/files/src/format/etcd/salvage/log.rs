@@ -136,6 +136,10 @@ impl<'s> JoinedLog<'s> {
         self.between(after, until).len() as u64 == until.saturating_sub(after)
     }
 
+    pub(super) fn has_hole(&self) -> bool {
+        self.entries.first().is_some_and(|first| !self.is_unbroken(first.index, self.last_index()))
+    }
+
     /// The first index after which no entry up to this one is missing.
     pub(super) fn find_run_start(&self, until: u64) -> u64 {
         let earlier = self.between(0, until).iter().rev();

@@ -113,6 +113,9 @@ fn follow<'a, 's>(
         peeked: None,
         verdict: SalvageVerdict::default(),
     };
+    if log.open_end.is_some() || log.has_hole() {
+        walk.rows.logged_until = claim.ties.first().map_or(ceiling, |tie| tie.revision);
+    }
     let mut is_tied = log.begins_empty;
     if is_tied {
         walk.verdict.prove(ProofRule::EmptyStore);

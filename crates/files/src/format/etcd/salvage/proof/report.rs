@@ -26,7 +26,7 @@ pub(super) fn judge_end(
 ) -> Result<(), Damage> {
     let (log, logged) = (&remains.log, walk.revision);
     if is_tied && !log.entries.is_empty() {
-        walk.rows.logged_until = logged;
+        walk.rows.logged_until = walk.rows.logged_until.min(logged);
     }
     walk.copy_pages(revision)?;
     let applied = lists.ends.iter().filter(|end| end.revision == revision).map(|end| end.index).max();

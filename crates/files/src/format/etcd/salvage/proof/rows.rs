@@ -30,7 +30,7 @@ pub(super) struct PageRows<'a, 's> {
     covers: &'a Covers,
     unread: &'a [Cover],
     pending: BTreeMap<Revision, PageRow>,
-    /// Later rows are of the last commits, and no log vouches for them. A power cut can have torn their values.
+    /// Later rows may be of the last commits. Unless the log or a second copy has them, a power cut can have torn their values.
     pub(super) logged_until: i64,
 }
 
@@ -50,13 +50,10 @@ impl<'a, 's> PageRows<'a, 's> {
         let row = self.pending.first_entry().filter(|next| next.key().main <= last).map(|next| next.remove());
         Ok(row.map(|row| PageRow {
             is_removed: self.covers.count_spans(row.revision) > row.copies,
-            is_suspect: row.is_suspect || row.overflows && row.revision.main > self.logged_until,
+            is_suspect: row.is_suspect
+                || row.overflows && row.copies == 1 && row.revision.main > self.logged_until,
             ..row
         }))
-    }
-
-    pub(super) fn has_more(&self) -> bool {
-        !self.pending.is_empty() || !self.unread.is_empty()
     }
 
     pub(super) fn take_until(&mut self, last: i64) -> Result<Vec<PageRow>, Damage> {

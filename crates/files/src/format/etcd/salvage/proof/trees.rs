@@ -49,8 +49,7 @@ impl Covers {
         // No tree from before a compaction reaches the first revision after its request, which may be older than a whole log.
         let find_later_revision = |compaction: i64| {
             let request = remains.requests.compactions.iter().find(|(_, revision)| *revision == compaction);
-            let is_whole = log.open_end.is_none()
-                && log.find_run_start(log.last_index()) + log.entries.len() as u64 == log.last_index();
+            let is_whole = log.open_end.is_none() && !log.has_hole();
             let index = request.map(|(index, _)| *index).or(is_whole.then_some(0))?;
             ties.get(ties.partition_point(|tie| tie.index < index)).map(|tie| tie.revision)
         };

@@ -223,24 +223,23 @@ impl<'s> Walk<'_, 's> {
                 (last.min(most), most + 1)
             }
         };
-        if unclear_until > last && self.log.open_end.is_some() {
-            self.rows.logged_until = self.revision;
-        }
         let mut rows = self.rows.take_until(last)?;
         let mut gaps = Gaps::after_revision(self.covers, self.revision);
         let mut found: Vec<Span> = rows.iter().filter_map(|row| gaps.pass(row)).collect();
         let end = gaps.find_before(first_above(last));
-        // The pages can go on beyond a log that is damaged.
+        // Where the log is damaged, a revision without rows can be that of a lost entry.
         let is_last = entries.last().is_some_and(|last| last.index == self.log.last_index());
         let is_cut = unclear_until > last && (self.log.open_end.is_some() || !is_last);
-        if is_cut {
-            let end = end.filter(|_| self.rows.has_more());
-            found.iter().chain(&end).for_each(|gap| self.add_unseen(*gap));
-        }
         found.extend(end);
+        found.iter().filter(|_| is_cut).for_each(|gap| self.add_unseen(*gap));
         let is_whole = found.is_empty() && unclear_until == last;
         let has_hole =
             unclear_until > last || found.iter().any(|gap| self.covers.list_holes(*gap).next().is_some());
+        // After the last gap, the pages have all rows.
+        let unclear_until = found
+            .last()
+            .filter(|_| unclear_until == last)
+            .map_or(unclear_until, |gap| find_last_revision(*gap));
         if !is_whole {
             (self.last_unclear, self.has_lost_puts) = (unclear_until, self.has_lost_puts || has_hole);
         }

@@ -20,6 +20,8 @@ pub(in super::super) struct LogSurvey {
     pub(super) last_compaction: i64,
     /// Keys with a put that keeps the value or the lease. It repeats the row of another put.
     repeated: HashSet<u64>,
+    /// The leases that any row on a page has.
+    pub(super) leases: HashSet<i64>,
 }
 
 impl LogSurvey {
@@ -73,6 +75,7 @@ impl LogSurvey {
 
     /// Returns whether the log has a put of this key and value.
     pub(in super::super) fn add_row(&mut self, row: &KeyValue<'_>) -> bool {
+        self.leases.extend((row.lease != 0).then_some(row.lease));
         let key = fingerprint(row.key);
         let is_named = self.keys.contains(&key) && !self.repeated.contains(&key);
         let known =

@@ -63,7 +63,7 @@ impl<'s> Evidence<'s> {
         for (file, database) in files.iter_mut().zip(&remains.databases) {
             forget_earlier_life(file, &log, &anchors, *database);
         }
-        let mut stored = StoredSettings::read(&files, &log, snap);
+        let mut stored = StoredSettings::read(&files, &log, snap, std::mem::take(&mut survey.leases));
         if !anchors.is_empty()
             && let Some(index) = super::access::find_entry_before_first_user(&log, &requests.access_changes)?
         {

@@ -24,6 +24,8 @@ pub(super) struct StoredSettings {
     /// By the index of the entry that was applied last.
     access: BTreeMap<u64, Access>,
     leases: Option<(u64, Records)>,
+    /// The leases that any row has. Of those that neither a list nor the log knows, only these are taken to exist.
+    attached: HashSet<i64>,
     cluster: (u64, BTreeMap<&'static str, Records>),
 }
 
@@ -32,6 +34,7 @@ impl StoredSettings {
         files: &[FilePages<'_>],
         log: &JoinedLog<'_>,
         snap: Option<&SnapFile>,
+        attached: HashSet<i64>,
     ) -> StoredSettings {
         let lists =
             files.iter().flat_map(|file| file.lists.iter().take(MAX_LISTS).map(move |list| (file, list)));
@@ -54,7 +57,7 @@ impl StoredSettings {
             let buckets = CLUSTER_BUCKETS.iter().map(|name| Some((*name, file.read_bucket(list, name)?)));
             Some((list.applied(), buckets.collect::<Option<_>>()?))
         });
-        StoredSettings { access, leases, cluster: cluster.unwrap_or_else(|| describe_snap(snap)) }
+        StoredSettings { access, leases, attached, cluster: cluster.unwrap_or_else(|| describe_snap(snap)) }
     }
 
     /// As if a list said that there were no users after this entry.
@@ -167,7 +170,9 @@ impl<'a> Settings<'a> {
         match self.leases.contains_key(&id.to_be_bytes()[..]) {
             true => (true, !self.has_lease_gap || self.requests.leases.contains_key(&id)),
             false if self.presumed_leases.contains(&id) => (true, false),
-            false if self.has_lease_gap && !self.requests.leases.contains_key(&id) => (true, false),
+            false if self.has_lease_gap && !self.requests.leases.contains_key(&id) => {
+                (self.stored.attached.contains(&id), false)
+            }
             false => (false, true),
         }
     }

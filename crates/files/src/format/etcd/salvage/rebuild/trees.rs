@@ -16,6 +16,8 @@ pub(super) struct Coverage {
     pub(super) leaves: HashSet<LeafAt>,
     /// Ascending: where no believed leaf says which rows there are.
     holes: Vec<Span>,
+    /// Ascending: what lies between the first and the last row of any leaf.
+    within_leaves: Vec<Span>,
     /// Rows that a branch names, and whose page is lost.
     pub(super) lost_rows: BTreeSet<Revision>,
     /// Whether there is no hole up to the last row of any page.
@@ -49,13 +51,20 @@ impl Coverage {
             .map_or(START, |last| first_above(last.main));
         let is_whole = list_within(&holes, (first_above(1), last)).next().is_none();
         let leaves = believed.map(|cover| cover.at).collect();
-        let mut coverage = Coverage { leaves, holes, lost_rows: BTreeSet::new(), is_whole };
+        let spans = files.iter().flat_map(|file| &file.leaves).map(|leaf| (leaf.first, after(leaf.last)));
+        let within_leaves = list_uncovered(list_uncovered(spans.collect()));
+        let mut coverage = Coverage { leaves, holes, within_leaves, lost_rows: BTreeSet::new(), is_whole };
         coverage.lost_rows = covers.named.iter().copied().filter(|row| coverage.is_in_hole(*row)).collect();
         coverage
     }
 
     pub(super) fn is_in_hole(&self, revision: Revision) -> bool {
         self.list_holes((revision, after(revision))).next().is_some()
+    }
+
+    /// If no page has such a row, a compaction has removed it.
+    pub(super) fn is_within_leaf(&self, row: Revision) -> bool {
+        list_within(&self.within_leaves, (row, after(row))).next().is_some()
     }
 
     /// The parts of the span that lie in holes.
@@ -71,7 +80,9 @@ impl Coverage {
 
 /// A guess: whatever its age, a branch is right that no row follows one of its leaves before the next leaf, or the next branch.
 fn list_gaps<'a>(file: &'a FilePages<'_>) -> impl Iterator<Item = Span> + 'a {
-    let firsts: BTreeSet<Revision> = file.branches.values().map(|children| children[0].0).collect();
+    let rows: BTreeSet<Revision> = file.leaves.iter().map(|leaf| leaf.first).collect();
+    let firsts: BTreeSet<Revision> =
+        file.branches.values().map(|children| children[0].0).filter(|first| rows.contains(first)).collect();
     let children = file.branches.values().flat_map(|children| {
         children.iter().zip(children.iter().skip(1).map(|(next, _)| Some(*next)).chain([None]))
     });
@@ -79,5 +90,13 @@ fn list_gaps<'a>(file: &'a FilePages<'_>) -> impl Iterator<Item = Span> + 'a {
         let end = after(file.find_leaf(*page, false).filter(|leaf| leaf.first == *first)?.last);
         let seam = || firsts.range(end..first_above(end.main + MAX_SEAM_REVISIONS)).next().copied();
         Some((end, next.or_else(seam)?)).filter(|(low, high)| low < high)
+    })
+}
+
+/// A guess: whether a row that no page has was on a lost leaf. Most short gaps between leaves are what a compaction has left.
+pub(super) fn may_be_lost(covers: &Covers, row: Revision) -> bool {
+    let around = (first_above(row.main - MAX_SEAM_REVISIONS), first_above(row.main + MAX_SEAM_REVISIONS));
+    covers.list_holes(around).find(|(low, high)| (*low..*high).contains(&row)).is_some_and(|(low, high)| {
+        high.main - low.main >= MAX_SEAM_REVISIONS || covers.named.range(low..high).next().is_some()
     })
 }

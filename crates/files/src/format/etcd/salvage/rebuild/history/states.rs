@@ -1,6 +1,7 @@
 //! The state of each followed key: after each of its rows, and at the floor.
 
 use super::super::keys::{Change, KeyState};
+use super::super::trees::may_be_lost;
 use super::History;
 use crate::facts::KeyDoubt;
 use crate::format::etcd::revision::Revision;
@@ -24,7 +25,8 @@ impl History<'_, '_> {
                 .or(is_loose.then_some(KeyDoubt::FreePage))
                 .or(change.is_unsure.then_some(KeyDoubt::UnclearRequest)),
             is_on_page: change.signs.is_some(),
-            is_compacted: signs.is_compacted,
+            is_compacted: signs.is_compacted
+                || change.signs.is_none() && self.coverage.is_within_leaf(change.revision),
             is_settled: is_old && signs.is_in_tree,
             was_in_tree: was_in_tree || is_old && signs.is_in_tree,
             is_doubt_in_hole: false,
@@ -56,7 +58,9 @@ impl History<'_, '_> {
             let (is_certain, is_in_hole) =
                 (found.keys.is_certain(&state), self.coverage.is_in_hole(state.revision));
             let outweighs_tree = is_certain && state.is_proven;
-            let stands_in = is_in_hole && (is_certain || !state.is_compacted);
+            let is_likely = !state.is_compacted
+                && (state.is_on_page || may_be_lost(&self.evidence.covers, state.revision));
+            let stands_in = is_in_hole && (is_certain || is_likely);
             let is_alive = state.stored.is_some() && (outweighs_tree || stands_in);
             // Another member, or a later commit, may have had a later compaction.
             let is_lacking = is_alive && !is_in_hole && self.evidence.last_compaction() <= self.floor;
