@@ -276,13 +276,14 @@ impl<'s> Walk<'_, 's> {
 
     fn doubt_request(&mut self, index: u64, request: &Request, until: i64, has_hole: bool) {
         let Outcome { is_permitted, writes, is_certain, .. } = self.store().evaluate(request);
-        let now = self.revision;
+        let (now, is_likely) = (self.revision, is_certain || find_only_writes(request).is_some());
         for write in if is_certain { writes.clone() } else { list_writes(request) } {
             if is_certain && matches!(write, Write::Delete(_)) {
                 self.delete(index, &write, now);
                 continue;
             }
-            let is_run = is_permitted == Some(true) && writes.iter().any(|run| run.is_same(&write));
+            let is_run =
+                is_likely && is_permitted == Some(true) && writes.iter().any(|run| run.is_same(&write));
             for name in self.list_keys(&write) {
                 let key = self.keys.open_key(&name);
                 key.unclear_until = until;

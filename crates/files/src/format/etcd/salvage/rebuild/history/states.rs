@@ -13,6 +13,11 @@ impl History<'_, '_> {
         if !is_old {
             self.pass_floor();
         }
+        // If no compaction can have removed such a row, a wrong guess has made it.
+        let is_absent = change.signs.is_none() && self.coverage.is_within_leaf(change.revision);
+        if is_absent && change.stored.is_some() && change.revision.main > self.evidence.last_compaction() {
+            return;
+        }
         let signs = change.signs.unwrap_or_default();
         let was_in_tree = self.found.keys.get(&change.key).is_some_and(|state| state.was_in_tree);
         let is_loose = is_old && !signs.is_in_tree && !change.is_replayed;
@@ -25,8 +30,7 @@ impl History<'_, '_> {
                 .or(is_loose.then_some(KeyDoubt::FreePage))
                 .or(change.is_unsure.then_some(KeyDoubt::UnclearRequest)),
             is_on_page: change.signs.is_some(),
-            is_compacted: signs.is_compacted
-                || change.signs.is_none() && self.coverage.is_within_leaf(change.revision),
+            is_compacted: signs.is_compacted || is_absent,
             is_settled: is_old && signs.is_in_tree,
             was_in_tree: was_in_tree || is_old && signs.is_in_tree,
             is_doubt_in_hole: false,
