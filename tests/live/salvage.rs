@@ -74,8 +74,8 @@ cases!(a_misleading_page_proves_nothing {
 });
 
 fn a_rare_damage_is_judged_rightly(version: &str, life: &str, seed: &str, case: &str) {
-    let recordings = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/salvage/recorded/more");
-    let which = ["--recordings", recordings, "--life", life, "--seed", seed, "--only", case];
+    let recordings = format!("{}/tests/salvage/recorded/seed-{seed}", env!("CARGO_MANIFEST_DIR"));
+    let which = ["--recordings", &recordings, "--life", life, "--seed", seed, "--only", case];
     run_python("salvage/run.py", &[&["replay", "etcd", version][..], &which].concat());
 }
 
@@ -88,6 +88,8 @@ cases!(a_rare_damage_is_judged_rightly {
     a_leaf_lacks_a_guessed_row("3.6.18", "aged", "90417", "213"),
     an_old_list_of_buckets_is_the_top("3.6.18", "aged", "90417", "293"),
     a_put_names_a_lease_that_never_existed("3.7.5", "restored", "90417", "10"),
+    a_torn_value_stands_between_two_rows("3.6.18", "aged", "31877", "473"),
+    a_put_keeps_the_value_of_an_unknown_key("3.6.18", "aged", "31877", "-1"),
     a_backup_has_a_row_between_two_branches("3.4.23", "usual", "2", "148"),
 });
 

@@ -288,10 +288,10 @@ impl<'s> Walk<'_, 's> {
                 let key = self.keys.open_key(&name);
                 key.unclear_until = until;
                 key.may_be_in_hole |= has_hole && matches!(write, Write::Put(_));
-                // A key with a lease can vanish without a request that names it.
+                // A key with a lease can vanish without a request that names it, and a put that keeps a part fails without the key.
                 key.is_expected = is_run
                     && match write {
-                        Write::Put(put) => put.lease == 0 && !put.ignore_lease,
+                        Write::Put(put) => put.lease == 0 && !put.ignore_lease && !put.ignore_value,
                         Write::Delete(_) | Write::Revoke(_) => {
                             key.value.is_some() && key.known_until >= until
                         }

@@ -37,6 +37,8 @@ pub(super) struct Change {
     pub(super) is_replayed: bool,
     /// The revocation of a lease has deleted it, if it still had that lease.
     pub(super) is_unsure: bool,
+    /// A page has the row with a damaged value, and the log has replaced that.
+    pub(super) is_repaired: bool,
 }
 
 impl Change {
@@ -52,7 +54,15 @@ impl Change {
             RowChange::Bump => return None,
         };
         let (revision, signs) = (found.row.revision, Some(found.signs));
-        Some(Change { revision, key: key.to_vec(), stored, signs, is_replayed: false, is_unsure: false })
+        Some(Change {
+            revision,
+            key: key.to_vec(),
+            stored,
+            signs,
+            is_replayed: false,
+            is_unsure: false,
+            is_repaired: false,
+        })
     }
 }
 

@@ -78,6 +78,7 @@ pub(super) fn assume_success<'e>(evidence: &'e Evidence<'_>) -> Result<(Findings
             signs: None,
             is_replayed: true,
             is_unsure: false,
+            is_repaired: false,
         };
         found.added.insert(*revision, change);
     }

@@ -216,13 +216,14 @@ fn join_rows(found: &[Change], predicted: Vec<Change>) -> Vec<Change> {
     let mut spare = found.last().map_or(0, |last| last.revision.sub + 1).max(predicted.len() as i64)..;
     for mut change in predicted {
         match positions.get(&change.key[..]).map(|at| &mut rows[*at]) {
-            Some(Change { stored: Some(stored), signs, .. }) => {
+            Some(Change { stored: Some(stored), signs, is_repaired, .. }) => {
                 let from_log = change
                     .stored
                     .filter(|logged| matches!(logged.value, super::keys::ValueAt::Request { .. }));
                 match from_log {
                     Some(logged) if logged.digest != stored.digest && logged.digest.0 == stored.digest.0 => {
                         (stored.value, stored.digest, *signs) = (logged.value, logged.digest, None);
+                        *is_repaired = true;
                     }
                     Some(logged) if logged.digest == stored.digest => {
                         signs.iter_mut().for_each(|signs| signs.is_suspect = false);

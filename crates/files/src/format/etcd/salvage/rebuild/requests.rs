@@ -272,6 +272,7 @@ impl<'r> Prediction<'_, 'r> {
             stored,
             signs: None,
             is_replayed: true,
+            is_repaired: false,
             is_unsure: is_revocation && !self.is_known(keys.get(key)),
         };
         (0..).zip(rows).map(to_change).collect()

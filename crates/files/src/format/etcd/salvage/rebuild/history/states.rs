@@ -14,7 +14,8 @@ impl History<'_, '_> {
             self.pass_floor();
         }
         // If no compaction can have removed such a row, a wrong guess has made it.
-        let is_absent = change.signs.is_none() && self.coverage.is_within_leaf(change.revision);
+        let is_absent =
+            change.signs.is_none() && !change.is_repaired && self.coverage.is_within_leaf(change.revision);
         if is_absent && change.stored.is_some() && change.revision.main > self.evidence.last_compaction() {
             return;
         }
@@ -95,6 +96,7 @@ impl History<'_, '_> {
                     signs: None,
                     is_replayed: true,
                     is_unsure: false,
+                    is_repaired: false,
                 };
                 found.added.insert(state.revision, change);
             }
