@@ -107,7 +107,7 @@ fn compare_machine(key: &str, declared: &DeclaredMember, found: &MachineAnswer) 
                 key: format!("{key}.host"),
                 result: ComparisonResult::Unknown,
                 declared: None,
-                found: Some(why.clone()),
+                found: Some(why.to_string()),
             }];
         }
     };

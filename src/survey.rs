@@ -17,6 +17,7 @@ use crate::discovery::data_dir::observe_data_dirs;
 use crate::discovery::environment::LocalEnvironments;
 use crate::drill::evidence::{EvidenceStore, StoredDrills};
 use crate::drill::facts::describe_drills;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BackendKind, Baseline, Facts, MemberMachine, Observed, OpenRun, ServerActivity};
 use crate::offline::ClusterOrigin;
 use crate::plan::journal;
@@ -85,7 +86,7 @@ pub struct Survey {
     environments: LocalEnvironments,
     evidence_dir: Option<PathBuf>,
     /// Read when it is first needed.
-    evidence: Option<Result<StoredDrills, String>>,
+    evidence: Option<Result<StoredDrills, ErrorChain>>,
     now: Timestamp,
 }
 
@@ -115,11 +116,10 @@ impl Survey {
 
     pub fn add_shared(&mut self, facts: &mut Facts) {
         if let Some(dir) = &self.evidence_dir {
-            let read =
-                || EvidenceStore::new(dir.clone()).read_drills(false).map_err(|error| error.to_string());
+            let read = || EvidenceStore::new(dir.clone()).read_drills(false).map_err(ErrorChain::from);
             facts.common.drills = match self.evidence.get_or_insert_with(read) {
                 Ok(shelved) => describe_drills(shelved, dir, facts),
-                Err(why) => Some(Observed::unknown(why.as_str())),
+                Err(why) => Some(Observed::unknown(why.to_string())),
             };
         }
         self.environments.observe(facts);
@@ -127,14 +127,18 @@ impl Survey {
 }
 
 /// A file that another user can change proves nothing. The error names the file.
-pub fn read_baseline(path: &Path, backend: BackendKind, sudo_uid: Option<u32>) -> Result<Baseline, String> {
-    let text = trust::read_config(path, sudo_uid).map_err(|error| error.to_string());
+pub fn read_baseline(
+    path: &Path,
+    backend: BackendKind,
+    sudo_uid: Option<u32>,
+) -> Result<Baseline, ErrorChain> {
+    let text = trust::read_config(path, sudo_uid).map_err(ErrorChain::from);
     let baseline =
         text.and_then(|text| parse_baseline(&text)).and_then(|baseline| match baseline.backend == backend {
             true => Ok(baseline),
-            false => Err(format!("it is of {}, not of {}", baseline.backend.name(), backend.name())),
+            false => Err(format_err!("it is of {}, not of {}", baseline.backend.name(), backend.name())),
         });
-    baseline.map_err(|why| format!("{}: {why}", path.display()))
+    baseline.with_context(|| format!("{}", path.display()))
 }
 
 /// The one that the config file names for this cluster.
@@ -151,8 +155,7 @@ pub fn add_configured_keys(config: &Config, facts: &mut Facts) {
         .map(|cluster| &cluster.encrypt_to)
         .filter(|given| !given.is_empty());
     if let (Some(given), Some(Observed::Known(backups))) = (given, &mut facts.common.backups) {
-        let keys =
-            Recipients::parse(given).map(|keys| keys.names().to_vec()).map_err(|failure| failure.message);
+        let keys = Recipients::parse(given).map(|keys| keys.names().to_vec()).map_err(ErrorChain::from);
         backups.configured_keys = Some(Observed::from_result(keys));
     }
 }
@@ -335,7 +338,7 @@ fn read_logs(look: MachineLook, backend: BackendKind) -> MemberMachine {
     let readings = match readings.collect::<Result<Vec<_>, BuiltInError>>() {
         Ok(readings) => readings,
         Err(error) => {
-            return MemberMachine { log: Observed::from_result(Err(error.to_string())), ..look.machine };
+            return MemberMachine { log: Observed::unknown(error.to_string()), ..look.machine };
         }
     };
     match readings.into_iter().min_by_key(|(reading, _)| {

@@ -6,6 +6,7 @@ use super::process::Looks;
 use super::traffic::Traffic;
 use crate::address::Address;
 use crate::backend::usage::{FurtherSettings, ListedConnection, UsageSource};
+use crate::error::{ErrorChain, bail};
 use crate::facts::Member;
 use crate::facts::activity::{Client, Clients};
 use crate::format::process::{ProcessFiles, SocketTable};
@@ -43,7 +44,7 @@ pub(super) async fn count_sockets(
     (looks, traffic): (&Looks, Option<&Traffic>),
     member: &Member,
     run: &Measurement<'_>,
-) -> Result<Clients, String> {
+) -> Result<Clients, ErrorChain> {
     let [before, now] =
         [&looks.first, &looks.last].map(|text| SocketTable::parse(&ProcessFiles::parse(text)));
     let mut listeners = now.list_listeners(&list_ports(
@@ -54,8 +55,8 @@ pub(super) async fn count_sockets(
         listeners.retain(|listener| !peer_ports.contains(&listener.port()));
     }
     if listeners.is_empty() {
-        return Err(
-            "its sockets were not found: run quorate as root or as the user of the server, or add `sudo = true` to its `host`".to_owned()
+        bail!(
+            "its sockets were not found: run quorate as root or as the user of the server, or add `sudo = true` to its `host`"
         );
     }
     let programs = name_programs(server, &now, &listeners, run).await;
@@ -162,7 +163,7 @@ pub(super) async fn list_twice<'a>(
     source: &dyn UsageSource,
     member: &'a Member,
     run: &Measurement<'a>,
-) -> Option<Result<Clients, String>> {
+) -> Option<Result<Clients, ErrorChain>> {
     let at = run.ask(member).ok()?;
     let first = match source.list_connections(at, false, run.deadline()).await? {
         Ok(first) => first,
@@ -196,11 +197,11 @@ fn group_listed(first: &[ListedConnection], last: &[ListedConnection], seconds: 
 
 /// The sockets also show connections without a session; only the server knows requests and watches.
 pub(super) fn join_sources(
-    sockets: Result<Clients, String>,
-    listed: Option<Result<Clients, String>>,
+    sockets: Result<Clients, ErrorChain>,
+    listed: Option<Result<Clients, ErrorChain>>,
     settings: &FurtherSettings,
     member: &Member,
-) -> Result<Clients, String> {
+) -> Result<Clients, ErrorChain> {
     let mut clients = match (sockets, listed) {
         (Ok(mut clients), Some(Ok(listed))) => {
             for known in listed.addresses {

@@ -3,6 +3,7 @@
 use super::Measurement;
 use super::place::Server;
 use crate::address::Address;
+use crate::error::ErrorChain;
 use crate::facts::activity::{LinkState, PeerLink};
 use crate::facts::{Facts, Member, Observed, QuorumRead};
 use crate::transport::Deadline;
@@ -33,7 +34,7 @@ pub(super) async fn try_links(
     server: &Server,
     member: &Member,
     run: &Measurement<'_>,
-) -> Result<Vec<PeerLink>, String> {
+) -> Result<Vec<PeerLink>, ErrorChain> {
     let peers = run.facts.common.members.iter().filter(|peer| peer.label() != member.label());
     let addresses = peers.flat_map(|peer| {
         let unproven = peer.peer_urls.iter().skip(usize::from(is_connected(run.facts, member, peer)));

@@ -2,6 +2,7 @@
 
 use super::Measurement;
 use super::place::{Place, Server, create_copy};
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::log_files::{LogText, strip_rotation};
 use crate::logs::{KeptLines, LogDigest, LogReader, RecentPast};
 use crate::service::LogSource;
@@ -53,7 +54,7 @@ struct OpenedLog {
     reaches_back: bool,
 }
 
-pub(super) async fn read_recent_log(server: &Server, run: &Measurement<'_>) -> Result<RecentLog, String> {
+pub(super) async fn read_recent_log(server: &Server, run: &Measurement<'_>) -> Result<RecentLog, ErrorChain> {
     let (source, command) = server.log.clone()?;
     run.wait_until_left(READING_TIME.min(run.options.window / 2)).await;
     let deadline = Deadline::after(run.options.limit_transfer());
@@ -76,20 +77,20 @@ pub(super) async fn read_recent_log(server: &Server, run: &Measurement<'_>) -> R
         (LogSource::Container | LogSource::Pod, Place::Container(platform, name)) => {
             let mut copy = create_copy()?;
             platform.copy_log(name, span, &copy, deadline).await?;
-            copy.rewind().map_err(|error| error.to_string())?;
+            copy.rewind()?;
             // A runtime rotates a log at 10 MiB, and the API gives a limited number of lines.
             let reaches_back = copy.metadata().is_ok_and(|about| about.len() < UNCUT_CONTAINER_BYTES);
             OpenedLog { files: vec![copy], reaches_back, ..OpenedLog::default() }
         }
         (LogSource::Container | LogSource::Pod, Place::Machine(_)) => {
-            return Err("its container is not known".to_owned());
+            bail!("its container is not known");
         }
     };
     let recent = RecentPast { since: run.since, utc_offset: opened.utc_offset };
     let (now, keeps_lines) = (run.now(), run.options.keeps_logs);
     let read =
         tokio::task::spawn_blocking(move || digest_files(opened, recent, now, keeps_lines, 2 * budget)).await;
-    Ok(RecentLog { command, ..read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())? })
+    Ok(RecentLog { command, ..read?? })
 }
 
 #[derive(Debug, PartialEq)]
@@ -145,11 +146,11 @@ async fn open_files(
     current: Option<&Path>,
     (since, mut budget): (Timestamp, u64),
     deadline: Deadline,
-) -> Result<OpenedLog, String> {
+) -> Result<OpenedLog, ErrorChain> {
     let listing = place.read_text(LIST_FILES, &[&dir.to_string_lossy()], deadline).await?;
     let (zone, listing) = listing.split_once('\n').unwrap_or_default();
     let mut opened = OpenedLog {
-        utc_offset: parse_zone(zone).ok_or("the time zone of its machine is not known")?,
+        utc_offset: parse_zone(zone).context("the time zone of its machine is not known")?,
         reaches_back: listing.lines().filter_map(parse_file).any(|file| {
             file.modified < since.as_second()
                 && current.is_none_or(|current| is_rotation_of(current, file.name))
@@ -180,7 +181,7 @@ fn digest_files(
     now: Timestamp,
     keeps_lines: bool,
     limit: u64,
-) -> Result<RecentLog, Box<dyn std::error::Error + Send + Sync>> {
+) -> Result<RecentLog, ErrorChain> {
     let mut reader = LogReader::new(now)?;
     reader.recent = Some(recent);
     reader.kept = keeps_lines.then(KeptLines::default);

@@ -16,6 +16,7 @@ pub use upkeep::list_upkeep;
 
 use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};
 use crate::backend::{Backend, ObserveOptions, open_backend};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::explain::{Symptom, asks_who_holds_data};
 use crate::facts::activity::{Activity, MemberActivity, Reading, Topic, Unread, Usage};
 use crate::facts::{BackendKind, Facts, Member, Role};
@@ -83,7 +84,7 @@ struct Measurement<'a> {
 }
 
 /// The search for a member's machine, which several parts wait for.
-type FoundServer<'a> = Shared<LocalBoxFuture<'a, Result<Rc<Server>, String>>>;
+type FoundServer<'a> = Shared<LocalBoxFuture<'a, Result<Rc<Server>, ErrorChain>>>;
 
 impl<'a> Measurement<'a> {
     fn now(&self) -> Timestamp {
@@ -101,17 +102,21 @@ impl<'a> Measurement<'a> {
     }
 
     /// The value, or a note of why there is none.
-    fn keep<T>(&self, member: Option<&Member>, topic: Topic, result: Result<T, String>) -> Option<T> {
+    fn keep<T>(&self, member: Option<&Member>, topic: Topic, result: Result<T, ErrorChain>) -> Option<T> {
         result
             .map_err(|why| {
-                self.unread.borrow_mut().push(Unread { member: member.map(Member::label), topic, why })
+                self.unread.borrow_mut().push(Unread {
+                    member: member.map(Member::label),
+                    topic,
+                    why: why.to_string(),
+                })
             })
             .ok()
     }
 
-    fn ask(&self, member: &'a Member) -> Result<AskedMember<'a>, String> {
+    fn ask(&self, member: &'a Member) -> Result<AskedMember<'a>, ErrorChain> {
         let endpoint = member.endpoint.as_deref().filter(|_| member.reachable);
-        let endpoint = endpoint.ok_or(if lacks_address(member) {
+        let endpoint = endpoint.context(if lacks_address(member) {
             "its client address is not known"
         } else {
             "it does not answer"
@@ -120,12 +125,12 @@ impl<'a> Measurement<'a> {
     }
 
     /// For what costs a server more than a reading: a follower that gets the credentials, if there is one.
-    fn choose_member(&self, backend: &dyn Backend) -> Result<AskedMember<'a>, String> {
+    fn choose_member(&self, backend: &dyn Backend) -> Result<AskedMember<'a>, ErrorChain> {
         let answering = self.facts.common.members.iter().filter_map(|member| self.ask(member).ok());
         let best = answering.min_by_key(|at| {
             (!backend.sends_credentials_to(at.endpoint), at.member.role != Role::Follower, !at.member.voter)
         });
-        best.ok_or_else(|| "no member answers".to_owned())
+        best.context("no member answers")
     }
 }
 
@@ -227,7 +232,7 @@ pub async fn observe_activity(
     }
     if !digests.is_empty() {
         let history = build_recent_history(digests, &facts.common.members, since);
-        activity.history = run.keep(None, Topic::Log, history.map_err(|error| error.to_string()));
+        activity.history = run.keep(None, Topic::Log, history.map_err(ErrorChain::from));
     }
     activity.writes = run.keep(None, Topic::Writes, writes);
     if let Ok(at) = run.choose_member(backend.as_ref()) {
@@ -266,7 +271,7 @@ async fn observe_member<'a>(
             Ok(looks) => clients::count_sockets(&server, (looks, traffic.as_ref()), member, run).await,
             Err(why) => Err(why.clone()),
         };
-        Ok::<_, String>((server, looks, links, log, sockets, peer_traffic))
+        Ok::<_, ErrorChain>((server, looks, links, log, sockets, peer_traffic))
     };
     let settings = async { source.read_settings(run.ask(member)?, run.deadline()).await };
     let (usage, settings, listed, on_machine) = tokio::join!(
@@ -291,7 +296,7 @@ async fn observe_member<'a>(
         run.keep::<()>(
             at,
             Topic::Collections,
-            Err("its JVM has no readable file in /tmp/hsperfdata_USER".to_owned()),
+            Err(format_err!("its JVM has no readable file in /tmp/hsperfdata_USER")),
         );
     }
     let log = run.keep(at, Topic::Log, log);
@@ -307,7 +312,7 @@ async fn observe_member<'a>(
         log_command: log.as_ref().map(|log| log.command.clone()),
     };
     if let Some(why) = log.as_ref().and_then(|log| log.shortfall.clone()) {
-        run.keep::<()>(at, Topic::Log, Err(why));
+        run.keep::<()>(at, Topic::Log, Err(ErrorChain::msg(why)));
     }
     (activity, log)
 }
@@ -316,7 +321,7 @@ async fn sample_usage<'a>(
     source: &dyn UsageSource,
     member: &'a Member,
     run: &Measurement<'a>,
-) -> Result<Usage, String> {
+) -> Result<Usage, ErrorChain> {
     let at = run.ask(member)?;
     let parts = (run.options.window.as_secs() as u32).clamp(1, MAX_PARTS);
     let mut readings = Vec::new();
@@ -326,16 +331,16 @@ async fn sample_usage<'a>(
         let is_over = run.window.remaining().is_zero();
         match source.read_metrics(at, run.deadline()).await {
             Ok(reading) => readings.push(Reading { at: run.now(), ..reading }),
-            Err(error) => why = error,
+            Err(error) => why = error.to_string(),
         }
         if is_over {
             break;
         }
     }
     if let Some((topic, why)) = readings.last().and_then(|reading| reading.lacks) {
-        run.keep::<()>(Some(member), topic, Err(why.to_owned()));
+        run.keep::<()>(Some(member), topic, Err(ErrorChain::msg(why)));
     }
-    Usage::from_readings(&readings).ok_or(why)
+    Usage::from_readings(&readings).ok_or(ErrorChain::msg(why))
 }
 
 fn has_clients_at_peer_port(backend: BackendKind) -> bool {

@@ -1,6 +1,7 @@
 //! Where a member's server runs: a machine or a container. Both run scripts that only read.
 
 use super::Measurement;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{Member, ServiceRuns};
 use crate::host::{CommandOutput, Host, Hosts};
 use crate::service::LogSource;
@@ -32,7 +33,7 @@ pub(super) struct Server {
     pub(super) pid: Option<u32>,
     pub(super) service: Option<ServiceRuns>,
     /// With the command that shows it.
-    pub(super) log: Result<(LogSource, String), String>,
+    pub(super) log: Result<(LogSource, String), ErrorChain>,
     pub(super) data_dir: Option<PathBuf>,
     /// Of the transaction log, if that is elsewhere.
     pub(super) log_dir: Option<PathBuf>,
@@ -44,7 +45,7 @@ pub(super) async fn find_server(
     member: &Member,
     hosts: &Hosts,
     run: &Measurement<'_>,
-) -> Result<Server, String> {
+) -> Result<Server, ErrorChain> {
     let deadline = Deadline::after(run.search_time);
     let search = async {
         match &target.containers {
@@ -52,7 +53,7 @@ pub(super) async fn find_server(
             None => find_on_machine(target, member, hosts, deadline).await,
         }
     };
-    deadline.run(search).await.unwrap_or_else(|| Err("its machine did not answer in time".to_owned()))
+    deadline.run(search).await.unwrap_or_else(|| Err(format_err!("its machine did not answer in time")))
 }
 
 async fn find_on_machine(
@@ -60,10 +61,10 @@ async fn find_on_machine(
     member: &Member,
     hosts: &Hosts,
     deadline: Deadline,
-) -> Result<Server, String> {
-    let declared = find_declaration(target, member).ok_or(NO_MACHINE)?;
-    let at = declared.host.as_ref().ok_or(NO_MACHINE)?;
-    let host = hosts.open(at).map_err(|error| error.to_string())?;
+) -> Result<Server, ErrorChain> {
+    let declared = find_declaration(target, member).context(NO_MACHINE)?;
+    let at = declared.host.as_ref().context(NO_MACHINE)?;
+    let host = hosts.open(at)?;
     let found = locate_server(target.backend, declared, at, host.as_ref(), deadline).await?;
     Ok(Server {
         place: Place::Machine(host),
@@ -81,18 +82,18 @@ async fn find_in_container(
     member: &Member,
     run: &Measurement<'_>,
     deadline: Deadline,
-) -> Result<Server, String> {
+) -> Result<Server, ErrorChain> {
     let workload = run.facts.common.workload.as_ref();
     let name = &workload
         .and_then(|workload| workload.find_container(member))
-        .ok_or("no container is known to be its own")?
+        .context("no container is known to be its own")?
         .name;
     let (machine, logs) = platform.look(name, deadline).await?;
     let mut dirs = platform.find_dirs(name).into_iter();
     let has_log = !logs.is_empty();
     let log = match logs.into_iter().find(|log| !log.text.is_empty()) {
         Some(log) => Ok((log.source, log.command)),
-        None => Err(machine.log.reason().filter(|_| !has_log).unwrap_or(EMPTY_LOG).to_owned()),
+        None => Err(ErrorChain::msg(machine.log.reason().filter(|_| !has_log).unwrap_or(EMPTY_LOG))),
     };
     Ok(Server {
         place: Place::Container(platform.clone(), name.clone()),
@@ -106,8 +107,8 @@ async fn find_in_container(
 }
 
 /// It has no name, because logs and data can have secrets.
-pub(super) fn create_copy() -> Result<File, String> {
-    tempfile::tempfile().map_err(|error| format!("no temporary file: {error}"))
+pub(super) fn create_copy() -> Result<File, ErrorChain> {
+    tempfile::tempfile().context("no temporary file")
 }
 
 impl Place {
@@ -121,13 +122,13 @@ impl Place {
         script: &str,
         arguments: &[&str],
         deadline: Deadline,
-    ) -> Result<File, String> {
+    ) -> Result<File, ErrorChain> {
         let argv = [&["sh", "-c", script, "sh"], arguments].concat();
         let mut file = create_copy()?;
         let output: CommandOutput = match self {
             Place::Machine(host) => {
                 let argv: Vec<OsString> = argv.iter().map(Into::into).collect();
-                host.run_into(&argv, &file, deadline).await.map_err(|error| error.to_string())?
+                host.run_into(&argv, &file, deadline).await?
             }
             Place::Container(platform, name) => platform
                 .run_read_only(name, &argv, Some(&file), deadline)
@@ -135,9 +136,11 @@ impl Place {
                 .or_else(explain_missing_shell)?,
         };
         match (output.code, self) {
-            (0, _) => file.rewind().map(|()| file).map_err(|error| error.to_string()),
-            (126 | 127, Place::Container(..)) => Err(NO_SHELL.to_owned()),
-            _ => Err(output.messages().lines().last().unwrap_or("a command failed there").to_owned()),
+            (0, _) => file.rewind().map(|()| file).map_err(ErrorChain::from),
+            (126 | 127, Place::Container(..)) => Err(ErrorChain::msg(NO_SHELL)),
+            _ => Err(ErrorChain::msg(
+                output.messages().lines().last().unwrap_or("a command failed there").to_owned(),
+            )),
         }
     }
 
@@ -146,9 +149,9 @@ impl Place {
         script: &str,
         arguments: &[&str],
         deadline: Deadline,
-    ) -> Result<String, String> {
+    ) -> Result<String, ErrorChain> {
         let bytes = trust::read_to_limit(self.run(script, arguments, deadline).await?, MAX_TEXT_BYTES);
-        Ok(String::from_utf8_lossy(&bytes.map_err(|error| error.to_string())?).into_owned())
+        Ok(String::from_utf8_lossy(&bytes?).into_owned())
     }
 
     /// A regular file from `offset` on: the file itself on this machine, else a copy.
@@ -157,7 +160,7 @@ impl Place {
         path: &Path,
         offset: u64,
         deadline: Deadline,
-    ) -> Result<File, String> {
+    ) -> Result<File, ErrorChain> {
         const COPY: &str = r#"[ -f "$1" ] && [ ! -L "$1" ] || { echo "$1 is not a regular file" >&2; exit 1; }; exec tail -c "+$2" "$1""#;
         if !self.is_here() {
             return self.run(COPY, &[&path.to_string_lossy(), &(offset + 1).to_string()], deadline).await;
@@ -170,13 +173,13 @@ impl Place {
             file.seek(std::io::SeekFrom::Start(offset))?;
             Ok(file)
         };
-        open().map_err(|error| format!("{}: {error}", path.display()))
+        open().with_context(|| format!("{}", path.display()))
     }
 }
 
 const NO_SHELL: &str = "its image has no shell";
 
 /// The kubelet passes on the words of the container runtime.
-fn explain_missing_shell(why: String) -> Result<CommandOutput, String> {
-    Err(if why.contains("executable file not found") { NO_SHELL.to_owned() } else { why })
+fn explain_missing_shell(why: ErrorChain) -> Result<CommandOutput, ErrorChain> {
+    Err(if why.to_string().contains("executable file not found") { ErrorChain::msg(NO_SHELL) } else { why })
 }

@@ -3,6 +3,7 @@
 use super::Measurement;
 use super::place::{Place, Server};
 use crate::backend::usage::JavaHeap;
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::RunEnding;
 use crate::facts::activity::{Counter, Gauge, ProcessUse, Usage};
 use crate::format::process::ProcessFiles;
@@ -59,19 +60,19 @@ pub(super) struct Looks {
 }
 
 impl Looks {
-    pub(super) fn describe_use(&self) -> Result<ProcessUse, String> {
+    pub(super) fn describe_use(&self) -> Result<ProcessUse, ErrorChain> {
         let used = ProcessFiles::parse(&self.last).describe_use(&ProcessFiles::parse(&self.first));
-        used.ok_or_else(|| "its process has ended".to_owned())
+        used.context("its process has ended")
     }
 }
 
-pub(super) async fn look_twice(server: &Server, run: &Measurement<'_>) -> Result<Looks, String> {
+pub(super) async fn look_twice(server: &Server, run: &Measurement<'_>) -> Result<Looks, ErrorChain> {
     let pid = match (&server.place, server.pid, &server.data_dir) {
         (Place::Container(..), ..) => String::new(),
         (Place::Machine(_), Some(pid), _) => pid.to_string(),
-        (Place::Machine(_), None, Some(_)) => return Err("its process was not found".to_owned()),
+        (Place::Machine(_), None, Some(_)) => bail!("its process was not found"),
         (Place::Machine(_), None, None) => {
-            return Err("set `data_dir` of the member in the config file".to_owned());
+            bail!("set `data_dir` of the member in the config file");
         }
     };
     let dir = server

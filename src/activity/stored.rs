@@ -5,6 +5,7 @@ use super::place::Server;
 use super::{DEEP_SCAN, FoundServer, Measurement};
 use crate::backend::Backend;
 use crate::backend::usage::ScanDepth;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::explain::is_short_of_memory;
 use crate::facts::Member;
 use crate::facts::activity::{Activity, Gauge, KeyUse, StoredKeys};
@@ -32,7 +33,7 @@ cd "$1" && ls -td version-2/snapshot.* raft/snapshots/*[0-9]/state.bin vault.db 
 pub(super) async fn read_small_store(
     backend: &dyn Backend,
     run: &Measurement<'_>,
-) -> Result<StoredKeys, String> {
+) -> Result<StoredKeys, ErrorChain> {
     /// For the last readings.
     const HEAD_START: Duration = Duration::from_millis(100);
     let at = run.choose_member(backend)?;
@@ -45,7 +46,7 @@ pub(super) async fn read_large_store(
     servers: &[(&Member, FoundServer<'_>)],
     activity: &Activity,
     run: &Measurement<'_>,
-) -> Result<StoredKeys, String> {
+) -> Result<StoredKeys, ErrorChain> {
     let is_tight = is_short_of_memory(activity);
     let ask_server = async |depth, time| {
         backend.usage().measure_keys(run.choose_member(backend)?, depth, Deadline::after(time)).await
@@ -70,48 +71,48 @@ pub(super) async fn read_large_store(
                 return Ok(StoredKeys { is_complete: false, is_estimate: true, keys });
             }
             Ok(_) => "its newest snapshot is too old".clone_into(&mut why),
-            Err(reason) => why = reason,
+            Err(reason) => why = reason.to_string(),
         }
     }
     if may_scan {
         return ask_server(ScanDepth::All, DEEP_SCAN).await;
     }
-    Err(if is_tight { why } else { format!("{why}; --deep asks a server") })
+    Err(if is_tight { ErrorChain::msg(why) } else { format_err!("{why}; --deep asks a server") })
 }
 
-async fn read_files(server: &Server, run: &Measurement<'_>) -> Result<KeyUse, String> {
-    let dir = server.data_dir.as_ref().ok_or("its data directory is not known")?;
+async fn read_files(server: &Server, run: &Measurement<'_>) -> Result<KeyUse, ErrorChain> {
+    let dir = server.data_dir.as_ref().context("its data directory is not known")?;
     let listing = server.place.read_text(LIST_FILES, &[&dir.to_string_lossy()], run.deadline()).await?;
     let database = run.facts.common.backend.profile().files.database;
     let mut files = listing.lines().filter_map(|line| line.trim_start().split_once(' '));
     let (size, name) = files
         .find(|(_, name)| database.is_none_or(|database| *name == database))
-        .ok_or("it has no snapshot yet")?;
+        .context("it has no snapshot yet")?;
     if !run.options.deep && size.parse::<u64>().is_ok_and(|size| size > MAX_FILE_BYTES) {
-        return Err(format!("{name} is too large to read by default: pass --deep"));
+        bail!("{name} is too large to read by default: pass --deep");
     }
     let file =
         server.place.open_file(&dir.join(name), 0, Deadline::after(run.options.limit_transfer())).await?;
     let snapshot = name.strip_prefix("version-2/").and_then(FileName::parse);
     let count = move || {
-        let source = FileSource::from_open_file(file).map_err(|error| error.to_string())?;
+        let source = FileSource::from_open_file(file)?;
         match (snapshot, database) {
             (Some(FileName::Snapshot(_, compression)), _) => {
-                zookeeper::count_by_prefix(&source, compression).map_err(|damage| damage.to_string())
+                zookeeper::count_by_prefix(&source, compression).map_err(ErrorChain::from)
             }
             (_, Some(_)) => count_vault_entries(&source),
             (_, None) => Ok(consul::count_by_prefix(&consul::read_snapshot_files(None, &source, None).facts)),
         }
     };
-    tokio::task::spawn_blocking(count).await.map_err(|error| error.to_string())?
+    tokio::task::spawn_blocking(count).await?
 }
 
 /// The server writes meanwhile, so a walk that meets a reused page is tried again.
-fn count_vault_entries(source: &FileSource) -> Result<KeyUse, String> {
+fn count_vault_entries(source: &FileSource) -> Result<KeyUse, ErrorChain> {
     const ATTEMPTS: usize = 3;
     let walk = |_| {
         Some(vault::read_database(&Database::open(source).ok()?)).filter(|(_, damages)| damages.is_empty())
     };
-    let (data, _) = (0..ATTEMPTS).find_map(walk).ok_or("its database kept changing")?;
+    let (data, _) = (0..ATTEMPTS).find_map(walk).context("its database kept changing")?;
     Ok(data.entries)
 }

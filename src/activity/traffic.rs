@@ -3,6 +3,7 @@
 use super::Measurement;
 use super::clients::list_ports;
 use super::process::Looks;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::Member;
 use crate::facts::activity::PeerTraffic;
 use crate::format::process::{ProcessFiles, Socket, SocketTable, SocketTraffic, measure_traffic};
@@ -16,9 +17,9 @@ pub(super) struct Traffic {
 }
 
 impl Traffic {
-    pub(super) fn measure(looks: &Looks, run: &Measurement<'_>) -> Result<Traffic, String> {
+    pub(super) fn measure(looks: &Looks, run: &Measurement<'_>) -> Result<Traffic, ErrorChain> {
         let sockets = measure_traffic(&ProcessFiles::parse(&looks.first), &ProcessFiles::parse(&looks.last));
-        let sockets = sockets.ok_or("they need the program ss, in the network of the server")?;
+        let sockets = sockets.context("they need the program ss, in the network of the server")?;
         Ok(Traffic { sockets, seconds: run.options.window.as_secs_f64() })
     }
 

@@ -3,6 +3,7 @@
 use super::place::Server;
 use super::{FoundServer, Measurement};
 use crate::backend::Backend;
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::activity::{Activity, Counter, Writes};
 use crate::facts::{ConsulLogStore, Member};
 use crate::files::{ConsulLogFiles, FileSource};
@@ -28,7 +29,7 @@ pub(super) async fn observe_writes(
     backend: &dyn Backend,
     servers: &[(&Member, FoundServer<'_>)],
     run: &Measurement<'_>,
-) -> Result<Writes, String> {
+) -> Result<Writes, ErrorChain> {
     let at = run.choose_member(backend)?;
     let span = run.window.remaining().saturating_sub(WATCH_MARGIN);
     if let Some(watched) = backend.usage().watch_writes(at, span, run.deadline()).await {
@@ -45,7 +46,7 @@ pub(super) async fn observe_writes(
         candidates.extend(found.zip(position).map(|(server, (_, position))| (server, *position)));
     }
     let best = candidates.into_iter().min_by_key(|(server, _)| !server.place.is_here());
-    let (server, after) = best.ok_or(if run.facts.common.workload.is_some() { "only the transaction log shows them, and that of no serving container was reached" } else { "only the transaction log shows them: run quorate on the machine of a member, or set its `host` and `data_dir` in the config file" })?;
+    let (server, after) = best.context(if run.facts.common.workload.is_some() { "only the transaction log shows them, and that of no serving container was reached" } else { "only the transaction log shows them: run quorate on the machine of a member, or set its `host` and `data_dir` in the config file" })?;
     let seconds = run.now().duration_since(run.facts.taken_at).as_secs_f64();
     let tally = match run.facts.common.backend.profile().files.log {
         LogFormat::RaftStore => count_raft_entries(server, after, run).await?,
@@ -78,7 +79,7 @@ async fn list_files(
     server: &Server,
     dir: &Path,
     run: &Measurement<'_>,
-) -> Result<Vec<(String, u64)>, String> {
+) -> Result<Vec<(String, u64)>, ErrorChain> {
     let text = server.place.read_text(LIST_FILES, &[&dir.to_string_lossy()], run.deadline()).await?;
     let parse = |line: &str| {
         line.trim_start().split_once(' ').and_then(|(size, name)| Some((name.to_owned(), size.parse().ok()?)))
@@ -91,9 +92,9 @@ async fn open_files(
     dir: &Path,
     files: &[&(String, u64)],
     run: &Measurement<'_>,
-) -> Result<Vec<File>, String> {
+) -> Result<Vec<File>, ErrorChain> {
     if !run.options.deep && files.iter().map(|(_, size)| size).sum::<u64>() > MAX_BYTES {
-        return Err("the transaction log is too large to read by default: pass --deep".to_owned());
+        bail!("the transaction log is too large to read by default: pass --deep");
     }
     let deadline = Deadline::after(run.options.limit_transfer());
     let mut opened = Vec::new();
@@ -104,16 +105,16 @@ async fn open_files(
 }
 
 async fn count_blocking(
-    count: impl FnOnce() -> Result<PrefixTally, String> + Send + 'static,
-) -> Result<PrefixTally, String> {
-    tokio::task::spawn_blocking(count).await.map_err(|error| error.to_string())?
+    count: impl FnOnce() -> Result<PrefixTally, ErrorChain> + Send + 'static,
+) -> Result<PrefixTally, ErrorChain> {
+    tokio::task::spawn_blocking(count).await?
 }
 
 async fn count_transactions(
     server: &Server,
     after: u64,
     run: &Measurement<'_>,
-) -> Result<PrefixTally, String> {
+) -> Result<PrefixTally, ErrorChain> {
     let dir = server
         .log_dir
         .as_ref()
@@ -136,8 +137,8 @@ async fn count_transactions(
     count_blocking(move || {
         let mut tally = PrefixTally::default();
         for file in opened {
-            let source = FileSource::from_open_file(file).map_err(|error| error.to_string())?;
-            let (mut reader, _) = LogReader::open(&source).map_err(|damage| damage.to_string())?;
+            let source = FileSource::from_open_file(file)?;
+            let (mut reader, _) = LogReader::open(&source)?;
             // The end of a log that is being written can look damaged.
             let records = std::iter::from_fn(|| reader.next_record())
                 .flatten()
@@ -171,7 +172,7 @@ async fn count_raft_entries(
     server: &Server,
     after: u64,
     run: &Measurement<'_>,
-) -> Result<PrefixTally, String> {
+) -> Result<PrefixTally, ErrorChain> {
     let dir: PathBuf = server.data_dir.as_ref().map(|dir| dir.join("raft")).unwrap_or_default();
     let files = list_files(server, &dir, run).await?;
     let find =
@@ -179,7 +180,7 @@ async fn count_raft_entries(
     let (store, database) = ConsulLogStore::ALL
         .into_iter()
         .find_map(find)
-        .ok_or_else(|| format!("{} has no log", dir.display()))?;
+        .with_context(|| format!("{} has no log", dir.display()))?;
     let segments = files.iter().filter(|(name, _)| name.strip_prefix("wal/").is_some_and(is_segment_name));
     // A segment can have been sealed during the window.
     let wanted: Vec<_> = std::iter::once(database)
@@ -201,9 +202,9 @@ async fn count_raft_entries(
             }
             Ok(copy)
         };
-        let files = open().map_err(|error| error.to_string())?;
+        let files = open()?;
         let mut tally = PrefixTally::default();
-        scan(&files.open_store().map_err(|damage| damage.to_string())?, after, &mut |entry| {
+        scan(&files.open_store()?, after, &mut |entry| {
             if entry.changes.is_empty() {
                 tally.add_key(format!("({})", entry.r#type).as_bytes(), entry.bytes, KeyChange::Other);
             }

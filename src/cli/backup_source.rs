@@ -3,6 +3,7 @@
 use super::Context;
 use super::cluster_or_path::{CLUSTER_PREFIX, Operand, refuse_ambiguous_word};
 use super::settings::{explain_unknown_cluster, find_closed_file, find_declared_origin, load_config};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, read_manifest};
 use crate::plan::runs::RunDirs;
@@ -68,17 +69,15 @@ pub(super) enum GivenTime {
 }
 
 /// A time without an offset is refused: the wrong hour would restore the mistake.
-pub(super) fn parse_time(text: &str) -> Result<GivenTime, String> {
+pub(super) fn parse_time(text: &str) -> Result<GivenTime, ErrorChain> {
     let text = text.trim();
     let ago = || text.parse().ok().filter(|_| text.ends_with(" ago")).map(GivenTime::Ago);
-    super::pasted_time::parse_pasted_time(text).map(GivenTime::At).or_else(ago).ok_or_else(|| {
-        "write a time with its offset, such as 2026-03-01T14:03:00Z or 2026-03-01T15:03+01:00, or \"10m ago\"".to_owned()
-    })
+    super::pasted_time::parse_pasted_time(text).map(GivenTime::At).or_else(ago).context("write a time with its offset, such as 2026-03-01T14:03:00Z or 2026-03-01T15:03+01:00, or \"10m ago\"")
 }
 
 /// In decimal, or a zxid in hex.
-pub(super) fn parse_position(text: &str) -> Result<i64, String> {
-    i64::try_from(super::inspect::parse_index(text)?).map_err(|error| error.to_string())
+pub(super) fn parse_position(text: &str) -> Result<i64, ErrorChain> {
+    i64::try_from(super::inspect::parse_index(text)?).map_err(ErrorChain::from)
 }
 
 pub(super) fn choose_moment(

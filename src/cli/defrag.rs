@@ -4,6 +4,7 @@ use super::observed::ObservedCluster;
 use super::runs::{UpkeepArgs, UpkeepRun, UpkeepWords};
 use super::settings::hide_argument;
 use super::{Context, TargetArgs, block_on};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::failure::Failure;
 use crate::maintain::defrag::{Defrag, DefragGuard, DefragOptions};
 use crate::maintain::observe::read_full_database;
@@ -47,9 +48,9 @@ pub(super) struct DefragArgs {
     how: UpkeepArgs,
 }
 
-fn parse_percent(text: &str) -> Result<u8, String> {
+fn parse_percent(text: &str) -> Result<u8, ErrorChain> {
     let number = text.strip_suffix('%').unwrap_or(text).parse().ok().filter(|number| *number <= 100);
-    number.ok_or_else(|| "write a whole number from 0 to 100".to_owned())
+    number.context("write a whole number from 0 to 100")
 }
 
 fn guard_parser() -> impl TypedValueParser<Value = DefragGuard> {

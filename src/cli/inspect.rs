@@ -7,6 +7,7 @@ mod zookeeper;
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::{Context, OutputFormat};
 use crate::discovery::data_dir::find_foreign_dir;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason};
 use crate::failure::{Failure, FailureKind};
 use crate::format::signature::Signature;
@@ -152,12 +153,12 @@ const OPERATION_NAMES: [&str; 34] = [
 ];
 
 /// An index in decimal, or a zxid in hex as ZooKeeper prints it.
-pub(super) fn parse_index(text: &str) -> Result<u64, String> {
+pub(super) fn parse_index(text: &str) -> Result<u64, ErrorChain> {
     let number = match text.strip_prefix("0x") {
         Some(hex) => u64::from_str_radix(hex, 16),
         None => text.parse(),
     };
-    number.map_err(|error| format!("{error}: write a number such as 1200, or 0x500000001"))
+    number.map_err(|error| format_err!("{error}: write a number such as 1200, or 0x500000001"))
 }
 
 pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> {

@@ -43,10 +43,10 @@ pub(super) fn run(args: &MergeArgs, context: &Context) -> Result<u8, Failure> {
     for path in &args.files {
         let source = if input::is_stdin(path) { "stdin".to_owned() } else { path.display().to_string() };
         let found = read_text(path)
-            .map_or_else(|error| vec![Err(error.to_string())], |text| parse_reports(&source, &text));
+            .map_or_else(|error| vec![Err(error.into())], |text| parse_reports(&source, &text));
         let (read, errors): (Vec<_>, Vec<_>) = found.into_iter().partition(Result::is_ok);
         parts.extend(read.into_iter().flatten());
-        unread.extend(errors.into_iter().find_map(Result::err).map(|why| (source, why)));
+        unread.extend(errors.into_iter().find_map(Result::err).map(|why| (source, why.to_string())));
     }
     let report = merge_reports(parts, &unread, args.fail_on, context.now())?;
     // Exit code 2 means "critical".

@@ -5,6 +5,7 @@ use super::runs::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 use super::settings::{hide_argument, load_config};
 use super::{Context, TargetArgs, block_on};
 use crate::config::values::duration;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::guards::{RestartObstacle, UPGRADE_GATE};
@@ -69,11 +70,13 @@ pub(super) struct RestartArgs {
     machines: MachineArgs,
 }
 
-fn parse_check(slug: &str) -> Result<String, String> {
+fn parse_check(slug: &str) -> Result<String, ErrorChain> {
     match checks::find_check(slug) {
-        Some(_) if slug == "before-restart" => Err("name the checks that it gives as its causes".to_owned()),
+        Some(_) if slug == "before-restart" => {
+            Err(format_err!("name the checks that it gives as its causes"))
+        }
         Some(_) => Ok(slug.to_owned()),
-        None => Err("there is no such check: see `quorate explain --list`".to_owned()),
+        None => Err(format_err!("there is no such check: see `quorate explain --list`")),
     }
 }
 

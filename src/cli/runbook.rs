@@ -2,6 +2,7 @@
 
 use super::settings::{load_config, parse_backend};
 use super::{Context, OutputFormat};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::nearest::closest_match;
@@ -88,19 +89,24 @@ struct Placeholders {
     set: Vec<(String, String)>,
 }
 
-fn parse_assignment(text: &str) -> Result<(String, String), String> {
+/// A placeholder of a command that has no value.
+#[derive(Debug, PartialEq)]
+struct MissingValue {
+    name: String,
+}
+
+fn parse_assignment(text: &str) -> Result<(String, String), ErrorChain> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
-    let (name, value) = pair.ok_or_else(|| "write NAME=VALUE".to_owned())?;
+    let (name, value) = pair.context("write NAME=VALUE")?;
     Ok((name.to_owned(), operand(value)?))
 }
 
 /// A value for an operand of a command. If it started with `-`, it would become an option.
-fn operand(text: &str) -> Result<String, String> {
+fn operand(text: &str) -> Result<String, ErrorChain> {
     match text.starts_with('-') {
-        true => {
-            Err("a value that begins with - would be an option of the command: give a member by its id"
-                .into())
-        }
+        true => Err(format_err!(
+            "a value that begins with - would be an option of the command: give a member by its id"
+        )),
         false => Ok(text.to_owned()),
     }
 }
@@ -254,12 +260,12 @@ impl Placeholders {
         filled
     }
 
-    /// A command's words, filled in one by one, so that a value is never more than one word; or the name that is missing.
-    fn fill_words(&self, command: &str) -> Result<Vec<String>, String> {
+    /// A command's words, filled in one by one, so that a value is never more than one word.
+    fn fill_words(&self, command: &str) -> Result<Vec<String>, MissingValue> {
         let values = self.all_values();
         let mut names = command.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
         match names.find(|name| !values.contains_key(name)) {
-            Some(missing) => Err(missing.to_owned()),
+            Some(missing) => Err(MissingValue { name: missing.to_owned() }),
             None => Ok(command.split_whitespace().map(|word| self.fill_argument(word)).collect()),
         }
     }
@@ -275,7 +281,7 @@ fn run_page(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let steps = page.blocks().into_iter().filter(|block| block.kind == BlockKind::Step && !args.dry_run);
     let missing =
         steps.flat_map(|block| block.commands).find_map(|command| args.values.fill_words(&command).err());
-    if let Some(missing) = missing.filter(|missing| missing != "cluster") {
+    if let Some(missing) = missing.map(|missing| missing.name).filter(|name| name != "cluster") {
         let show = quote::command_line("quorate runbook show", &[page.name]);
         return Err(Failure::usage(format!("{} needs --set {missing}=…", page.name))
             .hint(format!("see what it is: `{show}`")));
@@ -307,11 +313,11 @@ fn run_command(
     }
     let mut words = match args.values.fill_words(command) {
         Ok(words) => words,
-        Err(missing) if missing == "cluster" => {
+        Err(missing) if missing.name == "cluster" => {
             let command = quote::command_line("quorate runbook run", &[&args.page, "TARGET"]);
             return Err(Failure::usage("no cluster is given").hint(format!("give one: `{command}`")));
         }
-        Err(missing) => {
+        Err(MissingValue { name: missing }) => {
             context.notify(&format!("[skipped] {}: {shown}: give --set {missing}=…", block.under));
             return Ok(0);
         }
@@ -410,7 +416,10 @@ mod tests {
             values.fill_words("quorate check {cluster}"),
             Ok(vec!["quorate".into(), "check".into(), "a b; c".into()])
         );
-        assert_eq!(values.fill_words("quorate member lead {cluster} {member}"), Err("member".into()));
+        assert_eq!(
+            values.fill_words("quorate member lead {cluster} {member}"),
+            Err(MissingValue { name: "member".into() })
+        );
         assert_eq!(parse_assignment("a=b=c"), Ok(("a".into(), "b=c".into())));
         assert!(parse_assignment("=b").is_err() && parse_assignment("a").is_err());
     }
@@ -418,7 +427,7 @@ mod tests {
     #[test]
     fn a_value_is_neither_an_option_nor_a_second_command() {
         for text in ["member=--yes", "member=-v"] {
-            assert!(parse_assignment(text).is_err_and(|why| why.contains("option")), "{text}");
+            assert!(parse_assignment(text).is_err_and(|why| why.to_string().contains("option")), "{text}");
         }
         let option =
             App::try_parse_from(["quorate", "runbook", "run", "etcd-stuck-quorum", "--", "--config=/tmp/x"]);

@@ -422,7 +422,7 @@ fn parse_target(
         &in_namespace.map_or_else(|| Ok(text.to_owned()), |namespace| namespace.name_stateful_set(text))?;
     if let Some(url) = PlatformUrl::parse(text) {
         let url = url.map_err(|hint| {
-            Failure::usage(format!("`{}` is not a target", redact_credentials(text))).hint(hint)
+            Failure::usage(format!("`{}` is not a target", redact_credentials(text))).hint(hint.to_string())
         })?;
         return search.find_targets(text, &url);
     }

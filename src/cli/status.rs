@@ -5,6 +5,7 @@ use super::{Context, OutputFormat, TargetArgs, block_on};
 use crate::backend::fleet::observe_fleet;
 use crate::backend::{Backend, ObserveOptions};
 use crate::config::values::duration;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::fleet::observe_each_cluster;
@@ -60,9 +61,9 @@ const MIN_INTERVAL: Duration = Duration::from_millis(100);
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
-fn interval(text: &str) -> Result<Duration, String> {
+fn interval(text: &str) -> Result<Duration, ErrorChain> {
     let too_short = humantime::parse_duration(text).is_ok_and(|interval| interval < MIN_INTERVAL);
-    if too_short { Err("write 100ms or more".to_owned()) } else { duration(text) }
+    if too_short { Err(format_err!("write 100ms or more")) } else { duration(text) }
 }
 
 pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {

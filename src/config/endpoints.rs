@@ -1,5 +1,6 @@
 //! Lists of endpoints as people write and paste them.
 
+use crate::error::{ErrorChain, bail};
 use crate::facts::BackendKind;
 
 /// The entries of a list, without spaces and empty entries, and with each scheme in lower case.
@@ -18,7 +19,7 @@ pub fn split_list(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// Takes the path from the end of an entry of ZooKeeper's connect string, such as `zk3:2181/kafka`, into `chroot`.
-pub fn take_chroot(endpoint: &mut String, chroot: &mut Option<String>) -> Result<(), String> {
+pub fn take_chroot(endpoint: &mut String, chroot: &mut Option<String>) -> Result<(), ErrorChain> {
     let host_at = endpoint.find("://").map_or(0, |at| at + 3);
     let Some(at) = endpoint[host_at..].find('/').filter(|at| *at > 0) else { return Ok(()) };
     let path = endpoint[host_at + at..].trim_end_matches('/').to_owned();
@@ -26,10 +27,10 @@ pub fn take_chroot(endpoint: &mut String, chroot: &mut Option<String>) -> Result
         return Ok(());
     }
     if path[1..].split('/').any(|part| matches!(part, "" | "." | "..")) || path.contains(char::is_control) {
-        return Err("the chroot is not the path of a znode: write it as /kafka".to_owned());
+        bail!("the chroot is not the path of a znode: write it as /kafka");
     }
     if let Some(other) = chroot.replace(path.clone()).filter(|other| *other != path) {
-        return Err(format!("there are two chroots, {other} and {path}: write one, after the last server"));
+        bail!("there are two chroots, {other} and {path}: write one, after the last server");
     }
     endpoint.truncate(host_at + at);
     Ok(())

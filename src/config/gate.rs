@@ -4,6 +4,7 @@ use super::raw::RawCluster;
 use super::values::{FailOn, check_selection, check_selector, duration};
 use super::{ConfigSource, validate};
 use crate::checks::{self, Selection};
+use crate::error::{ErrorChain, format_err};
 use crate::failure::Failure;
 use crate::nearest::closest_match;
 use crate::policy::{Limit, Policy, Threshold};
@@ -88,7 +89,8 @@ impl ConfigSource<'_> {
             });
         };
         let limit = parse_limit(threshold, value.get_ref()).map_err(|write| {
-            self.failure_at(value.span(), format!("policy.{}: wrong value", threshold.key)).hint(write)
+            self.failure_at(value.span(), format!("policy.{}: wrong value", threshold.key))
+                .hint(write.to_string())
         })?;
         policy.set(threshold.key, limit, self.format_location(key.span()));
         Ok(())
@@ -96,7 +98,7 @@ impl ConfigSource<'_> {
 }
 
 /// Reads a threshold's value in its own unit; the error is what to write instead.
-fn parse_limit(threshold: &Threshold, value: &toml::Value) -> Result<Limit, String> {
+fn parse_limit(threshold: &Threshold, value: &toml::Value) -> Result<Limit, ErrorChain> {
     let number = match value {
         toml::Value::Integer(n) => Some(*n as f64),
         toml::Value::Float(n) => Some(*n),
@@ -124,9 +126,9 @@ fn parse_limit(threshold: &Threshold, value: &toml::Value) -> Result<Limit, Stri
         Limit::Count(_) => number.map(Limit::Count).ok_or("write a number"),
         Limit::PerSecond(_) => number.map(Limit::PerSecond).ok_or("write a number of events per second"),
     };
-    let limit = limit.map_err(str::to_owned)?;
+    let limit = limit.map_err(ErrorChain::msg)?;
     if limit.number() < 0.0 || !limit.number().is_finite() {
-        Err("write a number that is not negative".into())
+        Err(format_err!("write a number that is not negative"))
     } else {
         Ok(limit)
     }

@@ -1,5 +1,6 @@
 //! One part of the clusters of a config file.
 
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use md5::{Digest, Md5};
 
 /// An Indexed Job allows no more.
@@ -14,18 +15,20 @@ pub struct Shard {
 
 impl Shard {
     /// The error says what to write.
-    pub fn parse(text: &str) -> Result<Shard, String> {
+    pub fn parse(text: &str) -> Result<Shard, ErrorChain> {
         let numbers =
             text.split_once('/').and_then(|(index, count)| Some((index.parse().ok()?, count.parse().ok()?)));
-        let (index, count) = numbers.ok_or("write I/N, such as 0/4 for the first of four parts")?;
+        let (index, count) = numbers.context("write I/N, such as 0/4 for the first of four parts")?;
         Shard::new(index, count)
     }
 
-    pub fn new(index: u32, count: u32) -> Result<Shard, String> {
+    pub fn new(index: u32, count: u32) -> Result<Shard, ErrorChain> {
         match count {
             1..=MAX_SHARDS if index < count => Ok(Shard { index, count }),
-            1..=MAX_SHARDS => Err(format!("parts are counted from 0: the last one is {}/{count}", count - 1)),
-            _ => Err(format!("the number of parts must be between 1 and {MAX_SHARDS}")),
+            1..=MAX_SHARDS => {
+                Err(format_err!("parts are counted from 0: the last one is {}/{count}", count - 1))
+            }
+            _ => Err(format_err!("the number of parts must be between 1 and {MAX_SHARDS}")),
         }
     }
 

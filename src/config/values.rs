@@ -2,6 +2,7 @@
 
 use crate::address::Address;
 use crate::checks::{self, ClusterVerdict, Selection};
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::finding::Severity;
@@ -74,26 +75,26 @@ const MIN_DURATION: Duration = Duration::from_millis(10);
 const MAX_DURATION: Duration = Duration::from_secs(7 * 86_400);
 
 /// Reads a length of time that a flag takes; the error says what to write.
-pub fn duration(text: &str) -> Result<Duration, String> {
+pub fn duration(text: &str) -> Result<Duration, ErrorChain> {
     let duration = humantime::parse_duration(text)
-        .map_err(|error| format!("{error}: write a duration such as 500ms, 2s or 1m"))?;
+        .map_err(|error| format_err!("{error}: write a duration such as 500ms, 2s or 1m"))?;
     match duration {
         short if short < MIN_DURATION => {
-            Err("too short: write 10ms or more, such as 500ms, 2s or 1m".to_owned())
+            Err(format_err!("too short: write 10ms or more, such as 500ms, 2s or 1m"))
         }
-        long if long > MAX_DURATION => Err("too long: write 7d or less, such as 2s, 1m or 1h".to_owned()),
+        long if long > MAX_DURATION => Err(format_err!("too long: write 7d or less, such as 2s, 1m or 1h")),
         duration => Ok(duration),
     }
 }
 
 /// Reads an endpoint as its backend's users write it; the error says what to write instead.
-pub fn parse_endpoint(backend: BackendKind, endpoint: &str) -> Result<Address, String> {
+pub fn parse_endpoint(backend: BackendKind, endpoint: &str) -> Result<Address, ErrorChain> {
     parse_address(backend.profile().client.protocol, endpoint)
 }
 
-pub(super) fn parse_address(protocol: ClientProtocol, endpoint: &str) -> Result<Address, String> {
+pub(super) fn parse_address(protocol: ClientProtocol, endpoint: &str) -> Result<Address, ErrorChain> {
     if endpoint.contains('?') {
-        return Err("a URL must not have a query; give a token with --token-file FILE".to_owned());
+        bail!("a URL must not have a query; give a token with --token-file FILE");
     }
     match protocol {
         ClientProtocol::Session => four_letter::parse_server_address(endpoint, false),

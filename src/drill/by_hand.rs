@@ -1,7 +1,8 @@
 //! A person recovers the lab. The drill only watches, and then judges as always.
 
-use super::context::{DrillContext, ScenarioError};
+use super::context::DrillContext;
 use super::writer::WriteLoad;
+use crate::error::ErrorChain;
 use crate::quorum::{QuorumState, assess_quorum};
 use crate::quote;
 use crate::transport::Deadline;
@@ -18,7 +19,7 @@ impl DrillContext<'_> {
     pub(super) async fn lose_quorum_and_hand_over(
         &self,
         members: &[String],
-    ) -> Result<Option<WriteLoad>, ScenarioError> {
+    ) -> Result<Option<WriteLoad>, ErrorChain> {
         let (dead, left) = self.split_majority(members);
         let load = self.start_writers(&left[..1]).await?;
         let fault = self.lose_quorum(dead).await?;
@@ -41,7 +42,7 @@ impl DrillContext<'_> {
         Ok(Some(load))
     }
 
-    fn brief_operator(&self, patience: Duration) -> Result<(), ScenarioError> {
+    fn brief_operator(&self, patience: Duration) -> Result<(), ErrorChain> {
         let config = self.read_lab()?.config;
         let check = quote::shell_join(
             &["quorate", "check", "--config", &config.to_string_lossy()].map(str::to_owned),
@@ -60,7 +61,7 @@ impl DrillContext<'_> {
     }
 
     /// The error is what is still missing.
-    async fn wait_for_operator(&self, deadline: Deadline) -> Result<(), String> {
+    async fn wait_for_operator(&self, deadline: Deadline) -> Result<(), ErrorChain> {
         loop {
             let quorum = assess_quorum(&self.observe(None).await.common);
             let missing = if quorum.state != QuorumState::Healthy || quorum.voters != self.request.nodes {
@@ -71,7 +72,7 @@ impl DrillContext<'_> {
                 return Ok(());
             };
             if deadline.remaining().is_zero() {
-                return Err(missing);
+                return Err(ErrorChain::msg(missing));
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }

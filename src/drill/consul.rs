@@ -4,6 +4,7 @@ use super::oracle::WriteOperation;
 use super::system::{DrillSystem, KeyValueClient, LockTiming, decode_values};
 use crate::backend::consul::{Consul, KeyClient};
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::facts::Trouble;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -21,9 +22,9 @@ impl DrillSystem for ConsulSystem {
         consent: &Consent,
         endpoint: &str,
         _: Deadline,
-    ) -> Result<Box<dyn KeyValueClient>, String> {
-        let consul = Consul::open(target.clone()).map_err(|error| error.to_string())?;
-        let client = consul.open_keys(consent, endpoint).map_err(|trouble| trouble.to_string())?;
+    ) -> Result<Box<dyn KeyValueClient>, ErrorChain> {
+        let consul = Consul::open(target.clone())?;
+        let client = consul.open_keys(consent, endpoint)?;
         Ok(Box::new(client) as Box<dyn KeyValueClient>)
     }
 

@@ -9,6 +9,7 @@ use super::system::{DrillSystem, KeyValueClient};
 use super::timeline::Timeline;
 use super::{DrillEnvironment, DrillRequest};
 use crate::backend::{Backend, ObserveOptions};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{Facts, Role};
 use crate::lab::state::Lab;
 use crate::lab::{self, LabControl, LabEntry, LabError};
@@ -45,27 +46,17 @@ pub enum ProgressMessage<'a> {
 #[async_trait(?Send)]
 pub trait RecoveryCommand {
     /// The lab as every command reads it from its config file.
-    fn read_target(&self, lab: &Lab) -> Result<Target, String>;
+    fn read_target(&self, lab: &Lab) -> Result<Target, ErrorChain>;
 
     /// `quorate recover plan`, with `--assume-dead` for these members and its runs in this directory. The error is the
     /// reason for the refusal.
-    async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String>;
+    async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, ErrorChain>;
 
     /// Whether a `quorate recover` of this user is at work on the lab.
     fn has_open_run(&self, lab: &str) -> bool;
 
     /// What carries out the steps of a plan.
-    fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String>;
-}
-
-/// An error that ends the scenario early. The drill then has no result.
-#[derive(Debug)]
-pub(super) struct ScenarioError(pub(super) String);
-
-impl<E: std::error::Error> From<E> for ScenarioError {
-    fn from(error: E) -> ScenarioError {
-        ScenarioError(error.to_string())
-    }
+    fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, ErrorChain>;
 }
 
 /// The results of a scenario so far.
@@ -168,7 +159,7 @@ impl DrillContext<'_> {
     }
 
     /// Waits until the cluster has a leader and all voters serve. Returns the members' names, the leader first.
-    pub(super) async fn members_leader_first(&self) -> Result<Vec<String>, ScenarioError> {
+    pub(super) async fn members_leader_first(&self) -> Result<Vec<String>, ErrorChain> {
         let voters = self.request.nodes;
         let healthy = |facts: &Facts, quorum: &Quorum| {
             let leaders = facts.common.members.iter().filter(|member| member.role == Role::Leader);
@@ -176,10 +167,7 @@ impl DrillContext<'_> {
         };
         let (facts, quorum, healthy) = self.wait_until(Deadline::after(EVENT_TIMEOUT), healthy).await;
         if !healthy {
-            return Err(ScenarioError(format!(
-                "the cluster was not healthy before the fault: {}",
-                quorum.why
-            )));
+            return Err(format_err!("the cluster was not healthy before the fault: {}", quorum.why));
         }
         self.record_critical_before(&facts);
         let mut members: Vec<_> = facts.common.members.iter().collect();
@@ -187,16 +175,16 @@ impl DrillContext<'_> {
         Ok(members.into_iter().map(|member| member.name.clone()).collect())
     }
 
-    pub(super) async fn open_client(&self, member: &str) -> Result<Box<dyn KeyValueClient>, ScenarioError> {
+    pub(super) async fn open_client(&self, member: &str) -> Result<Box<dyn KeyValueClient>, ErrorChain> {
         let endpoint = self.read_lab()?.find_member(member)?.endpoint.clone();
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let opened =
             self.system.open_client(&self.target, self.environment.consent, &endpoint, deadline).await;
-        opened.map_err(|why| ScenarioError(format!("cannot connect a client to {endpoint}: {why}")))
+        opened.map_err(|why| format_err!("cannot connect a client to {endpoint}: {why}"))
     }
 
     /// Kills members and moves their data away: they are permanently lost.
-    pub(super) fn destroy_members(&self, members: &[String]) -> Result<(), ScenarioError> {
+    pub(super) fn destroy_members(&self, members: &[String]) -> Result<(), ErrorChain> {
         let mut control = self.lock_lab()?;
         control.kill(members, lab::KILL)?;
         for name in members {

@@ -4,6 +4,7 @@ use super::oracle::WriteOperation;
 use super::system::{DrillSystem, KeyValueClient, LockTiming};
 use crate::backend::etcd::{Etcd, await_response};
 use crate::consent::Consent;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::Trouble;
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
@@ -32,9 +33,9 @@ impl DrillSystem for EtcdSystem {
         _: &Consent,
         endpoint: &str,
         deadline: Deadline,
-    ) -> Result<Box<dyn KeyValueClient>, String> {
-        let etcd = Etcd::open(target.clone()).map_err(|error| error.to_string())?;
-        let client = etcd.client_for(endpoint, deadline).await.map_err(|trouble| trouble.to_string())?;
+    ) -> Result<Box<dyn KeyValueClient>, ErrorChain> {
+        let etcd = Etcd::open(target.clone())?;
+        let client = etcd.client_for(endpoint, deadline).await?;
         Ok(Box::new(EtcdClient(client)) as Box<dyn KeyValueClient>)
     }
 
@@ -43,13 +44,13 @@ impl DrillSystem for EtcdSystem {
         LockTiming { ttl: Duration::from_secs(4), takeover: Duration::from_millis(4500), arguments: &[] }
     }
 
-    fn corrupt_data(&self, member: &LabMember) -> Result<String, String> {
+    fn corrupt_data(&self, member: &LabMember) -> Result<String, ErrorChain> {
         let path = member.data_dir.join(DATABASE);
         let (page, size) = find_used_page(&path)?;
-        let file = OpenOptions::new().write(true).open(&path).map_err(|error| error.to_string())?;
+        let file = OpenOptions::new().write(true).open(&path)?;
         let zeros = vec![0; size as usize];
         let written = file.write_all_at(&zeros, page * size).and_then(|()| file.sync_all());
-        written.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
+        written.with_context(|| format!("cannot write {}", path.display()))?;
         Ok(format!("page {page} of its database was overwritten with zeros"))
     }
 }
@@ -134,16 +135,16 @@ fn header_revision(header: Option<&ResponseHeader>) -> u64 {
 }
 
 /// A page with keys that is in use, from the middle of the database; and the size of a page.
-fn find_used_page(path: &Path) -> Result<(u64, u64), String> {
-    let source = FileSource::open(path).map_err(|error| format!("{}: {error}", path.display()))?;
-    let describe = |damage: Damage| format!("{}: {damage}", path.display());
+fn find_used_page(path: &Path) -> Result<(u64, u64), ErrorChain> {
+    let source = FileSource::open(path).with_context(|| format!("{}", path.display()))?;
+    let describe = |damage: Damage| ErrorChain::from(damage).context(format!("{}", path.display()));
     let database = Database::open(&source).map_err(describe)?;
     let mut keys =
-        Cursor::open_bucket(&database, b"key").map_err(describe)?.ok_or("the database has no keys")?;
+        Cursor::open_bucket(&database, b"key").map_err(describe)?.context("the database has no keys")?;
     let mut pages = Vec::new();
     while let Some(item) = keys.next().map_err(describe)? {
         pages.push(item.page);
     }
-    let middle = pages.get(pages.len() / 2).copied().ok_or("the database has no keys")?;
+    let middle = pages.get(pages.len() / 2).copied().context("the database has no keys")?;
     Ok((middle, u64::from(database.meta.page_size)))
 }

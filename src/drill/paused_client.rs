@@ -1,6 +1,6 @@
 //! A client that is paused as soon as it has a lock.
 
-use super::context::ScenarioError;
+use crate::error::{ErrorChain, format_err};
 use crate::lock::acquire::{WaitRules, acquire};
 use crate::lock::{LockError, LockRequest, LockService, open_locks};
 use crate::target::Target;
@@ -22,25 +22,22 @@ pub(super) struct PausedClient {
     released: oneshot::Receiver<Result<(), LockError>>,
 }
 
-type Acquired = Result<(u64, u64), String>;
+type Acquired = Result<(u64, u64), ErrorChain>;
 
 impl PausedClient {
-    pub(super) async fn acquire(
-        target: &Target,
-        request: &LockRequest,
-    ) -> Result<PausedClient, ScenarioError> {
+    pub(super) async fn acquire(target: &Target, request: &LockRequest) -> Result<PausedClient, ErrorChain> {
         let target = target.clone();
         let request = request.clone();
         let (acquired, token) = oneshot::channel();
         let (go_on, order) = mpsc::channel();
         let (end, released) = oneshot::channel();
         std::thread::Builder::new().spawn(move || hold_lock(&target, &request, acquired, &order, end))?;
-        let (token, epoch) = token.await?.map_err(ScenarioError)?;
+        let (token, epoch) = token.await??;
         Ok(PausedClient { token, epoch, go_on, released })
     }
 
     /// Continues, and gives the lock back. [`LockError::Lost`] if it was not its own any more.
-    pub(super) async fn release(self) -> Result<Result<(), LockError>, ScenarioError> {
+    pub(super) async fn release(self) -> Result<Result<(), LockError>, ErrorChain> {
         self.go_on.send(())?;
         Ok(self.released.await?)
     }
@@ -59,7 +56,7 @@ fn hold_lock(
     };
     let held = match runtime.block_on(acquire(&*locks, request, WAIT, pending::<()>(), &|_| {})) {
         Ok(held) => held,
-        Err(missed) => return drop(acquired.send(Err(format!("no lock: {missed:?}")))),
+        Err(missed) => return drop(acquired.send(Err(format_err!("no lock: {missed:?}")))),
     };
     let _ = acquired.send(Ok((held.token, held.epoch)));
     // An error: the drill has ended.
@@ -68,8 +65,8 @@ fn hold_lock(
     }
 }
 
-fn open_runtime(target: &Target) -> Result<(Runtime, Box<dyn LockService>), String> {
+fn open_runtime(target: &Target) -> Result<(Runtime, Box<dyn LockService>), ErrorChain> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| error.to_string())?;
-    Ok((runtime, open_locks(target).map_err(|error| error.to_string())?))
+    let runtime = runtime?;
+    Ok((runtime, open_locks(target)?))
 }

@@ -1,7 +1,8 @@
 //! The recovery in a drill: planned and carried out by the code of `quorate recover`, with the time of each phase.
 
-use super::context::{DrillContext, ProgressMessage, ScenarioError};
+use super::context::{DrillContext, ProgressMessage};
 use super::report::RecoverySummary;
+use crate::error::{ErrorChain, format_err};
 use crate::plan::executor::{Executor, StepEvent};
 use crate::plan::journal::{self, Journal, JournalFile, JournalRecord, StepProgress};
 use crate::plan::{AnyOperation, MemberOutcome, Plan};
@@ -22,12 +23,12 @@ impl DrillContext<'_> {
     pub(super) async fn recover(
         &self,
         dead: &[String],
-    ) -> Result<Result<RecoverySummary, NoRecovery>, ScenarioError> {
+    ) -> Result<Result<RecoverySummary, NoRecovery>, ErrorChain> {
         let runs = self.runs_dir();
         let planned = self.environment.recovery.plan_recovery(&self.target, dead, &runs);
         let plan = match self.timeline.time_phase("plan", planned).await {
             Ok(plan) => plan,
-            Err(why) => return Ok(Err(NoRecovery::Refused(why))),
+            Err(why) => return Ok(Err(NoRecovery::Refused(why.to_string()))),
         };
         let now = self.environment.now;
         let dir = runs.join(&plan.run_id);
@@ -35,7 +36,7 @@ impl DrillContext<'_> {
         private::write_private_file(&dir.join("plan.json"), &serde_json::to_vec_pretty(&plan)?)?;
         let mut journal = Journal::open_for_plan(&plan, Box::new(file), now())?;
         journal.append(JournalRecord::Begun { verb: "run".into(), consent: "drill".into() }, now())?;
-        let driver = self.environment.recovery.open_driver(&plan, &self.target).map_err(ScenarioError)?;
+        let driver = self.environment.recovery.open_driver(&plan, &self.target)?;
         let mut phase_began = self.timeline.clock().elapsed_ms();
         let mut emit = |event: StepEvent| {
             self.record_phase(&plan, &event, &mut phase_began);
@@ -60,9 +61,9 @@ impl DrillContext<'_> {
     }
 
     /// The member whose data a recovery would use.
-    pub(super) async fn planned_seed(&self, dead: &[String]) -> Result<String, ScenarioError> {
+    pub(super) async fn planned_seed(&self, dead: &[String]) -> Result<String, ErrorChain> {
         let plan = self.environment.recovery.plan_recovery(&self.target, dead, &self.runs_dir()).await;
-        Ok(seed_member(&plan.map_err(|why| ScenarioError(format!("no plan: {why}")))?))
+        Ok(seed_member(&plan.map_err(|why| format_err!("no plan: {why}"))?))
     }
 
     fn runs_dir(&self) -> PathBuf {

@@ -1,8 +1,9 @@
 //! Replicas of a job under `quorate elect run`. Each has its own member of the cluster, as on a machine of its own, and a connection
 //! that can be interrupted.
 
-use super::context::{DrillContext, ScenarioError};
+use super::context::DrillContext;
 use super::proxy::Proxy;
+use crate::error::{ErrorChain, format_err};
 use crate::host::descendants::{kill_descendants, list_descendants};
 use crate::lab::state::LabMember;
 use crate::private;
@@ -36,7 +37,7 @@ impl Replica {
         member: &LabMember,
         dir: &Path,
         job: &[String],
-    ) -> Result<Replica, ScenarioError> {
+    ) -> Result<Replica, ErrorChain> {
         let name = format!("replica {number}");
         let proxy = Proxy::start(&member.endpoint)?;
         let config = dir.join(format!("replica-{number}.toml"));
@@ -60,19 +61,19 @@ impl Replica {
         self.process.id()
     }
 
-    pub(super) fn read_log(&self) -> Result<String, ScenarioError> {
+    pub(super) fn read_log(&self) -> Result<String, ErrorChain> {
         Ok(String::from_utf8_lossy(&trust::read_record(&self.log)?).into_owned())
     }
 
     /// Starts it again if it has ended, as a service manager does.
-    pub(super) fn restart_if_ended(&mut self) -> Result<(), ScenarioError> {
+    pub(super) fn restart_if_ended(&mut self) -> Result<(), ErrorChain> {
         if self.process.try_wait()?.is_some() {
             self.process = spawn(&self.argv, &self.log)?;
         }
         Ok(())
     }
 
-    pub(super) fn kill(&mut self) -> Result<(), ScenarioError> {
+    pub(super) fn kill(&mut self) -> Result<(), ErrorChain> {
         self.process.kill()?;
         self.process.wait()?;
         Ok(())
@@ -92,7 +93,7 @@ impl Drop for Replica {
 }
 
 /// In a process group of its own: Ctrl-C is for the drill.
-fn spawn(argv: &[String], log: &Path) -> Result<Child, ScenarioError> {
+fn spawn(argv: &[String], log: &Path) -> Result<Child, ErrorChain> {
     let log = File::options().append(true).open(log)?;
     let mut command = trust::command(&argv[0]);
     command.args(&argv[1..]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).process_group(0);
@@ -100,12 +101,12 @@ fn spawn(argv: &[String], log: &Path) -> Result<Child, ScenarioError> {
 }
 
 /// The lab's config file, with this connection instead of the endpoints of all members.
-fn config_text(drill: &DrillContext<'_>, member: &LabMember, proxy: &Proxy) -> Result<String, ScenarioError> {
+fn config_text(drill: &DrillContext<'_>, member: &LabMember, proxy: &Proxy) -> Result<String, ErrorChain> {
     let lab = drill.read_lab()?;
     let mut config: toml::Table = trust::read_text(&lab.config)?.parse()?;
     let cluster = config.get_mut("clusters").and_then(|clusters| clusters.get_mut(&lab.name));
     let Some(toml::Value::Table(cluster)) = cluster else {
-        return Err(ScenarioError(format!("{} has no cluster", lab.config.display())));
+        return Err(format_err!("{} has no cluster", lab.config.display()));
     };
     let scheme = member.endpoint.split_once("://").map_or("http", |(scheme, _)| scheme);
     let endpoint = format!("{scheme}://127.0.0.1:{}", proxy.port);

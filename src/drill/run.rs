@@ -1,6 +1,6 @@
 //! One drill: starts a lab, runs the scenario, removes the lab, and returns a report.
 
-use super::context::{DrillContext, ProgressMessage, RecoveryCommand, ScenarioError, ScenarioResults};
+use super::context::{DrillContext, ProgressMessage, RecoveryCommand, ScenarioResults};
 use super::evidence::Evidence;
 use super::oracle::ClientWrite;
 use super::report::{
@@ -118,7 +118,7 @@ pub async fn run(
     let results = RefCell::new(ScenarioResults::default());
     let mut writes = Vec::new();
     let scenario = async {
-        let target = environment.recovery.read_target(&lab).map_err(ScenarioError)?;
+        let target = environment.recovery.read_target(&lab)?;
         let backend = backend::open_backend(&target)?;
         let drill = DrillContext {
             request,
@@ -139,7 +139,7 @@ pub async fn run(
         Err(error) = lab::keep_unsealed(&lab), if holds_keys => Some(Err(error.into())),
         () = stop => None,
     };
-    if let Some(Err(ScenarioError(why))) = &ended {
+    if let Some(Err(why)) = &ended {
         (environment.notify)(ProgressMessage::Line(&format!("the drill cannot continue: {why}")));
         results.borrow_mut().expectations.push(Expectation {
             what: "the drill completes".into(),
@@ -174,7 +174,7 @@ fn check_requirements(request: &DrillRequest, environment: &DrillEnvironment<'_>
         need.find_programs(environment.path()).map_err(|why| DrillError::Needs {
             scenario: request.scenario.slug,
             need: need.name(),
-            why,
+            why: why.to_string(),
         })?;
     }
     Ok(())
@@ -195,7 +195,7 @@ fn choose_sandbox(
             (environment.notify)(ProgressMessage::Line(&line));
             Ok(None)
         }
-        Err(why) => Err(DrillError::NoSandbox(why)),
+        Err(why) => Err(DrillError::NoSandbox(why.to_string())),
     }
 }
 

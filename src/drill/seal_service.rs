@@ -1,7 +1,7 @@
 //! The seal service of a Vault with auto-unseal: the only thing outside its sandbox that the restored server may reach.
 
-use super::context::ScenarioError;
 use crate::address::Address;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::VaultData;
 use crate::format::vault::{SealBlock, VaultSettings};
 use crate::input::{self, InputPurpose};
@@ -35,7 +35,7 @@ pub enum SealServiceError {
     )]
     NoToken,
     #[error("an address of the seal is not valid: {0}")]
-    Address(String),
+    Address(#[source] ErrorChain),
 }
 
 impl SealService {
@@ -76,7 +76,7 @@ impl SealService {
 }
 
 /// Another seal is no fault of the backup.
-pub(super) fn check_seal(data: &VaultData, service: Option<&SealService>) -> Result<(), ScenarioError> {
+pub(super) fn check_seal(data: &VaultData, service: Option<&SealService>) -> Result<(), ErrorChain> {
     let Some(seal) = &data.seal else { return Ok(()) };
     let instead = match service {
         None if seal.is_automatic() => "Give --seal-config with a file that has the server's block `seal`",
@@ -86,10 +86,7 @@ pub(super) fn check_seal(data: &VaultData, service: Option<&SealService>) -> Res
         }
         None | Some(_) => return Ok(()),
     };
-    Err(ScenarioError(format!(
-        "the backup is undamaged, but it opens only with {}. {instead}",
-        seal.describe_keys()
-    )))
+    Err(format_err!("the backup is undamaged, but it opens only with {}. {instead}", seal.describe_keys()))
 }
 
 /// What the log of the server says about its seal.

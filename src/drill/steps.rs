@@ -1,10 +1,11 @@
 //! The steps of scenarios: start writers, lose the quorum, recover, check the results.
 
-use super::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
+use super::context::{DrillContext, EVENT_TIMEOUT};
 use super::oracle::{self, ClientWrite};
 use super::report::{ExpectationResult, RecoverySummary};
 use super::writer::{PREFIX, WriteLoad};
 use crate::checks::{self, Selection};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{Facts, Member};
 use crate::finding::{Finding, Severity, Status};
 use crate::policy::Policy;
@@ -39,7 +40,7 @@ impl DrillContext<'_> {
     }
 
     /// Starts writers that use these members, and waits until they have written enough.
-    pub(super) async fn start_writers(&self, through: &[String]) -> Result<WriteLoad, ScenarioError> {
+    pub(super) async fn start_writers(&self, through: &[String]) -> Result<WriteLoad, ErrorChain> {
         let mut clients = Vec::new();
         for writer in 0..WRITERS {
             clients.push(self.open_client(&through[writer % through.len()]).await?);
@@ -52,9 +53,7 @@ impl DrillContext<'_> {
             .await;
         let acknowledged = load.acknowledged_count();
         if !written {
-            return Err(ScenarioError(format!(
-                "only {acknowledged} writes were acknowledged before the fault"
-            )));
+            return Err(format_err!("only {acknowledged} writes were acknowledged before the fault"));
         }
         Ok(load)
     }
@@ -65,7 +64,7 @@ impl DrillContext<'_> {
     pub(super) async fn lose_quorum_and_recover(
         &self,
         members: &[String],
-    ) -> Result<(WriteLoad, Option<RecoverySummary>), ScenarioError> {
+    ) -> Result<(WriteLoad, Option<RecoverySummary>), ErrorChain> {
         let (dead, left) = self.split_majority(members);
         let load = self.start_writers(&left[..1]).await?;
         let fault = self.lose_quorum(dead).await?;
@@ -74,7 +73,7 @@ impl DrillContext<'_> {
     }
 
     /// Loses members permanently and waits until this is detected. Returns the time of the fault.
-    pub(super) async fn lose_quorum(&self, dead: &[String]) -> Result<u64, ScenarioError> {
+    pub(super) async fn lose_quorum(&self, dead: &[String]) -> Result<u64, ErrorChain> {
         let what = format!("{} permanently lost", dead.join(" and "));
         self.destroy_members(dead)?;
         let fault = self.timeline.add_event(&what);
@@ -87,7 +86,7 @@ impl DrillContext<'_> {
     }
 
     /// Waits until the loss of quorum is detected.
-    pub(super) async fn wait_for_quorum_loss(&self) -> Result<(), ScenarioError> {
+    pub(super) async fn wait_for_quorum_loss(&self) -> Result<(), ErrorChain> {
         // For one election timeout the survivors still report the old leader, and `recover` refuses to act.
         let has_leader = |member: &Member| matches!(member.leader.known(), Some(Some(_)));
         let stuck = |facts: &Facts, quorum: &Quorum| {
@@ -95,7 +94,7 @@ impl DrillContext<'_> {
         };
         match self.wait_until(Deadline::after(EVENT_TIMEOUT), stuck).await {
             (.., true) => Ok(()),
-            (_, quorum, false) => Err(ScenarioError(format!("quorum is not lost: {}", quorum.why))),
+            (_, quorum, false) => Err(format_err!("quorum is not lost: {}", quorum.why)),
         }
     }
 
@@ -106,7 +105,7 @@ impl DrillContext<'_> {
         dead: &[String],
         fault: u64,
         load: &WriteLoad,
-    ) -> Result<Option<RecoverySummary>, ScenarioError> {
+    ) -> Result<Option<RecoverySummary>, ErrorChain> {
         match self.recover(dead).await? {
             Ok(recovery) => {
                 self.check_recovery(&recovery, fault, load).await;
@@ -203,7 +202,7 @@ impl DrillContext<'_> {
         load: WriteLoad,
         through: &[String],
         writes: &mut Vec<ClientWrite>,
-    ) -> Result<(), ScenarioError> {
+    ) -> Result<(), ErrorChain> {
         load.pause().await;
         self.run_verify_command().await?;
         let began = self.timeline.clock().elapsed_ms();
@@ -240,23 +239,23 @@ impl DrillContext<'_> {
         self.results.borrow_mut().writes = Some(judged);
     }
 
-    async fn read_back_keys(&self, through: &[String]) -> Result<BTreeMap<String, String>, String> {
+    async fn read_back_keys(&self, through: &[String]) -> Result<BTreeMap<String, String>, ErrorChain> {
         let deadline = Deadline::after(READ_BACK_TIMEOUT);
         let mut why = "no member was asked".to_owned();
         while !deadline.remaining().is_zero() {
             for member in through {
-                let mut client = self.open_client(member).await.map_err(|error| error.0)?;
+                let mut client = self.open_client(member).await?;
                 match client.read_prefix(PREFIX, deadline.limited_to(Duration::from_secs(5))).await {
                     Ok(found) => return Ok(found),
                     Err(trouble) => why = trouble.to_string(),
                 }
             }
         }
-        Err(why)
+        Err(ErrorChain::msg(why))
     }
 
     /// Runs the user's own command against the recovered cluster.
-    pub(super) async fn run_verify_command(&self) -> Result<(), ScenarioError> {
+    pub(super) async fn run_verify_command(&self) -> Result<(), ErrorChain> {
         let Some(command) = &self.request.verify_with else { return Ok(()) };
         let lab = self.read_lab()?;
         let mut child = trust::ChildRole::UsersProgram.async_command("sh");

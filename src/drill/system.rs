@@ -7,6 +7,7 @@ use super::oracle::WriteOperation;
 use super::vault::VaultSystem;
 use super::zookeeper::ZookeeperSystem;
 use crate::consent::Consent;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, Trouble};
 use crate::lab::state::LabMember;
 use crate::target::Target;
@@ -25,7 +26,7 @@ pub(super) trait DrillSystem: Sync {
         consent: &Consent,
         endpoint: &str,
         deadline: Deadline,
-    ) -> Result<Box<dyn KeyValueClient>, String>;
+    ) -> Result<Box<dyn KeyValueClient>, ErrorChain>;
 
     /// Why the scenario with this name means nothing for it, as a sentence fragment.
     fn explain_unsuited(&self, _scenario: &str) -> Option<&'static str> {
@@ -41,8 +42,8 @@ pub(super) trait DrillSystem: Sync {
     fn lock_timing(&self) -> LockTiming;
 
     /// Damages the data of a member, like a disk that loses a write. Returns a description for the user.
-    fn corrupt_data(&self, _: &LabMember) -> Result<String, String> {
-        Err("a recovery of this system copies no files".into())
+    fn corrupt_data(&self, _: &LabMember) -> Result<String, ErrorChain> {
+        Err(format_err!("a recovery of this system copies no files"))
     }
 }
 

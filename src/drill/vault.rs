@@ -1,11 +1,12 @@
 //! Drills of Vault. The lab unseals its own servers; a backup of the user is unsealed by its key holders.
-use super::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
+use super::context::{DrillContext, EVENT_TIMEOUT};
 use super::oracle::WriteOperation;
 use super::report::ExpectationResult;
 use super::seal_service::explain_seal_failure;
 use super::system::{DrillSystem, KeyValueClient, LockTiming};
 use crate::backend::vault::{SecretClient, Vault};
 use crate::consent::Consent;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{FileFacts, Trouble, TroubleKind, VaultData, VaultServer, VaultState};
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
@@ -39,12 +40,12 @@ impl DrillSystem for VaultSystem {
         consent: &Consent,
         endpoint: &str,
         _: Deadline,
-    ) -> Result<Box<dyn KeyValueClient>, String> {
-        let vault = Vault::open(target.clone()).map_err(|error| error.to_string())?;
-        let secrets = vault.open_secrets(consent, endpoint).map_err(|trouble| trouble.to_string())?;
+    ) -> Result<Box<dyn KeyValueClient>, ErrorChain> {
+        let vault = Vault::open(target.clone())?;
+        let secrets = vault.open_secrets(consent, endpoint)?;
         let member = target.members.values().find(|member| member.endpoint.as_deref() == Some(endpoint));
         let dir =
-            member.and_then(|member| member.data_dir.as_ref()).ok_or("it is not a member of the lab")?;
+            member.and_then(|member| member.data_dir.as_ref()).context("it is not a member of the lab")?;
         Ok(Box::new(VaultClient { secrets, database: dir.join(DATABASE_FILE) }))
     }
 
@@ -89,7 +90,7 @@ async fn await_status(
     member: &LabMember,
     deadline: Deadline,
     is_wanted: impl Fn(&VaultServer) -> bool,
-) -> Result<VaultServer, ScenarioError> {
+) -> Result<VaultServer, ErrorChain> {
     let vault = Vault::open(drill.target.clone())?;
     loop {
         let why = match vault.fetch_status(&member.endpoint, Deadline::after(STATUS_TIMEOUT)).await {
@@ -99,12 +100,12 @@ async fn await_status(
             }
             Ok(_) => "it is not active: its log in the evidence says why".to_owned(),
             Err(_) if drill.read_lab()?.find_member(&member.name)?.state == MemberState::Dead => {
-                return Err(ScenarioError("the server has ended".to_owned()));
+                return Err(format_err!("the server has ended"));
             }
             Err(trouble) => trouble.to_string(),
         };
         if deadline.remaining().is_zero() {
-            return Err(ScenarioError(why));
+            return Err(ErrorChain::msg(why));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -117,7 +118,7 @@ impl DrillContext<'_> {
         member: &LabMember,
         data: &VaultData,
         began: u64,
-    ) -> Result<(), ScenarioError> {
+    ) -> Result<(), ErrorChain> {
         let service = self.request.seal_service.as_ref();
         let unsealed = match service {
             Some(_) => self.timeline.time_phase("unseal", self.await_seal_service(member)).await,
@@ -140,8 +141,8 @@ impl DrillContext<'_> {
         let took = self.timeline.clock().elapsed_ms() - began;
         let what =
             format!("the restored server is active at most {} s after the restore begins", limit.as_secs());
-        if let Err(ScenarioError(why)) = active {
-            self.expect(&what, false, why);
+        if let Err(why) = active {
+            self.expect(&what, false, why.to_string());
             return Ok(());
         }
         self.results.borrow_mut().times.service_ms = Some(took);
@@ -210,7 +211,7 @@ impl DrillContext<'_> {
         }
         await_status(self, member, deadline, |server| server.state.is_unsealed())
             .await
-            .map_err(|ScenarioError(why)| (held, why))
+            .map_err(|why| (held, why.to_string()))
     }
 }
 
@@ -248,15 +249,15 @@ impl KeyValueClient for VaultClient {
         _: Deadline,
     ) -> Result<BTreeMap<String, String>, Trouble> {
         read_entries(&self.database, prefix)
-            .map_err(|ScenarioError(why)| Trouble::new(TroubleKind::ServerError, why))
+            .map_err(|why| Trouble::new(TroubleKind::ServerError, why.to_string()))
     }
 }
 
-fn read_entries(path: &Path, prefix: &str) -> Result<BTreeMap<String, String>, ScenarioError> {
+fn read_entries(path: &Path, prefix: &str) -> Result<BTreeMap<String, String>, ErrorChain> {
     let source = FileSource::open(path)?;
     let database = Database::open(&source)?;
     let mut entries =
-        Cursor::open_bucket(&database, b"data")?.ok_or_else(|| ScenarioError("it has no data".into()))?;
+        Cursor::open_bucket(&database, b"data")?.ok_or_else(|| format_err!("it has no data"))?;
     entries.seek(b"logical/")?;
     let mut found = BTreeMap::new();
     while let Some(entry) = entries.next()? {

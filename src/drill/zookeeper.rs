@@ -4,6 +4,7 @@ use super::oracle::WriteOperation;
 use super::system::{DrillSystem, KeyValueClient, LockTiming, decode_values};
 use crate::backend::zookeeper::{ZnodeClient, Zookeeper};
 use crate::consent::Consent;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{Trouble, TroubleKind};
 use crate::lab::state::LabMember;
 use crate::offline::zookeeper::read_zookeeper_files;
@@ -31,9 +32,9 @@ impl DrillSystem for ZookeeperSystem {
         consent: &Consent,
         endpoint: &str,
         _: Deadline,
-    ) -> Result<Box<dyn KeyValueClient>, String> {
-        let zookeeper = Zookeeper::open(target.clone()).map_err(|error| error.to_string())?;
-        let client = zookeeper.into_znodes(consent, endpoint).map_err(|trouble| trouble.to_string())?;
+    ) -> Result<Box<dyn KeyValueClient>, ErrorChain> {
+        let zookeeper = Zookeeper::open(target.clone())?;
+        let client = zookeeper.into_znodes(consent, endpoint)?;
         Ok(Box::new(client) as Box<dyn KeyValueClient>)
     }
 
@@ -42,14 +43,14 @@ impl DrillSystem for ZookeeperSystem {
         LockTiming { ttl: Duration::from_secs(6), takeover: Duration::from_secs(9), arguments: &[] }
     }
 
-    fn corrupt_data(&self, member: &LabMember) -> Result<String, String> {
-        let files = read_zookeeper_files(&member.data_dir, None).map_err(|error| error.to_string())?;
-        let log = files.logs.last().ok_or("it has no log")?;
+    fn corrupt_data(&self, member: &LabMember) -> Result<String, ErrorChain> {
+        let files = read_zookeeper_files(&member.data_dir, None)?;
+        let log = files.logs.last().context("it has no log")?;
         let path = member.data_dir.join(VERSION_DIR).join(&log.file);
         let page = log.used_bytes / 2 / PAGE_BYTES;
-        let file = File::options().write(true).open(&path).map_err(|error| error.to_string())?;
+        let file = File::options().write(true).open(&path)?;
         let written = file.write_all_at(&[0; PAGE_BYTES as usize], page * PAGE_BYTES);
-        written.and_then(|()| file.sync_all()).map_err(|error| format!("{}: {error}", path.display()))?;
+        written.and_then(|()| file.sync_all()).with_context(|| format!("{}", path.display()))?;
         Ok(format!("page {page} of its log was overwritten with zeros"))
     }
 }

@@ -4,6 +4,7 @@ use super::{CHECK_SCHEMA, CheckReport, ClusterReport, ShardReport, Verdicts};
 use crate::checks::{Concern, find_check, find_concern};
 use crate::config::values::FailOn;
 use crate::config::{Config, Shard};
+use crate::error::{ErrorChain, format_err};
 use crate::failure::Failure;
 use crate::format::sha256::Sha256;
 use crate::stored::StoredFormat;
@@ -57,7 +58,7 @@ pub struct ReportPart {
 
 /// The reports in a text, and why each further one cannot be used. Lines between them are skipped: the log of a pod has its
 /// messages too.
-pub fn parse_reports(source: &str, text: &str) -> Vec<Result<ReportPart, String>> {
+pub fn parse_reports(source: &str, text: &str) -> Vec<Result<ReportPart, ErrorChain>> {
     let mut parts = Vec::new();
     let mut rest = text.trim_start();
     while let Some(start) = if rest.starts_with('{') { Some(0) } else { rest.find("\n{").map(|at| at + 1) } {
@@ -68,13 +69,13 @@ pub fn parse_reports(source: &str, text: &str) -> Vec<Result<ReportPart, String>
             _ => 0,
         };
         parts.push(match length {
-            0 => Err("its JSON is damaged, or ends early".to_owned()),
+            0 => Err(format_err!("its JSON is damaged, or ends early")),
             _ => parse_report(source, &rest[..length]),
         });
         rest = if length == 0 { skip_to_next_report(rest) } else { &rest[length..] };
     }
     if parts.is_empty() {
-        parts.push(Err("it contains no output of `quorate check -o json`".to_owned()));
+        parts.push(Err(format_err!("it contains no output of `quorate check -o json`")));
     }
     parts
 }
@@ -86,10 +87,10 @@ fn skip_to_next_report(damaged: &str) -> &str {
     start.map_or("", |before| &damaged[before.len()..])
 }
 
-fn parse_report(source: &str, json: &str) -> Result<ReportPart, String> {
+fn parse_report(source: &str, json: &str) -> Result<ReportPart, ErrorChain> {
     let invalid =
-        |why: &dyn std::fmt::Display| format!("it is not the output of `quorate check -o json`: {why}");
-    REPORT_FORMAT.check_version(json.as_bytes()).map_err(|newer| newer.to_string())?;
+        |why: &dyn std::fmt::Display| format_err!("it is not the output of `quorate check -o json`: {why}");
+    REPORT_FORMAT.check_version(json.as_bytes())?;
     let report: CheckReport = serde_json::from_str(json).map_err(|error| invalid(&error))?;
     if report.schema != CHECK_SCHEMA {
         return Err(invalid(&format_args!("its schema is {}", report.schema)));

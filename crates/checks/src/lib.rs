@@ -12,7 +12,7 @@
 //! - `guards`: which findings forbid a change
 
 use quorate_model::{
-    address, advice, copies, facts, membership, policy, profile, quorum, quote, start, stored, value,
+    address, advice, copies, error, facts, membership, policy, profile, quorum, quote, start, stored, value,
 };
 
 pub mod runbook;

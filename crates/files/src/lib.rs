@@ -11,7 +11,9 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
-use quorate_model::{address, copies, facts, failure, profile, quorum, quote, start, stored, text, value};
+use quorate_model::{
+    address, copies, error, facts, failure, profile, quorum, quote, start, stored, text, value,
+};
 
 pub mod os;
 pub mod trust;

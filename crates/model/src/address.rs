@@ -1,5 +1,6 @@
 //! Addresses as users and servers write them.
 
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use std::borrow::Cow;
 use std::net::IpAddr;
 
@@ -63,29 +64,29 @@ pub struct Address {
 impl Address {
     /// Reads `http://host:port`, `https://[::1]:port`, `host:port` (`tls` then from `default_tls`), or `host`
     /// (port then from `default_port`). The error says what to write instead.
-    pub fn parse(text: &str, default_tls: bool, default_port: u16) -> Result<Address, String> {
+    pub fn parse(text: &str, default_tls: bool, default_port: u16) -> Result<Address, ErrorChain> {
         if let Some(socket) = Address::parse_socket(text) {
             return Ok(socket);
         }
         let (tls, rest) = match text.split_once("://") {
             Some(("http", rest)) => (false, rest),
             Some(("https", rest)) => (true, rest),
-            Some(("unix" | "unixs", _)) => return Err("the socket is missing: write unix:///PATH".into()),
+            Some(("unix" | "unixs", _)) => bail!("the socket is missing: write unix:///PATH"),
             Some((scheme, _)) => {
-                return Err(format!("scheme `{scheme}` is not http or https: write https://HOST:PORT"));
+                bail!("scheme `{scheme}` is not http or https: write https://HOST:PORT");
             }
             None => (default_tls, text),
         };
         let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
         if authority.contains('@') {
-            return Err("credentials are not allowed in a URL: use a password file or the environment".into());
+            bail!("credentials are not allowed in a URL: use a password file or the environment");
         }
         let (host, port) = split_port(authority)?;
         if host.is_empty() {
-            return Err("the host is missing: write HOST:PORT".into());
+            bail!("the host is missing: write HOST:PORT");
         }
         if host.contains(|c: char| c.is_whitespace() || c.is_control()) {
-            return Err("the host contains white space or control characters: write HOST:PORT".into());
+            bail!("the host contains white space or control characters: write HOST:PORT");
         }
         let port = match port {
             None => default_port,
@@ -93,7 +94,7 @@ impl Address {
                 .parse::<u16>()
                 .ok()
                 .filter(|p| *p != 0)
-                .ok_or_else(|| format!("`{text}` is not a port: write a number from 1 to 65535"))?,
+                .with_context(|| format!("`{text}` is not a port: write a number from 1 to 65535"))?,
         };
         Ok(Address { tls, host: host.to_owned(), port })
     }
@@ -117,11 +118,11 @@ impl Address {
     }
 
     /// Like [`Address::parse`], but refuses a path instead of ignoring it: for addresses that a user gives.
-    pub fn parse_endpoint(text: &str, default_tls: bool, default_port: u16) -> Result<Address, String> {
+    pub fn parse_endpoint(text: &str, default_tls: bool, default_port: u16) -> Result<Address, ErrorChain> {
         let bare = text.split_once("://").map_or(text, |(_, rest)| rest);
         match bare.find(['/', '?', '#']).map(|at| &bare[at..]) {
             Some(path) if path != "/" && !bare.contains('@') && Address::parse_socket(text).is_none() => {
-                Err(format!("`{path}` after the address has no meaning: write HOST:PORT"))
+                Err(format_err!("`{path}` after the address has no meaning: write HOST:PORT"))
             }
             _ => Address::parse(text, default_tls, default_port),
         }
@@ -175,16 +176,16 @@ impl Address {
     }
 }
 
-fn split_port(authority: &str) -> Result<(&str, Option<&str>), String> {
+fn split_port(authority: &str) -> Result<(&str, Option<&str>), ErrorChain> {
     if let Some(rest) = authority.strip_prefix('[') {
-        let (host, after) = rest.split_once(']').ok_or("the bracket of the IPv6 address is not closed")?;
+        let (host, after) = rest.split_once(']').context("the bracket of the IPv6 address is not closed")?;
         return match after {
             "" => Ok((host, None)),
-            _ => Ok((host, Some(after.strip_prefix(':').ok_or("write [IPV6]:PORT")?))),
+            _ => Ok((host, Some(after.strip_prefix(':').context("write [IPV6]:PORT")?))),
         };
     }
     if authority.matches(':').count() > 1 {
-        return Err("an IPv6 address needs brackets: write [IPV6]:PORT".into());
+        bail!("an IPv6 address needs brackets: write [IPV6]:PORT");
     }
     Ok(authority.split_once(':').map_or((authority, None), |(host, port)| (host, Some(port))))
 }

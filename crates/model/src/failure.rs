@@ -49,22 +49,28 @@ pub struct Failure {
 }
 
 impl Failure {
-    pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
-        Failure { kind, message: message.into(), hints: Vec::new(), advice: Vec::new(), hazards: Vec::new() }
+    pub fn new(kind: FailureKind, message: impl fmt::Display) -> Self {
+        Failure {
+            kind,
+            message: message.to_string(),
+            hints: Vec::new(),
+            advice: Vec::new(),
+            hazards: Vec::new(),
+        }
     }
 
     /// Wrong arguments or configuration.
-    pub fn usage(message: impl Into<String>) -> Self {
+    pub fn usage(message: impl fmt::Display) -> Self {
         Failure::new(FailureKind::Usage, message)
     }
 
     /// The operation failed.
-    pub fn failed(message: impl Into<String>) -> Self {
+    pub fn failed(message: impl fmt::Display) -> Self {
         Failure::new(FailureKind::Failed, message)
     }
 
     /// A guard said no.
-    pub fn refused(message: impl Into<String>) -> Self {
+    pub fn refused(message: impl fmt::Display) -> Self {
         Failure::new(FailureKind::Refused, message)
     }
 
@@ -98,6 +104,8 @@ impl fmt::Display for Failure {
         f.write_str(&self.message)
     }
 }
+
+impl std::error::Error for Failure {}
 
 impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {

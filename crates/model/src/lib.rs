@@ -9,7 +9,7 @@
 //! - `quorum`, `membership`, `start`: whether a cluster serves, what a change of members does, and what a start will do
 //! - `policy`: thresholds, whose defaults are in their checks
 //! - `stored`: format versions of stored files
-//! - `advice`, `failure`: the next step as a value, and how a command fails
+//! - `advice`, `error`, `failure`: the next step as a value, the error that is only shown, and how a command fails
 //! - `hazard`, `acceptance`: a known danger, which stops a command until it is accepted
 //! - `consent`: the value without which nothing is changed
 
@@ -18,6 +18,7 @@
 pub mod address;
 pub mod quote;
 pub mod advice;
+pub mod error;
 pub mod text;
 pub mod profile;
 pub mod facts;

@@ -12,8 +12,8 @@
 use quorate_backups::{repository, snapshot};
 use quorate_files::{files, format, offline, os, private, spool, trust};
 use quorate_model::{
-    acceptance, address, advice, consent, copies, facts, failure, hazard, membership, profile, quorum, quote,
-    start, stored, value,
+    acceptance, address, advice, consent, copies, error, facts, failure, hazard, membership, profile, quorum,
+    quote, start, stored, value,
 };
 use quorate_reach::{deadline, diagnostic, dialer, host, interrupt, service, suggest, target, transport};
 use quorate_systems::{backend, discovery, lab};

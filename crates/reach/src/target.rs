@@ -3,6 +3,7 @@
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::dialer::Dialer;
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, ListedMember, MemberMachine, Workload};
 use crate::host::{CommandOutput, HostSpec};
 use crate::offline::Declaration;
@@ -80,7 +81,7 @@ pub trait Platform: Debug + Send + Sync {
         &self,
         container: &str,
         deadline: Deadline,
-    ) -> Result<(MemberMachine, Vec<LogTail>), String>;
+    ) -> Result<(MemberMachine, Vec<LogTail>), ErrorChain>;
 
     /// Runs a program of the server's image beside the server. The caller guarantees that it changes nothing. With `into`, its output
     /// goes there, whatever its length.
@@ -90,7 +91,7 @@ pub trait Platform: Debug + Send + Sync {
         argv: &[&str],
         into: Option<&File>,
         deadline: Deadline,
-    ) -> Result<CommandOutput, String>;
+    ) -> Result<CommandOutput, ErrorChain>;
 
     /// Writes what its server has logged in the last `span`, also in the run before, with the platform's time before each line.
     async fn copy_log(
@@ -99,7 +100,7 @@ pub trait Platform: Debug + Send + Sync {
         span: Duration,
         into: &File,
         deadline: Deadline,
-    ) -> Result<(), String>;
+    ) -> Result<(), ErrorChain>;
 
     fn find_limits(&self, container: &str) -> ContainerLimits;
 
@@ -107,10 +108,14 @@ pub trait Platform: Debug + Send + Sync {
     async fn name_address(&self, address: IpAddr, deadline: Deadline) -> Option<String>;
 
     /// Read now.
-    async fn read_instance(&self, container: &str, deadline: Deadline) -> Result<ContainerInstance, String>;
+    async fn read_instance(
+        &self,
+        container: &str,
+        deadline: Deadline,
+    ) -> Result<ContainerInstance, ErrorChain>;
 
     /// Whether a restart would be accepted. The error says why not.
-    async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), String>;
+    async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), ErrorChain>;
 
     /// Ends this instance, and lets a new one start with the same volumes. It may return sooner. Another instance is left alone.
     /// Returns why it may not restart yet, as a phrase.
@@ -120,7 +125,7 @@ pub trait Platform: Debug + Send + Sync {
         container: &str,
         instance: &str,
         deadline: Deadline,
-    ) -> Result<Option<String>, String>;
+    ) -> Result<Option<String>, ErrorChain>;
 
     /// What a person would type for that.
     fn restart_command(&self, container: &str) -> Vec<String>;

@@ -11,7 +11,8 @@
 
 use quorate_files::{files, format, input, offline, os, private, trust};
 use quorate_model::{
-    address, consent, copies, facts, failure, membership, policy, profile, quorum, quote, stored, value,
+    address, consent, copies, error, facts, failure, membership, policy, profile, quorum, quote, stored,
+    value,
 };
 use quorate_reach::{
     deadline, diagnostic, dialer, host, interrupt, kubernetes, port_probe, service, target, transport,

@@ -8,6 +8,7 @@ use crate::cli::backup_source::IdentityArgs;
 use crate::cli::files::{check_destination, replace_private_file, write_failure};
 use crate::cli::{Context, TargetArgs};
 use crate::config::values::{DEFAULT_TIMEOUT, duration};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::explain::Symptom;
 use crate::facts::Facts;
 use crate::failure::Failure;
@@ -95,10 +96,8 @@ impl From<NamedSymptom> for Symptom {
     }
 }
 
-fn parse_window(text: &str) -> Result<Duration, String> {
-    Some(duration(text)?)
-        .filter(|window| WINDOWS.contains(window))
-        .ok_or_else(|| "write 1s to 1h, such as 30s".to_owned())
+fn parse_window(text: &str) -> Result<Duration, ErrorChain> {
+    Some(duration(text)?).filter(|window| WINDOWS.contains(window)).context("write 1s to 1h, such as 30s")
 }
 
 pub(in crate::cli) fn run(args: &DiagnoseArgs, context: &Context) -> Result<u8, Failure> {

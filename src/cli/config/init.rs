@@ -151,7 +151,7 @@ fn describe_result(path: &Path, facts: &Facts, machines: &BTreeMap<String, Machi
             text,
             "The machine of {} is missing: {}",
             escape(name),
-            escape(why.lines().next().unwrap_or_default())
+            escape(why.to_string().lines().next().unwrap_or_default())
         );
     }
     if machines.values().any(Result::is_err) {
@@ -338,7 +338,7 @@ fn draw_machine(
         (Some(host), Some(Ok(server))) => {
             return draw_server(host, &server.member, machine.map(|_| example.as_str()));
         }
-        (_, Some(Err(why))) => why.lines().next().unwrap_or_default(),
+        (_, Some(Err(why))) => &why.to_string().lines().next().unwrap_or_default().to_owned(),
         _ => "its machine was not searched: use --ssh USER",
     };
     format!("# {}\n# host = {example}\n# data_dir = \"…\"\n# service = {{ systemd = \"…\" }}\n", escape(why))

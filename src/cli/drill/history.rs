@@ -10,6 +10,7 @@ use crate::drill::evidence::{DrillRecord, StoredDrills};
 use crate::drill::newer::NewerDrill;
 use crate::drill::report::DrillVerdict;
 use crate::drill::scenarios::{SCENARIOS, find_scenario};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::render::{Page, escape};
@@ -132,9 +133,9 @@ fn slugs() -> PossibleValuesParser {
 }
 
 /// An age; `90d` is longer than any deadline may be.
-fn age(text: &str) -> Result<Duration, String> {
+fn age(text: &str) -> Result<Duration, ErrorChain> {
     let age = humantime::parse_duration(text);
-    age.map_err(|error| format!("{error}: write an age such as 90d or 12h"))
+    age.map_err(|error| format_err!("{error}: write an age such as 90d or 12h"))
 }
 
 /// Result of `quorate drill list`.

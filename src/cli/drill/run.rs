@@ -14,6 +14,7 @@ use crate::drill::evidence::{DrillRecord, Evidence};
 use crate::drill::report::{DrillReport, DrillVerdict};
 use crate::drill::scenarios::{Requirement, SCENARIOS, Scenario, find_scenario};
 use crate::drill::{self, DrillEnvironment, DrillOutcome, RecoveryCommand};
+use crate::error::ErrorChain;
 use crate::failure::{Failure, FailureKind};
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
@@ -294,18 +295,18 @@ struct TypedRecovery<'w> {
 
 #[async_trait(?Send)]
 impl RecoveryCommand for TypedRecovery<'_> {
-    fn read_target(&self, lab: &Lab) -> Result<Target, String> {
-        read_target(&lab.config, &lab.name, self.context).map_err(|failure| failure.message)
+    fn read_target(&self, lab: &Lab) -> Result<Target, ErrorChain> {
+        read_target(&lab.config, &lab.name, self.context).map_err(ErrorChain::from)
     }
 
-    async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String> {
+    async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, ErrorChain> {
         let places = RunDirs::new(runs.to_owned());
         let operator = OperatorInput { dead, ..OperatorInput::default() };
         let here = recover::read_surroundings(target, self.context);
         let plan = plan_recovery(target, operator, &places, &here).await;
         // No job uses the fencing tokens of a lab.
         plan.map(|planned| planned.plan.accept_hazards(&[crate::hazard::HazardName::RepeatedTokens]))
-            .map_err(|error| error.to_string())
+            .map_err(ErrorChain::from)
     }
 
     fn has_open_run(&self, lab: &str) -> bool {
@@ -313,8 +314,8 @@ impl RecoveryCommand for TypedRecovery<'_> {
         runs.is_ok_and(|runs| runs.intact.iter().any(|(_, plan)| plan.cluster == lab))
     }
 
-    fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String> {
+    fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, ErrorChain> {
         let driver = crate::cli::runs::open_driver(plan, target, Timeouts::default(), self.context);
-        driver.map(|driver| Box::new(driver) as Box<dyn Driver>).map_err(|failure| failure.message)
+        driver.map(|driver| Box::new(driver) as Box<dyn Driver>).map_err(ErrorChain::from)
     }
 }

@@ -6,6 +6,7 @@ use super::{LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, 
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs, report_failure};
 use crate::config::values::duration;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::lock::LockRequest;
@@ -64,7 +65,7 @@ pub(in crate::cli) struct ExecArgs {
     command: Vec<OsString>,
 }
 
-fn wait_limit(text: &str) -> Result<Duration, String> {
+fn wait_limit(text: &str) -> Result<Duration, ErrorChain> {
     if matches!(text, "0" | "0s") { Ok(Duration::ZERO) } else { duration(text) }
 }
 

@@ -4,6 +4,7 @@ use crate::cli::heartbeat::yield_to_bar;
 use crate::cli::{Context, OutputFormat, block_on, settings};
 use crate::config::parse_bytes;
 use crate::config::values::duration;
+use crate::error::{ErrorChain, format_err};
 use crate::failure::Failure;
 use crate::finding::format_millis;
 use crate::interrupt;
@@ -61,10 +62,10 @@ enum DiskFailOn {
     Never,
 }
 
-fn bytes(text: &str) -> Result<u64, String> {
+fn bytes(text: &str) -> Result<u64, ErrorChain> {
     parse_bytes(text)
         .filter(|bytes| *bytes > 0)
-        .ok_or_else(|| "give a size, for example 2300, 64k or 22MiB".into())
+        .ok_or_else(|| format_err!("give a size, for example 2300, 64k or 22MiB"))
 }
 
 /// Longest wait for one write and fdatasync beyond the time limit, before we stop waiting for the disk.

@@ -3,6 +3,7 @@
 use super::planning::PlannedRecovery;
 use crate::cli::Context;
 use crate::cli::runs::describe_planned_edit;
+use crate::error::ErrorChain;
 use crate::failure::Failure;
 use crate::plan::MemberOutcome;
 use crate::private;
@@ -72,10 +73,11 @@ fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {
         tls.cert.is_some() == tls.key.is_some() && TlsMaterial::load_through(tls, read_plain_pem).is_ok();
     let scripts = render_scripts(&made.plan, &EtcdctlAccess::from_target(&made.target));
     let why = "etcdctl needs the CA, the certificate and the key as three plain PEM files";
-    scripts.and_then(|scripts| if is_plain { Ok(scripts) } else { Err(why.into()) }).map_err(|why| {
-        let seed = made.plan.members.iter().find(|member| member.becomes == MemberOutcome::Seed);
-        let on = seed.map_or_else(String::new, |seed| format!(" on the host of {}", seed.name));
-        Failure::refused(format!("this plan cannot be written as scripts: {why}"))
+    scripts.and_then(|scripts| if is_plain { Ok(scripts) } else { Err(ErrorChain::msg(why)) }).map_err(
+        |why| {
+            let seed = made.plan.members.iter().find(|member| member.becomes == MemberOutcome::Seed);
+            let on = seed.map_or_else(String::new, |seed| format!(" on the host of {}", seed.name));
+            Failure::refused(format!("this plan cannot be written as scripts: {why}"))
             .hint(format!(
                 "carry it out with `{}`{on}: quorate is one file without dependencies",
                 suggest_command("recover run", &made.target, &[])
@@ -84,5 +86,6 @@ fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {
                 "if quorate may not be copied there, recover by hand: quorate runbook show {}-stuck-quorum",
                 made.plan.backend
             ))
-    })
+        },
+    )
 }

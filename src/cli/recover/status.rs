@@ -201,7 +201,7 @@ fn report_foreign_run(stored: &StoredRun, copies: &SharedRuns<'_>) -> Result<Run
         begun_by: Some(entry.begun_by.clone()),
         held_by: Some(entry.holder.operator.clone()),
         steps: plan.as_ref().map(|plan| list_steps(plan, &lines)).unwrap_or_default(),
-        damage: plan.err(),
+        damage: plan.err().map(|why| why.to_string()),
     })
 }
 

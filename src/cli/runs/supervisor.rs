@@ -4,6 +4,7 @@ use super::key_progress::KeyProgress;
 use crate::cli::Context;
 use crate::cli::settings::load_config;
 use crate::config::Config;
+use crate::error::ErrorChain;
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::guards::RestartObstacle;
@@ -39,9 +40,9 @@ impl Checks {
         mut facts: Facts,
         member: &str,
         skipped: &[String],
-    ) -> Result<Option<RestartObstacle>, String> {
+    ) -> Result<Option<RestartObstacle>, ErrorChain> {
         let survey = Survey::start([self.target.backend], self.context.host_name(), None, None, self.now());
-        survey.map_err(|error| error.to_string())?.complete(&self.target, &mut facts);
+        survey?.complete(&self.target, &mut facts);
         let policy = self.config.find_policy(&self.target.name);
         Ok(guards::find_restart_obstacle(&facts, member, policy, &self.config.waivers, skipped))
     }
@@ -68,7 +69,7 @@ impl Supervisor for Checks {
         match self.find_restart_obstacle(facts, member, skipped) {
             Ok(None) => CheckResult::Yes,
             Ok(Some(RestartObstacle::Skippable(why) | RestartObstacle::Binding(why))) => CheckResult::No(why),
-            Err(why) => CheckResult::Unknown(why),
+            Err(why) => CheckResult::Unknown(why.to_string()),
         }
     }
 

@@ -153,7 +153,7 @@ impl<'a> UpkeepRun<'a> {
                 found = Ok(None);
             }
         }
-        Ok(found.unwrap_or_else(|why| Some(RestartObstacle::Binding(why))))
+        Ok(found.unwrap_or_else(|why| Some(RestartObstacle::Binding(why.to_string()))))
     }
 
     /// With the commands of etcdctl as they work for the operator.

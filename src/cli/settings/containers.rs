@@ -6,6 +6,7 @@ use crate::config::ClusterConfig;
 use crate::containers::docker::DockerSearch;
 use crate::containers::pods::PodSearch;
 use crate::containers::{FoundCluster, FoundClusters, PlatformUrl, docker, pods};
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::kubernetes::{ApiAccess, ApiServer, Surroundings};
@@ -31,7 +32,7 @@ pub(in crate::cli) fn open_api_server(access: &ApiAccess, context: &Context) -> 
 pub(super) struct ContainerSearch<'a> {
     args: &'a TargetArgs,
     pub(super) context: &'a Context,
-    servers: BTreeMap<ApiAccess, Result<ApiServer, String>>,
+    servers: BTreeMap<ApiAccess, Result<ApiServer, ErrorChain>>,
 }
 
 impl<'a> ContainerSearch<'a> {
@@ -183,7 +184,7 @@ impl<'a> ContainerSearch<'a> {
                 if let Err(failure) = &found
                     && deadline.remaining().is_zero()
                 {
-                    self.servers.insert(access.clone(), Err(failure.message.clone()));
+                    self.servers.insert(access.clone(), Err(ErrorChain::msg(failure.message.clone())));
                 }
                 found
             }
@@ -207,8 +208,10 @@ impl<'a> ContainerSearch<'a> {
             return known.clone().map_err(Failure::failed);
         }
         let opened = open_api_server(access, self.context);
-        self.servers
-            .insert(access.clone(), opened.as_ref().cloned().map_err(|failure| failure.message.clone()));
+        self.servers.insert(
+            access.clone(),
+            opened.as_ref().cloned().map_err(|failure| ErrorChain::msg(&failure.message)),
+        );
         opened
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::cli::Context;
 use crate::cli::backup_source::{GivenTime, IdentityArgs, MomentArgs, parse_time};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::failure::Failure;
 use crate::format::keys::Selector;
 use crate::repository::{ClusterKeys, KeyBackup, SelectedMoment};
@@ -52,12 +53,10 @@ pub(super) struct KeyArgs {
     pub(super) wal_dir: Option<PathBuf>,
 }
 
-fn parse_namespace(text: &str) -> Result<String, String> {
+fn parse_namespace(text: &str) -> Result<String, ErrorChain> {
     let is_label =
         !text.is_empty() && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-    is_label
-        .then(|| text.to_owned())
-        .ok_or_else(|| "a namespace has only lower-case letters, digits and `-`".to_owned())
+    is_label.then(|| text.to_owned()).context("a namespace has only lower-case letters, digits and `-`")
 }
 
 fn decode_hex(text: &[u8]) -> Option<Vec<u8>> {

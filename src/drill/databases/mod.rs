@@ -4,6 +4,7 @@
 pub mod postgres;
 pub(super) mod redis;
 
+use crate::error::{ErrorChain, bail};
 use crate::transport::Deadline;
 use crate::trust;
 use rustix::process::{Pid, Signal, geteuid, kill_process};
@@ -78,19 +79,19 @@ impl DatabaseServer {
     async fn wait_until_ready<T, E: ToString>(
         &mut self,
         connect: impl AsyncFn(&Path) -> Result<T, E>,
-    ) -> Result<T, String> {
+    ) -> Result<T, ErrorChain> {
         let deadline = Deadline::after(START_TIMEOUT);
         loop {
             let why = match connect(self.dir.path()).await {
                 Ok(connection) => return Ok(connection),
                 Err(error) => error.to_string(),
             };
-            let has_ended = self.process.try_wait().map_err(|error| error.to_string())?.is_some();
+            let has_ended = self.process.try_wait()?.is_some();
             if has_ended || deadline.remaining().is_zero() {
                 let log = self.read_log().unwrap_or_default();
                 let log = String::from_utf8_lossy(&log);
                 let message = log.trim().lines().last().unwrap_or_default();
-                return Err(format!("{why}; its last message: {message}"));
+                bail!("{why}; its last message: {message}");
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }

@@ -4,6 +4,7 @@ use super::{
     DatabaseServer, TRUSTED_PATH, create_server_dir, explain_missing_setpriv, find_on_path, is_usable,
     server_command,
 };
+use crate::error::{ErrorChain, ErrorContext};
 use crate::trust;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -30,7 +31,7 @@ pub struct PostgresServer {
 const PROGRAMS: [&str; 3] = ["initdb", "postgres", "psql"];
 
 /// The directory of its programs. The error says what to install.
-pub(in crate::drill) fn find_programs(path: Option<&str>) -> Result<PathBuf, String> {
+pub(in crate::drill) fn find_programs(path: Option<&str>) -> Result<PathBuf, ErrorChain> {
     // Some of them can be there without the others.
     let on_path = find_on_path(path, "initdb").and_then(|program| Some(program.parent()?.to_owned()));
     if let Some(dir) = on_path.filter(|dir| PROGRAMS.iter().all(|name| is_usable(&dir.join(name)))) {
@@ -43,31 +44,30 @@ pub(in crate::drill) fn find_programs(path: Option<&str>) -> Result<PathBuf, Str
         PROGRAMS.iter().all(|name| programs.join(name).is_file()).then_some((number, programs))
     });
     let newest = numbered.max().map(|(_, programs)| programs);
-    newest.ok_or_else(|| {
+    newest.with_context(|| {
         format!("not found in {DEBIAN_DIR} or on {TRUSTED_PATH}: install the package postgresql")
     })
 }
 
 impl PostgresServer {
     /// Starts an empty server. `path`: the user's PATH.
-    pub async fn start(path: Option<&str>) -> Result<PostgresServer, String> {
-        PostgresServer::try_start(path).await.map_err(|why| format!("cannot start PostgreSQL: {why}"))
+    pub async fn start(path: Option<&str>) -> Result<PostgresServer, ErrorChain> {
+        PostgresServer::try_start(path).await.context("cannot start PostgreSQL")
     }
 
-    async fn try_start(path: Option<&str>) -> Result<PostgresServer, String> {
-        let describe = |error: io::Error| error.to_string();
+    async fn try_start(path: Option<&str>) -> Result<PostgresServer, ErrorChain> {
         let programs = find_programs(path)?;
-        let dir = create_server_dir().map_err(describe)?;
+        let dir = create_server_dir()?;
         let data = dir.path().join("data");
         let mut initdb = server_command(&programs.join("initdb"));
         initdb.args(["-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale", "C", "--no-sync", "-D"]);
         initdb.arg(&data);
         let created = tokio::process::Command::from(initdb).kill_on_drop(true).output().await;
-        require_success(&created.map_err(explain_missing_setpriv).map_err(describe)?)?;
+        require_success(&created.map_err(explain_missing_setpriv)?)?;
         let mut postgres = server_command(&programs.join("postgres"));
         postgres.args(["-c", "listen_addresses=", "-c", "fsync=off", "-k"]).arg(dir.path());
         postgres.arg("-D").arg(&data);
-        let mut server = DatabaseServer::start(postgres, dir).map_err(describe)?;
+        let mut server = DatabaseServer::start(postgres, dir)?;
         let answer = async |dir: &Path| connect(&programs, dir).await?.run("select 1").await;
         server.wait_until_ready(answer).await?;
         Ok(PostgresServer { programs, server })
@@ -79,12 +79,12 @@ impl PostgresServer {
     }
 
     /// Runs a script that must succeed.
-    pub async fn apply(&self, sql: &str) -> Result<(), String> {
+    pub async fn apply(&self, sql: &str) -> Result<(), ErrorChain> {
         let argv = self.psql_command();
         let mut psql = trust::async_command(&argv[0]);
         psql.args(&argv[1..]).args(["-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=default", "-c", sql]);
         let output = psql.kill_on_drop(true).stdin(Stdio::null()).output().await;
-        require_success(&output.map_err(|error| error.to_string())?)
+        require_success(&output?)
     }
 
     pub async fn connect(&self) -> io::Result<Session> {
@@ -96,11 +96,11 @@ impl PostgresServer {
     }
 }
 
-fn require_success(output: &Output) -> Result<(), String> {
+fn require_success(output: &Output) -> Result<(), ErrorChain> {
     let messages = String::from_utf8_lossy(&output.stderr);
     match output.status.success() {
         true => Ok(()),
-        false => Err(messages.trim().lines().last().unwrap_or("no message").to_owned()),
+        false => Err(ErrorChain::msg(messages.trim().lines().last().unwrap_or("no message").to_owned())),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Redis or Valkey, with as much of their protocol as a lock needs.
 
 use super::{DatabaseServer, TRUSTED_PATH, create_server_dir, find_on_path, server_command};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use std::io;
 use std::path::{Path, PathBuf};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -11,9 +12,9 @@ const SOCKET: &str = "redis.sock";
 pub(in crate::drill) struct RedisServer(DatabaseServer);
 
 /// The error says what to install.
-pub(in crate::drill) fn find_server(path: Option<&str>) -> Result<PathBuf, String> {
+pub(in crate::drill) fn find_server(path: Option<&str>) -> Result<PathBuf, ErrorChain> {
     let found = ["redis-server", "valkey-server"].into_iter().find_map(|name| find_on_path(path, name));
-    found.ok_or_else(|| {
+    found.with_context(|| {
         format!(
             "neither redis-server nor valkey-server is on {TRUSTED_PATH}: install the package redis-server"
         )
@@ -22,7 +23,7 @@ pub(in crate::drill) fn find_server(path: Option<&str>) -> Result<PathBuf, Strin
 
 impl RedisServer {
     /// Starts an empty server that keeps nothing on disk.
-    pub(in crate::drill) async fn start(path: Option<&str>) -> Result<RedisServer, String> {
+    pub(in crate::drill) async fn start(path: Option<&str>) -> Result<RedisServer, ErrorChain> {
         let program = find_server(path)?;
         let started = create_server_dir().and_then(|dir| {
             let mut command = server_command(&program);
@@ -30,10 +31,10 @@ impl RedisServer {
             command.arg(dir.path().join(SOCKET)).arg("--dir").arg(dir.path());
             DatabaseServer::start(command, dir)
         });
-        let describe = |why: String| format!("cannot start {}: {why}", program.display());
+        let describe = |why: String| format_err!("cannot start {}: {why}", program.display());
         let mut server = started.map_err(|error| describe(error.to_string()))?;
         let answer = async |dir: &Path| connect(dir).await?.call(&["PING"]).await;
-        server.wait_until_ready(answer).await.map_err(describe)?;
+        server.wait_until_ready(answer).await.map_err(|error| describe(error.to_string()))?;
         Ok(RedisServer(server))
     }
 

@@ -1,9 +1,10 @@
 //! Two members survive, and the data of the better one is damaged.
 
 use super::Scenario;
-use crate::drill::context::{DrillContext, ScenarioError};
+use crate::drill::context::DrillContext;
 use crate::drill::oracle::ClientWrite;
 use crate::drill::recovery::NoRecovery;
+use crate::error::ErrorChain;
 
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let members = drill.members_leader_first().await?;
     let (dead, left) = drill.split_majority(&members);
     let load = drill.start_writers(left).await?;
@@ -32,7 +33,7 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     load.resume();
     let best = drill.planned_seed(dead).await?;
     let member = drill.read_lab()?.find_member(&best)?.clone();
-    let damage = drill.system.corrupt_data(&member).map_err(ScenarioError)?;
+    let damage = drill.system.corrupt_data(&member)?;
     drill.log(&format!("damaged the data of {best}, the best copy: {damage}"));
     drill.timeline.add_event(&format!("the data of {best} is damaged"));
     match drill.recover(dead).await? {

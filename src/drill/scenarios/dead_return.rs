@@ -6,11 +6,12 @@
 //! these systems can prevent that, so its plan says to keep them off.
 
 use super::Scenario;
-use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError, lost_data_dir};
+use crate::drill::context::{DrillContext, EVENT_TIMEOUT, lost_data_dir};
 use crate::drill::etcd::configure_copy;
 use crate::drill::oracle::{ClientWrite, WriteOperation};
 use crate::drill::report::RecoverySummary;
 use crate::drill::writer::{PREFIX, WriteLoad};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::Facts;
 use crate::finding::Status;
 use crate::lab;
@@ -35,7 +36,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let members = drill.members_leader_first().await?;
     let (dead, left) = drill.split_majority(&members);
     let (load, recovery) = drill.lose_quorum_and_recover(&members).await?;
@@ -58,7 +59,7 @@ async fn return_at_new_addresses(
     drill: &DrillContext<'_>,
     dead: &[String],
     recovery: &RecoverySummary,
-) -> Result<(), ScenarioError> {
+) -> Result<(), ErrorChain> {
     let mut returned = Vec::new();
     for name in dead {
         let old = format!("{name}-old");
@@ -91,7 +92,7 @@ async fn return_at_old_address(
     name: &String,
     recovery: &RecoverySummary,
     load: &WriteLoad,
-) -> Result<(), ScenarioError> {
+) -> Result<(), ErrorChain> {
     let one = std::slice::from_ref(name);
     let dir = drill.read_lab()?.find_member(name)?.data_dir.clone();
     let new = dir.with_extension("new");
@@ -133,7 +134,7 @@ async fn return_as_member(
     name: &String,
     survivor: &String,
     load: &WriteLoad,
-) -> Result<(), ScenarioError> {
+) -> Result<(), ErrorChain> {
     let one = std::slice::from_ref(name);
     let dir = drill.read_lab()?.find_member(name)?.data_dir.clone();
     drill.lock_lab()?.kill(one, lab::KILL)?;
@@ -157,7 +158,7 @@ async fn compare_copies(
     drill: &DrillContext<'_>,
     one: &str,
     other: &str,
-) -> Result<(bool, String), ScenarioError> {
+) -> Result<(bool, String), ErrorChain> {
     let mut first = drill.open_client(one).await?;
     let mut second = drill.open_client(other).await?;
     let end = Deadline::after(EVENT_TIMEOUT);
@@ -179,7 +180,7 @@ async fn compare_copies(
 }
 
 /// Moves `dir` to `aside` and `from` to `dir`.
-fn swap_dirs(dir: &Path, aside: &Path, from: &Path) -> Result<(), ScenarioError> {
+fn swap_dirs(dir: &Path, aside: &Path, from: &Path) -> Result<(), ErrorChain> {
     std::fs::rename(dir, aside)?;
     std::fs::rename(from, dir)?;
     Ok(())
@@ -200,7 +201,7 @@ impl WriteAttempts {
 }
 
 /// Writes to these members repeatedly, to a key that is not compared at the end.
-async fn try_writes(drill: &DrillContext<'_>, names: &[String]) -> Result<WriteAttempts, ScenarioError> {
+async fn try_writes(drill: &DrillContext<'_>, names: &[String]) -> Result<WriteAttempts, ErrorChain> {
     let mut clients = Vec::new();
     for name in names {
         clients.push(drill.open_client(name).await?);
@@ -227,7 +228,7 @@ async fn check_undisturbed(
     drill: &DrillContext<'_>,
     recovery: &RecoverySummary,
     before: u64,
-) -> Result<(), ScenarioError> {
+) -> Result<(), ErrorChain> {
     let after = drill.highest_term().await?;
     drill.expect(
         "the old members cannot vote: there was no new election in the new cluster",
@@ -251,15 +252,15 @@ async fn check_members_unchanged(drill: &DrillContext<'_>, recovery: &RecoverySu
 
 impl DrillContext<'_> {
     /// Starts members of the lab without waiting for them.
-    pub(in crate::drill) async fn start_members(&self, names: &[String]) -> Result<(), ScenarioError> {
+    pub(in crate::drill) async fn start_members(&self, names: &[String]) -> Result<(), ErrorChain> {
         self.lock_lab()?.start(names, None, &mut |_| {}).await?;
         Ok(())
     }
 
     /// The highest term of all members.
-    async fn highest_term(&self) -> Result<u64, ScenarioError> {
+    async fn highest_term(&self) -> Result<u64, ErrorChain> {
         let facts = self.observe(None).await;
         let terms = facts.common.members.iter().filter_map(|member| member.term.known().copied());
-        terms.max().ok_or_else(|| ScenarioError("no member reports its term".into()))
+        terms.max().ok_or_else(|| format_err!("no member reports its term"))
     }
 }

@@ -1,10 +1,11 @@
 //! The network between the leader and the other members fails.
 
 use super::{Requirement, Scenario};
-use crate::drill::context::{DrillContext, ScenarioError};
+use crate::drill::context::DrillContext;
 use crate::drill::oracle::{ClientWrite, WriteOperation, WriteOutcome};
 use crate::drill::system::KeyValueClient;
 use crate::drill::writer::{PREFIX, write_key};
+use crate::error::ErrorChain;
 use crate::quorum::QuorumState;
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -28,7 +29,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let members = drill.members_leader_first().await?;
     let (minority, majority) = members.split_at(1);
     let load = drill.start_writers(majority).await?;

@@ -9,10 +9,11 @@ mod singleton_job;
 mod slow_disk;
 mod stuck_quorum;
 
-use super::context::{DrillContext, ScenarioError};
+use super::context::DrillContext;
 use super::databases::{postgres, redis};
 use super::oracle::ClientWrite;
 use crate::backend::LocalBoxFuture;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 
 /// One scenario.
@@ -57,10 +58,8 @@ impl Scenario {
 }
 
 /// Runs a scenario and adds the clients' writes to the list. Other results are recorded in the context.
-pub(super) type RunScenario = for<'a> fn(
-    &'a DrillContext<'a>,
-    &'a mut Vec<ClientWrite>,
-) -> LocalBoxFuture<'a, Result<(), ScenarioError>>;
+pub(super) type RunScenario =
+    for<'a> fn(&'a DrillContext<'a>, &'a mut Vec<ClientWrite>) -> LocalBoxFuture<'a, Result<(), ErrorChain>>;
 
 /// What a scenario can need besides the servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,7 +92,7 @@ impl Requirement {
     }
 
     /// Whether its programs are installed; the error says what to install. `path`: the user's PATH.
-    pub(super) fn find_programs(self, path: Option<&str>) -> Result<(), String> {
+    pub(super) fn find_programs(self, path: Option<&str>) -> Result<(), ErrorChain> {
         match self {
             // The lab looks for iproute2, and the command for the snapshot.
             Requirement::Namespaces | Requirement::Snapshot | Requirement::Cluster => Ok(()),

@@ -2,12 +2,13 @@
 //! of the other depends on the account, not on the lock.
 
 use super::{Requirement, Scenario};
-use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
+use crate::drill::context::{DrillContext, EVENT_TIMEOUT};
 use crate::drill::databases::postgres::{self, FENCED, PostgresServer, Session, check_token};
 use crate::drill::databases::redis::{RedisClient, RedisServer};
 use crate::drill::oracle::WriteOperation;
 use crate::drill::paused_client::{PausedClient, WAIT};
 use crate::drill::system::KeyValueClient;
+use crate::error::{ErrorChain, format_err};
 use crate::lock::acquire::acquire;
 use crate::lock::held::HeldLock;
 use crate::lock::{LockRequest, LockService, POSTGRES_FENCE, open_locks};
@@ -42,18 +43,15 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, _| Box::pin(run(drill))),
 };
 
-async fn run(drill: &DrillContext<'_>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>) -> Result<(), ErrorChain> {
     drill.members_leader_first().await?;
     let right = START + FROM_A + FROM_B;
     drill.log(&format!("an account has {START}; A pays in {FROM_A}, B {FROM_B}: {right} would be right"));
     drill.timeline.time_phase("redis", lose_update_in_redis(drill)).await?;
     let starting = drill.timeline.time_phase("database", PostgresServer::start(drill.environment.path()));
-    let postgres = starting.await.map_err(ScenarioError)?;
-    postgres.apply(POSTGRES_FENCE).await.map_err(ScenarioError)?;
-    postgres
-        .apply(&format!("create table account as select {START} as balance"))
-        .await
-        .map_err(ScenarioError)?;
+    let postgres = starting.await?;
+    postgres.apply(POSTGRES_FENCE).await?;
+    postgres.apply(&format!("create table account as select {START} as balance")).await?;
     let system = drill.request.backend.name();
     drill.timeline.time_phase(system, compare_accounts(drill, &postgres)).await?;
     drill.run_verify_command().await
@@ -69,8 +67,8 @@ fn expect_lost_update(drill: &DrillContext<'_>, place: &str, balance: u64) {
 }
 
 /// The lock of many tutorials: `SET lock NAME NX PX TTL`, and `DEL lock` at the end.
-async fn lose_update_in_redis(drill: &DrillContext<'_>) -> Result<(), ScenarioError> {
-    let redis = RedisServer::start(drill.environment.path()).await.map_err(ScenarioError)?;
+async fn lose_update_in_redis(drill: &DrillContext<'_>) -> Result<(), ErrorChain> {
+    let redis = RedisServer::start(drill.environment.path()).await?;
     let mut a = redis.connect().await?;
     let mut b = redis.connect().await?;
     let mut c = redis.connect().await?;
@@ -94,27 +92,23 @@ async fn lose_update_in_redis(drill: &DrillContext<'_>) -> Result<(), ScenarioEr
     Ok(())
 }
 
-async fn take_redis_lock(client: &mut RedisClient, name: &str, ttl_ms: &str) -> Result<bool, ScenarioError> {
+async fn take_redis_lock(client: &mut RedisClient, name: &str, ttl_ms: &str) -> Result<bool, ErrorChain> {
     Ok(client.call(&["SET", LOCK, name, "NX", "PX", ttl_ms]).await?.is_some())
 }
 
-async fn wait_for_redis_lock(
-    client: &mut RedisClient,
-    name: &str,
-    ttl_ms: &str,
-) -> Result<(), ScenarioError> {
+async fn wait_for_redis_lock(client: &mut RedisClient, name: &str, ttl_ms: &str) -> Result<(), ErrorChain> {
     while !take_redis_lock(client, name, ttl_ms).await? {
         tokio::time::sleep(RETRY_PAUSE).await;
     }
     Ok(())
 }
 
-async fn read_redis_balance(client: &mut RedisClient) -> Result<u64, ScenarioError> {
+async fn read_redis_balance(client: &mut RedisClient) -> Result<u64, ErrorChain> {
     Ok(client.call(&["GET", ACCOUNT]).await?.unwrap_or_default().parse()?)
 }
 
 /// The same with a lock of the lab's cluster, which protects two accounts.
-async fn compare_accounts(drill: &DrillContext<'_>, postgres: &PostgresServer) -> Result<(), ScenarioError> {
+async fn compare_accounts(drill: &DrillContext<'_>, postgres: &PostgresServer) -> Result<(), ErrorChain> {
     let mut accounts = Accounts::open(drill, postgres).await?;
     let (a, balance) = accounts.pause_holder().await?;
     let locks = open_locks(&drill.target)?;
@@ -134,21 +128,19 @@ async fn compare_accounts(drill: &DrillContext<'_>, postgres: &PostgresServer) -
     Ok(())
 }
 
-fn make_request(drill: &DrillContext<'_>, holder: &str) -> Result<LockRequest, ScenarioError> {
+fn make_request(drill: &DrillContext<'_>, holder: &str) -> Result<LockRequest, ErrorChain> {
     Ok(LockRequest { name: LOCK.parse()?, holder: holder.into(), ttl: drill.system.lock_timing().ttl })
 }
 
 async fn wait_for_lock<'s>(
     locks: &'s dyn LockService,
     request: &'s LockRequest,
-) -> Result<HeldLock<'s>, ScenarioError> {
+) -> Result<HeldLock<'s>, ErrorChain> {
     let waiting = acquire(locks, request, WAIT, pending::<()>(), &|_| {});
     match Deadline::after(EVENT_TIMEOUT).run(waiting).await {
         Some(Ok(held)) => Ok(held),
-        Some(Err(missed)) => Err(ScenarioError(format!("{} gets no lock: {missed:?}", request.holder))),
-        None => {
-            Err(ScenarioError(format!("{} gets no lock: that of the other did not expire", request.holder)))
-        }
+        Some(Err(missed)) => Err(format_err!("{} gets no lock: {missed:?}", request.holder)),
+        None => Err(format_err!("{} gets no lock: that of the other did not expire", request.holder)),
     }
 }
 
@@ -166,7 +158,7 @@ impl Accounts<'_> {
     async fn open<'a>(
         drill: &'a DrillContext<'a>,
         postgres: &PostgresServer,
-    ) -> Result<Accounts<'a>, ScenarioError> {
+    ) -> Result<Accounts<'a>, ErrorChain> {
         let mut cluster = ClusterAccount::open(drill).await?;
         cluster.write(START).await?;
         let a_database = postgres.connect().await?;
@@ -175,7 +167,7 @@ impl Accounts<'_> {
     }
 
     /// Returns the balance that A has read.
-    async fn pause_holder(&mut self) -> Result<(PausedClient, u64), ScenarioError> {
+    async fn pause_holder(&mut self) -> Result<(PausedClient, u64), ErrorChain> {
         let system = self.system;
         let a = PausedClient::acquire(&self.drill.target, &make_request(self.drill, "A")?).await?;
         let balance = self.cluster.read().await?;
@@ -185,7 +177,7 @@ impl Accounts<'_> {
         Ok((a, balance))
     }
 
-    async fn pay_in_both(&mut self, lock: &HeldLock<'_>) -> Result<(), ScenarioError> {
+    async fn pay_in_both(&mut self, lock: &HeldLock<'_>) -> Result<(), ErrorChain> {
         let balance = self.cluster.read().await? + FROM_B;
         self.cluster.write(balance).await?;
         let code = Holder::of_lock("B", lock).pay_in(&mut self.b_database, FROM_B).await?;
@@ -202,7 +194,7 @@ impl Accounts<'_> {
     }
 
     /// `balance`: what A has read before it was paused.
-    async fn write_late(&mut self, a: &PausedClient, balance: u64, newer: u64) -> Result<(), ScenarioError> {
+    async fn write_late(&mut self, a: &PausedClient, balance: u64, newer: u64) -> Result<(), ErrorChain> {
         let balance = balance + FROM_A;
         self.cluster.write(balance).await?;
         let code = Holder::of_paused(a).write_balance(&mut self.a_database, balance).await?;
@@ -215,7 +207,7 @@ impl Accounts<'_> {
     }
 
     /// What a client does that was refused.
-    async fn repeat_payment(&mut self, lock: &HeldLock<'_>) -> Result<(), ScenarioError> {
+    async fn repeat_payment(&mut self, lock: &HeldLock<'_>) -> Result<(), ErrorChain> {
         let a = Holder::of_lock("A", lock);
         a.pay_in(&mut self.a_database, FROM_A).await?;
         let system = self.system;
@@ -235,22 +227,22 @@ impl Accounts<'_> {
 struct ClusterAccount(Box<dyn KeyValueClient>);
 
 impl ClusterAccount {
-    async fn open(drill: &DrillContext<'_>) -> Result<ClusterAccount, ScenarioError> {
+    async fn open(drill: &DrillContext<'_>) -> Result<ClusterAccount, ErrorChain> {
         let lab = drill.read_lab()?;
-        let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
+        let member = lab.members.first().ok_or_else(|| format_err!("the lab has no member"))?;
         Ok(ClusterAccount(drill.open_client(&member.name).await?))
     }
 
-    async fn read(&mut self) -> Result<u64, ScenarioError> {
+    async fn read(&mut self) -> Result<u64, ErrorChain> {
         let found = self.0.read_prefix(ACCOUNTS, Deadline::after(EVENT_TIMEOUT)).await;
-        let found = found.map_err(|trouble| ScenarioError(trouble.to_string()))?;
+        let found = found.map_err(|trouble| ErrorChain::msg(trouble.to_string()))?;
         Ok(found.get(ACCOUNT).map_or("", String::as_str).parse()?)
     }
 
-    async fn write(&mut self, balance: u64) -> Result<(), ScenarioError> {
+    async fn write(&mut self, balance: u64) -> Result<(), ErrorChain> {
         let put = WriteOperation::Put(balance.to_string());
         let written = self.0.write(ACCOUNT, &put, Deadline::after(EVENT_TIMEOUT)).await;
-        written.map(drop).map_err(|trouble| ScenarioError(trouble.to_string()))
+        written.map(drop).map_err(|trouble| ErrorChain::msg(trouble.to_string()))
     }
 }
 
@@ -275,7 +267,7 @@ impl Holder {
         &self,
         database: &mut Session,
         statement: &str,
-    ) -> Result<(String, Vec<String>), ScenarioError> {
+    ) -> Result<(String, Vec<String>), ErrorChain> {
         database.run("begin").await?;
         let checked = database.run(&check_token(LOCK, self.epoch, self.token, self.name)).await?;
         let rows = database.run(statement).await?.rows;
@@ -283,16 +275,16 @@ impl Holder {
         Ok((checked.code, rows))
     }
 
-    async fn read_balance(&self, database: &mut Session) -> Result<u64, ScenarioError> {
+    async fn read_balance(&self, database: &mut Session) -> Result<u64, ErrorChain> {
         let (_, rows) = self.transact(database, "select balance from account").await?;
         Ok(rows.first().map_or("", String::as_str).parse()?)
     }
 
-    async fn write_balance(&self, database: &mut Session, balance: u64) -> Result<String, ScenarioError> {
+    async fn write_balance(&self, database: &mut Session, balance: u64) -> Result<String, ErrorChain> {
         Ok(self.transact(database, &format!("update account set balance = {balance}")).await?.0)
     }
 
-    async fn pay_in(&self, database: &mut Session, amount: u64) -> Result<String, ScenarioError> {
+    async fn pay_in(&self, database: &mut Session, amount: u64) -> Result<String, ErrorChain> {
         let balance = self.read_balance(database).await?;
         self.write_balance(database, balance + amount).await
     }

@@ -2,12 +2,13 @@
 
 use super::{Requirement, Scenario};
 use crate::drill::backup::describe_backup;
-use crate::drill::context::{DrillContext, ScenarioError};
+use crate::drill::context::DrillContext;
 use crate::drill::oracle::{ClientWrite, WriteOperation};
 use crate::drill::report::ExpectationResult;
 use crate::drill::seal_service::check_seal;
 use crate::drill::vault;
 use crate::drill::writer::PREFIX;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{FileFacts, FilesVerdict};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::servers::ServerSearch;
@@ -44,9 +45,9 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let (request, home) = (drill.request, drill.environment.home);
-    let path = request.snapshot.as_deref().ok_or_else(|| ScenarioError("no snapshot is given".into()))?;
+    let path = request.snapshot.as_deref().ok_or_else(|| format_err!("no snapshot is given"))?;
     if let Some(rebuilt) = &request.rebuilt {
         let warnings = rebuilt.list_warnings();
         let found = if warnings.is_empty() { rebuilt.distance.clone() } else { warnings.join("; ") };
@@ -67,7 +68,7 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     check_version(&backup.files, &lab.version)?;
     let sealed = vault::find_data(&backup.files);
     sealed.map_or(Ok(()), |data| check_seal(data, request.seal_service.as_ref()))?;
-    let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
+    let member = lab.members.first().ok_or_else(|| format_err!("the lab has no member"))?;
     let name = request.snapshot_name.clone().unwrap_or_else(|| opened.relabel_text(backup.files.path()));
     let described = describe_backup(name.clone(), opened.path(), request.rebuilt.as_ref());
     drill.results.borrow_mut().backup = Some(described.map_err(end_drill)?);
@@ -136,22 +137,22 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     drill.run_verify_command().await
 }
 
-fn end_drill(failure: Failure) -> ScenarioError {
-    ScenarioError(failure.message)
+fn end_drill(failure: Failure) -> ErrorChain {
+    ErrorChain::msg(failure.message)
 }
 
 /// Another version is no fault of the backup.
-fn check_version(files: &FileFacts, server: &str) -> Result<(), ScenarioError> {
+fn check_version(files: &FileFacts, server: &str) -> Result<(), ErrorChain> {
     let FileFacts::Etcd(files) = files else { return Ok(()) };
     let suited = files.database.as_ref().map(|database| database.startable_by.as_slice()).unwrap_or_default();
     let is_server = |minor: &String| server.strip_prefix(minor).is_some_and(|rest| rest.starts_with('.'));
     if suited.is_empty() || suited.iter().any(is_server) {
         return Ok(());
     }
-    Err(ScenarioError(format!(
+    Err(format_err!(
         "etcd {server} cannot start from this backup: give --server-version with one of {}",
         suited.join(", ")
-    )))
+    ))
 }
 
 impl DrillContext<'_> {
@@ -166,7 +167,7 @@ impl DrillContext<'_> {
         &self,
         path: &Path,
         here: &Surroundings<'_>,
-    ) -> Result<Option<(OpenedBackup, DrilledBackup)>, ScenarioError> {
+    ) -> Result<Option<(OpenedBackup, DrilledBackup)>, ErrorChain> {
         let opened = match OpenedBackup::open(path) {
             Err(damage @ OpenError::Damaged { .. }) => {
                 self.expect(UNDAMAGED, false, damage.to_string());
@@ -191,7 +192,7 @@ impl DrillContext<'_> {
         Ok(None)
     }
 
-    fn check_manifest(&self, path: &Path, files: &FileFacts) -> Result<(), ScenarioError> {
+    fn check_manifest(&self, path: &Path, files: &FileFacts) -> Result<(), ErrorChain> {
         let Some(manifest) = read_manifest(path)? else {
             self.log("the backup has no manifest: it was not saved by quorate");
             return Ok(());
@@ -276,7 +277,7 @@ impl DrillContext<'_> {
         member: &LabMember,
         files: &FileFacts,
         writes: &mut Vec<ClientWrite>,
-    ) -> Result<(), ScenarioError> {
+    ) -> Result<(), ErrorChain> {
         let mut client = self.open_client(&member.name).await?;
         let (key, change) = (format!("{PREFIX}restored"), WriteOperation::Put("1".into()));
         let began_ms = self.timeline.clock().elapsed_ms();

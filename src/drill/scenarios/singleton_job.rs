@@ -2,10 +2,11 @@
 //! of older leaders.
 
 use super::{Requirement, Scenario};
-use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
+use crate::drill::context::{DrillContext, EVENT_TIMEOUT};
 use crate::drill::databases::postgres::{FENCED, PostgresServer, Session};
 use crate::drill::oracle::{ClientWrite, WriteOperation, WriteOutcome};
 use crate::drill::replicas::{Replica, list_pids_below, signal_all};
+use crate::error::{ErrorChain, format_err};
 use crate::lock::POSTGRES_FENCE;
 use crate::private;
 use crate::transport::Deadline;
@@ -43,18 +44,18 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let members = drill.members_leader_first().await?;
     let starting = drill.timeline.time_phase("database", PostgresServer::start(drill.environment.path()));
-    let postgres = starting.await.map_err(ScenarioError)?;
-    postgres.apply(POSTGRES_FENCE).await.map_err(ScenarioError)?;
-    postgres.apply(TABLE).await.map_err(ScenarioError)?;
+    let postgres = starting.await?;
+    postgres.apply(POSTGRES_FENCE).await?;
+    postgres.apply(TABLE).await?;
     let dir = tempfile::Builder::new().prefix("quorate-drill-").tempdir()?;
     let replicas = start_replicas(drill, &members, &postgres, dir.path())?;
     let database = postgres.connect().await?;
     let mut election = Election { drill, replicas, database, term: Term { token: 0, leader: 0 } };
     let started = drill.timeline.time_phase("start", election.wait_for_next_term()).await?;
-    election.term = started.ok_or_else(|| ScenarioError("no replica was elected".into()))?;
+    election.term = started.ok_or_else(|| format_err!("no replica was elected"))?;
     drill.log(&format!("{} is elected with token {}", election.leader().name, election.term.token));
     for fault in [Fault::Killed, Fault::Paused, Fault::Disconnected] {
         election.lose_leader(fault).await?;
@@ -73,7 +74,7 @@ fn start_replicas(
     members: &[String],
     postgres: &PostgresServer,
     dir: &Path,
-) -> Result<Vec<Replica>, ScenarioError> {
+) -> Result<Vec<Replica>, ErrorChain> {
     let script = dir.join("job.sql");
     private::write_private_file(&script, JOB_SCRIPT.as_bytes())?;
     let lab = drill.read_lab()?;
@@ -125,7 +126,7 @@ impl Election<'_> {
     }
 
     /// The term after the current one, once its first write is accepted.
-    async fn wait_for_next_term(&mut self) -> Result<Option<Term>, ScenarioError> {
+    async fn wait_for_next_term(&mut self) -> Result<Option<Term>, ErrorChain> {
         let newest = "select token, replica from writes order by number desc limit 1";
         let deadline = Deadline::after(EVENT_TIMEOUT);
         while !deadline.remaining().is_zero() {
@@ -142,13 +143,13 @@ impl Election<'_> {
     }
 
     /// A leader that has written nothing proves nothing.
-    async fn wait_for_load(&mut self) -> Result<(), ScenarioError> {
+    async fn wait_for_load(&mut self) -> Result<(), ErrorChain> {
         let deadline = Deadline::after(EVENT_TIMEOUT);
         let is_enough =
             format!("select count(*) >= {MIN_WRITES} from writes where token = {}", self.term.token);
         while self.database.run(&is_enough).await?.rows != ["t"] {
             if deadline.remaining().is_zero() {
-                return Err(ScenarioError(format!("{} does not write", self.leader().name)));
+                return Err(format_err!("{} does not write", self.leader().name));
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -156,7 +157,7 @@ impl Election<'_> {
     }
 
     /// Lets the leader fail, waits for the next one, and repairs the old one.
-    async fn lose_leader(&mut self, fault: Fault) -> Result<(), ScenarioError> {
+    async fn lose_leader(&mut self, fault: Fault) -> Result<(), ErrorChain> {
         let drill = self.drill;
         drill.timeline.time_phase("load", self.wait_for_load()).await?;
         let old = self.term;
@@ -175,7 +176,7 @@ impl Election<'_> {
         let next = drill.timeline.time_phase("takeover", self.wait_for_next_term()).await?;
         let took = drill.timeline.clock().elapsed_ms() - fault_at;
         self.check_takeover(&name, next, took);
-        self.term = next.ok_or_else(|| ScenarioError("no other replica was elected".into()))?;
+        self.term = next.ok_or_else(|| format_err!("no other replica was elected"))?;
         match fault {
             Fault::Killed => {}
             Fault::Paused => self.continue_old_leader(old, &processes).await?,
@@ -198,10 +199,10 @@ impl Election<'_> {
     }
 
     /// Continues the job first, and then the processes that would end it: it must get to its late write.
-    async fn continue_old_leader(&mut self, old: Term, processes: &[u32]) -> Result<(), ScenarioError> {
+    async fn continue_old_leader(&mut self, old: Term, processes: &[u32]) -> Result<(), ErrorChain> {
         let replica = &self.replicas[old.leader];
         let (guards, job) = processes.split_at(2.min(processes.len()));
-        let is_refused = || Ok::<_, ScenarioError>(replica.read_log()?.contains("fenced: "));
+        let is_refused = || Ok::<_, ErrorChain>(replica.read_log()?.contains("fenced: "));
         self.drill.log_event(&format!("the job of {} continues with token {}", replica.name, old.token));
         signal_all(job, Signal::CONT);
         let deadline = Deadline::after(EVENT_TIMEOUT);
@@ -215,7 +216,7 @@ impl Election<'_> {
         Ok(())
     }
 
-    async fn read_writes(&mut self) -> Result<Vec<AcceptedWrite>, ScenarioError> {
+    async fn read_writes(&mut self) -> Result<Vec<AcceptedWrite>, ErrorChain> {
         let rows = "select number, token, replica, \
                     round(extract(epoch from clock_timestamp() - at) * 1000) from writes order by number";
         let answer = self.database.run(rows).await?;
@@ -230,7 +231,7 @@ impl Election<'_> {
             Some(AcceptedWrite { number, token, replica, at_ms: now.saturating_sub(age) })
         };
         let parsed: Option<Vec<_>> = answer.rows.iter().map(parse).collect();
-        parsed.ok_or_else(|| ScenarioError("the writes cannot be read".into()))
+        parsed.ok_or_else(|| format_err!("the writes cannot be read"))
     }
 }
 

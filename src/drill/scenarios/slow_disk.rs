@@ -1,9 +1,10 @@
 //! strace delays every fdatasync of one member. Only fdatasync is traced, because tracing slows down every traced call.
 
 use super::{Requirement, Scenario};
-use crate::drill::context::{DrillContext, ScenarioError};
+use crate::drill::context::DrillContext;
 use crate::drill::databases::{TRUSTED_PATH, find_on_path};
 use crate::drill::oracle::ClientWrite;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BackendKind, Facts};
 use crate::finding::{Finding, Severity, Status};
 use crate::lab::LabError;
@@ -28,9 +29,9 @@ const RECHECK_WINDOW: Duration = Duration::from_secs(10);
 const CHECK: &str = "wal-fsync";
 
 /// The error says what to install.
-pub(super) fn find_strace(path: Option<&str>) -> Result<PathBuf, String> {
+pub(super) fn find_strace(path: Option<&str>) -> Result<PathBuf, ErrorChain> {
     find_on_path(path, "strace")
-        .ok_or_else(|| format!("not found on {TRUSTED_PATH}: install the package strace"))
+        .with_context(|| format!("not found on {TRUSTED_PATH}: install the package strace"))
 }
 
 pub(super) const SCENARIO: Scenario = Scenario {
@@ -42,16 +43,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let members = drill.members_leader_first().await?;
     let slow = &members[1];
     let others = [members[0].clone(), members[2].clone()];
     let load = drill.start_writers(&others).await?;
-    let pid = drill
-        .read_lab()?
-        .find_member(slow)?
-        .pid
-        .ok_or_else(|| ScenarioError(format!("{slow} is not running")))?;
+    let pid = drill.read_lab()?.find_member(slow)?.pid.ok_or_else(|| format_err!("{slow} is not running"))?;
     let mut tracer = attach_strace(drill, pid).await?;
     let fault =
         drill.timeline.add_event(&format!("{slow}: fdatasync takes {} ms longer", FSYNC_DELAY.as_millis()));
@@ -62,9 +59,7 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     tracer.kill().await?;
     let over = drill.timeline.add_event("the delay ends");
     if !alive {
-        return Err(ScenarioError(
-            "strace ended too early: the disk was not slow during the whole check".into(),
-        ));
+        return Err(format_err!("strace ended too early: the disk was not slow during the whole check"));
     }
     let findings = drill.run_checks(&facts);
     check_slow_disk_reported(drill, slow, &findings);
@@ -138,9 +133,9 @@ fn check_slow_disk_reported(drill: &DrillContext<'_>, slow: &str, findings: &[Fi
 }
 
 /// Attaches strace to every thread of a server.
-async fn attach_strace(drill: &DrillContext<'_>, pid: u32) -> Result<Child, ScenarioError> {
+async fn attach_strace(drill: &DrillContext<'_>, pid: u32) -> Result<Child, ErrorChain> {
     let path = drill.environment.home.env.get("PATH").map(String::as_str);
-    let program = find_strace(path).map_err(ScenarioError)?;
+    let program = find_strace(path)?;
     let mut command = trust::async_command(program);
     let inject = format!("inject=fdatasync:delay_exit={}", FSYNC_DELAY.as_micros());
     command.args(["-f", "-p", &pid.to_string(), "-o", "/dev/null", "-e", "trace=fdatasync", "-e", &inject]);
@@ -160,5 +155,5 @@ async fn attach_strace(drill: &DrillContext<'_>, pid: u32) -> Result<Child, Scen
             messages.push(line);
         }
     }
-    Err(ScenarioError(format!("strace cannot attach to process {pid}: {}", messages.join("; "))))
+    Err(format_err!("strace cannot attach to process {pid}: {}", messages.join("; ")))
 }

@@ -1,8 +1,9 @@
 //! A majority is lost for good, with the leader and with their disks; the cluster is recovered.
 
 use super::Scenario;
-use crate::drill::context::{DrillContext, ScenarioError};
+use crate::drill::context::DrillContext;
 use crate::drill::oracle::ClientWrite;
+use crate::error::ErrorChain;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     slug: "stuck-quorum",
@@ -13,7 +14,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
-async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
+async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ErrorChain> {
     let members = drill.members_leader_first().await?;
     let load = if drill.request.by_hand {
         let Some(load) = drill.lose_quorum_and_hand_over(&members).await? else { return Ok(()) };

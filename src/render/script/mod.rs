@@ -7,6 +7,7 @@
 mod closing;
 
 use super::escape;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::plan::shell::{decimal_id, function_call, quote_word};
 use crate::plan::{
     AnyCondition, AnyOperation, EtcdCondition, EtcdOperation, LOCAL_HOST, MemberOutcome, Phase, Plan, Scope,
@@ -58,7 +59,7 @@ impl EtcdctlAccess {
 }
 
 /// The scripts of a plan, in the order in which they are first run; else what of it is beyond a shell.
-pub fn render_scripts(plan: &Plan, access: &EtcdctlAccess) -> Result<Vec<Script>, String> {
+pub fn render_scripts(plan: &Plan, access: &EtcdctlAccess) -> Result<Vec<Script>, ErrorChain> {
     let parts = ScriptSet::from_plan(plan);
     parts.hosts.iter().map(|host| parts.render_script(host, access)).collect()
 }
@@ -131,7 +132,7 @@ impl<'a> ScriptSet<'a> {
         format!("{:02}-{name}.sh", at + 1)
     }
 
-    fn render_script(&self, host: &str, access: &EtcdctlAccess) -> Result<Script, String> {
+    fn render_script(&self, host: &str, access: &EtcdctlAccess) -> Result<Script, ErrorChain> {
         let file = self.file_name(host);
         let own: Vec<(usize, &Step)> =
             self.plan.steps.iter().enumerate().filter(|(at, _)| self.homes[*at] == host).collect();
@@ -233,10 +234,10 @@ impl<'a> ScriptSet<'a> {
         text
     }
 
-    fn render_step(&self, at: usize, step: &Step, host: &str) -> Result<String, String> {
+    fn render_step(&self, at: usize, step: &Step, host: &str) -> Result<String, ErrorChain> {
         let to_shell = |action: &AnyOperation| {
             let lines = action.operation().shell(host);
-            lines.ok_or_else(|| format!("`{}` cannot be done in a shell script: {}", step.id, step.what))
+            lines.with_context(|| format!("`{}` cannot be done in a shell script: {}", step.id, step.what))
         };
         let id = format!("{:02}", at + 1);
         let mut text = format!("\n# {} · {}\n", escape(&step.id), step.phase.name());

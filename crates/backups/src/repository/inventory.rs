@@ -1,6 +1,7 @@
 //! The facts of the checks about the backups of a cluster: which are its own, which were read, and whether the cluster has their data.
 
 use super::{Access, Repository, is_bucket};
+use crate::error::ErrorChain;
 use crate::facts::{Backups, Observed, UnreadBackup};
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
@@ -74,7 +75,7 @@ struct SeenLoss {
 /// Looks through the place that the config file names; `None` where it names none.
 pub fn observe_backups(inventory: BackupInventory<'_>) -> Option<Observed<Backups>> {
     let place = inventory.target.snapshots.as_deref()?;
-    Some(Observed::from_result(inventory.observe(place).map_err(|failure| failure.message)))
+    Some(Observed::from_result(inventory.observe(place).map_err(ErrorChain::from)))
 }
 
 impl BackupInventory<'_> {
@@ -125,8 +126,7 @@ impl BackupInventory<'_> {
             }
         }
         let point = repository.read_recovery_point(&store, cluster, self.position, now);
-        backups.recovery_point =
-            point.map_err(|failure| failure.message).transpose().map(Observed::from_result);
+        backups.recovery_point = point.map_err(ErrorChain::from).transpose().map(Observed::from_result);
         Ok(backups)
     }
 

@@ -1,5 +1,6 @@
 //! Why nothing was saved.
 
+use crate::error::ErrorChain;
 use crate::facts::{FileDamage, Trouble};
 use crate::failure::{Failure, FailureKind};
 use crate::host::HostError;
@@ -39,7 +40,7 @@ pub enum SaveError {
     Damaged(FileDamage),
     /// The server sent only a part of the snapshot, with a status that says success.
     #[error("the received snapshot is incomplete: {0}")]
-    Incomplete(String),
+    Incomplete(#[source] ErrorChain),
     /// The member's machine.
     #[error(transparent)]
     Host(HostError),

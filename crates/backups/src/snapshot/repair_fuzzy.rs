@@ -3,6 +3,7 @@
 use super::error::{SaveError, file_error};
 use super::server_files::create_file;
 use super::stream::{RESERVED_FREE_BYTES, WRITE_BYTES, check_free_space};
+use crate::error::format_err;
 use crate::facts::ZookeeperCompression;
 use crate::files::FileSource;
 use crate::format::zookeeper::{TreeSummary, Zxid};
@@ -25,7 +26,7 @@ impl CopiedSnapshot {
             return Ok(());
         }
         let (fuzzy, risks) = find_replay_risks(&self.path, self.zxid, logs).map_err(|why| {
-            SaveError::Incomplete(format!("snapshot {} was not compared with its logs: {why}", self.zxid))
+            SaveError::Incomplete(format_err!("snapshot {} was not compared with its logs: {why}", self.zxid))
         })?;
         if risks.is_empty() {
             return Ok(());

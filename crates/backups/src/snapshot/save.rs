@@ -212,7 +212,8 @@ impl SaveRun<'_> {
             if let Some((platform, container)) = find_container(self.target, self.facts, &choice.member) {
                 let opened =
                     ContainerDisk::open(platform, container, Deadline::after(self.options.idle)).await;
-                let (disk, files) = opened.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why))?;
+                let (disk, files) =
+                    opened.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why.to_string()))?;
                 return Ok(OpenedSource::Container(disk, files));
             }
             if let Some((host, files)) = find_server_files(self.target, self.facts, &choice.member) {

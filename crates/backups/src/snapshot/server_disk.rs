@@ -4,6 +4,7 @@ use super::error::SaveError;
 use super::server_files::ServerFiles;
 use crate::backend::zookeeper::RunningConfig;
 use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_settings};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::format::java::properties::decode_properties;
 use crate::host::{Host, HostError, HostOperation, Process};
 use crate::target::Platform;
@@ -64,7 +65,7 @@ impl ServerDisk for HostDisk<'_> {
     ) -> Result<Option<ServerConfig>, SaveError> {
         let about = self.0.stat(&files.data_dir, deadline).await.map_err(SaveError::Host)?;
         let Some(about) = about else {
-            return Err(SaveError::Incomplete(format!("{} does not exist", files.data_dir.display())));
+            return Err(SaveError::Incomplete(format_err!("{} does not exist", files.data_dir.display())));
         };
         if self.0.volumes().is_some() {
             return Ok(None);
@@ -115,13 +116,13 @@ impl ContainerDisk {
         platform: Arc<dyn Platform>,
         container: &str,
         deadline: Deadline,
-    ) -> Result<(ContainerDisk, ServerFiles), String> {
+    ) -> Result<(ContainerDisk, ServerFiles), ErrorChain> {
         let RunningConfig { cwd, path, text } =
             RunningConfig::read(platform.as_ref(), container, deadline).await?;
         let settings = parse_settings(&text);
         let find_dir = |key: &str| settings.get(key).map(|dir| cwd.join(dir));
         let data_dir = find_dir("dataDir")
-            .ok_or_else(|| format!("in {container}: {} names no dataDir", path.display()))?;
+            .with_context(|| format!("in {container}: {} names no dataDir", path.display()))?;
         let files = ServerFiles { data_dir, log_dir: find_dir("dataLogDir") };
         Ok((
             ContainerDisk {

@@ -10,6 +10,7 @@ use super::stream::{RESERVED_FREE_BYTES, check_free_space};
 use super::temporary::{TemporaryDirectory, TemporaryItem};
 use super::trim_log::trim_log;
 use crate::backend::snapshots::SnapshotStream;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::{BackendKind, FilesVerdict, ZookeeperFiles};
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
@@ -152,7 +153,7 @@ impl<'a> FileCopy<'a> {
         let snapshot = self.copy_newest_snapshot(&files.data_dir.join(VERSION_DIR)).await?;
         let logs = self.copy_logs(&log_dir.join(VERSION_DIR), snapshot.zxid).await?;
         if logs.is_empty() && !is_log_dir_known {
-            return Err(SaveError::Incomplete(format!(
+            return Err(SaveError::Incomplete(format_err!(
                 "there is no transaction log in {}, and the server's zoo.cfg was not found: set `wal_dir` of the member in \
                  the config file to its `dataLogDir`; if it has none, to {}",
                 log_dir.display(),
@@ -206,7 +207,7 @@ impl<'a> FileCopy<'a> {
             why = format!("{name}, {damage}");
             std::fs::remove_file(&copy).map_err(|error| file_error("remove", &copy, error))?;
         }
-        Err(SaveError::Incomplete(format!("{}: {why}", from.display())))
+        Err(SaveError::Incomplete(format_err!("{}: {why}", from.display())))
     }
 
     /// From the log on that a server opens when it has everything up to `zxid`; returns the copies.
@@ -267,7 +268,7 @@ pub(super) fn finish_directory(made: TemporaryDirectory) -> Result<UnnamedSnapsh
         threads.spawn(|| files = describe_files(root));
         read_zookeeper_files(root, None)
     });
-    let read = read.map_err(|error| SaveError::Incomplete(error.to_string()))?;
+    let read = read.map_err(|error| SaveError::Incomplete(error.into()))?;
     let last = check_files(&read).map_err(SaveError::Incomplete)?;
     let files = files.map_err(|error| file_error("read", root, error))?;
     let sync = |path: &Path| trust::open_directory(path)?.sync_all();
@@ -286,22 +287,22 @@ pub(super) fn finish_directory(made: TemporaryDirectory) -> Result<UnnamedSnapsh
 }
 
 /// The last transaction, if a server starts with all of them.
-fn check_files(read: &ZookeeperFiles) -> Result<Zxid, String> {
+fn check_files(read: &ZookeeperFiles) -> Result<Zxid, ErrorChain> {
     if let Some(damage) = read.find_harmful_damage() {
-        return Err(format!("{}: {}", damage.at, damage.what));
+        bail!("{}: {}", damage.at, damage.what);
     }
-    let start = read.start.as_ref().ok_or("it is not a data directory")?;
+    let start = read.start.as_ref().context("it is not a data directory")?;
     if !start.risks.is_empty() {
-        return Err(start.risks.describe().join("; "));
+        return Err(ErrorChain::msg(start.risks.describe().join("; ")));
     }
     let parse = |zxid: &str| u64::from_str_radix(zxid.trim_start_matches("0x"), 16).map(Zxid);
-    let last = parse(&start.last_zxid).map_err(|error| error.to_string())?;
+    let last = parse(&start.last_zxid)?;
     let ended = read.snapshots.first().and_then(|snapshot| parse(snapshot.ended_at.as_ref()?).ok());
     if ended.is_some_and(|ended| ended > last) {
-        return Err("transactions were applied while the server wrote it, and its log is not here".to_owned());
+        bail!("transactions were applied while the server wrote it, and its log is not here");
     }
     match read.verdict {
-        FilesVerdict::Damaged if read.damages.is_empty() => Err("it is damaged".to_owned()),
+        FilesVerdict::Damaged if read.damages.is_empty() => Err(format_err!("it is damaged")),
         FilesVerdict::Damaged | FilesVerdict::Sound | FilesVerdict::Undecided => Ok(last),
     }
 }
@@ -395,7 +396,7 @@ mod tests {
         let Err(SaveError::Incomplete(why)) = copy(None).await else {
             unreachable!("its log may be elsewhere")
         };
-        assert!(why.contains("set `wal_dir`"), "{why}");
+        assert!(why.to_string().contains("set `wal_dir`"), "{why}");
         let whole = copy(Some(data_dir.clone())).await.expect("a snapshot");
         let place = crate::snapshot::SnapshotDestination::File(to.join("saved"));
         let describe = |content, file| crate::offline::SnapshotManifest {

@@ -129,14 +129,21 @@ fn an_earlier_version_is_raised_only_with_a_change() {
 fn other_files_are_named_as_that() {
     let text = format_baseline(&record_baseline(&etcd_cluster(3).0, None)).expect("text");
     let refusal = |text: &str| parse_baseline(text).expect_err("refused");
-    assert!(refusal(&text.replace("format = 2", "format = 3\nlater = 1")).contains("newer quorate"));
-    assert!(refusal(&text.replace("backend", "system")).contains("line 3"));
-    assert!(refusal(&text.replace("authentication", "authentcation")).contains("no setting `authentcation`"));
+    assert!(
+        refusal(&text.replace("format = 2", "format = 3\nlater = 1")).to_string().contains("newer quorate")
+    );
+    assert!(refusal(&text.replace("backend", "system")).to_string().contains("line 3"));
+    assert!(
+        refusal(&text.replace("authentication", "authentcation"))
+            .to_string()
+            .contains("no setting `authentcation`")
+    );
     assert!(
         refusal(&format!("{text}{}", &text[text.rfind("[[members]]").expect("a member")..]))
+            .to_string()
             .contains("two members")
     );
-    assert!(refusal("").contains("not a valid baseline"));
+    assert!(refusal("").to_string().contains("not a valid baseline"));
 }
 
 #[test]

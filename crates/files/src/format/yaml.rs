@@ -1,10 +1,12 @@
 //! YAML files can contain tokens and passwords. Errors of the parser quote lines and values, so only their position is used.
 
-pub fn describe_yaml_error(error: &serde_saphyr::Error) -> String {
+use crate::error::{ErrorChain, format_err};
+
+pub fn describe_yaml_error(error: &serde_saphyr::Error) -> ErrorChain {
     match error.location() {
         Some(at) => {
-            format!("invalid YAML or an unexpected value at line {}, column {}", at.line(), at.column())
+            format_err!("invalid YAML or an unexpected value at line {}, column {}", at.line(), at.column())
         }
-        None => "invalid YAML or an unexpected value".to_owned(),
+        None => format_err!("invalid YAML or an unexpected value"),
     }
 }

@@ -13,6 +13,7 @@ pub use remains::{RaftLogFiles, find_sound_snapshot};
 use super::recognise::{
     Unrecognised, is_raft_log_store, list_names, refuse_other_products, unexpected_content, unreadable_path,
 };
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{
     ConsulFiles, ConsulFilesKind, ConsulLogStore, ConsulSnapshot, FilesVerdict, StoredDamage,
 };
@@ -78,15 +79,15 @@ pub fn read_consul_files(path: &Path, now: Timestamp) -> Result<ConsulFiles, Unr
 }
 
 /// Verifies an archive that is received from a server. The error is the reason why it is not whole, as a phrase.
-pub fn verify_archive(source: &dyn Source) -> Result<ConsulSnapshot, String> {
+pub fn verify_archive(source: &dyn Source) -> Result<ConsulSnapshot, ErrorChain> {
     let contents = read_archive(source).map_err(|foreign| match foreign {
-        NotASnapshot::NoArchive => "it is not a Consul snapshot".to_owned(),
-        NotASnapshot::Unpackable(damage) => damage.to_string(),
-        NotASnapshot::OtherArchive(first) => format!("it is an archive of other files, such as {first}"),
+        NotASnapshot::NoArchive => format_err!("it is not a Consul snapshot"),
+        NotASnapshot::Unpackable(damage) => damage.into(),
+        NotASnapshot::OtherArchive(first) => format_err!("it is an archive of other files, such as {first}"),
     })?;
     match (contents.damages.first.first(), contents.other_product) {
-        (Some(damage), _) => Err(damage.to_string()),
-        (None, Some(product)) => Err(format!("it is a snapshot of {product}")),
+        (Some(damage), _) => Err(damage.clone().into()),
+        (None, Some(product)) => Err(format_err!("it is a snapshot of {product}")),
         (None, None) => Ok(contents.facts),
     }
 }

@@ -73,7 +73,7 @@ pub fn read_etcd_files(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles,
     if let Err(why) = holder
         && facts.kind != EtcdFilesKind::Snapshot
     {
-        facts.add_unread("the locks", why);
+        facts.add_unread("the locks", why.to_string());
     }
     Ok(facts)
 }

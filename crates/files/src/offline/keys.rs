@@ -1,6 +1,7 @@
 //! What the readers of chosen keys have in common. A value is never given from files that are damaged.
 
 use super::Unrecognised;
+use crate::error::ErrorChain;
 use crate::failure::Failure;
 use crate::format::keys::{KeyQuery, KeyTable};
 use crate::format::source::Damage;
@@ -20,10 +21,10 @@ pub enum KeysError {
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error("it is damaged: {0}")]
-    Damaged(String),
+    Damaged(#[source] ErrorChain),
     /// The files are sound, but do not show the keys. A clause.
     #[error("{0}")]
-    Insufficient(String),
+    Insufficient(#[source] ErrorChain),
     #[error("{0}")]
     Unsupported(&'static str),
     #[error("it has only the moments from {first} to {last}")]
@@ -34,7 +35,7 @@ pub enum KeysError {
 
 impl From<Damage> for KeysError {
     fn from(damage: Damage) -> KeysError {
-        KeysError::Damaged(damage.to_string())
+        KeysError::Damaged(damage.into())
     }
 }
 

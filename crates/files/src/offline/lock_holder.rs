@@ -1,5 +1,6 @@
 //! The process that has locked a file, found without taking a lock: `/proc/locks` lists every lock by device and inode.
 
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::LockHolder;
 use crate::{os, trust};
 use std::fs::{self, TryLockError};
@@ -8,23 +9,25 @@ use std::path::Path;
 
 /// The process that has locked one of these files, as a server does with its database and its log. Processes in another
 /// PID namespace or on other machines are not found. The error says why it is not known.
-pub(super) fn find_lock_holder(files: &[&Path]) -> Result<Option<LockHolder>, String> {
+pub(super) fn find_lock_holder(files: &[&Path]) -> Result<Option<LockHolder>, ErrorChain> {
     if !os::IS_LINUX {
         return try_locks(files);
     }
     let table = trust::read_record(Path::new("/proc/locks"))
-        .map_err(|error| format!("a server may be using the files: /proc/locks cannot be read: {error}"))?;
+        .context("a server may be using the files: /proc/locks cannot be read")?;
     let locks: Vec<Lock> = String::from_utf8_lossy(&table).lines().filter_map(Lock::parse).collect();
     Ok(find_among_locks(&locks, files))
 }
 
 /// macOS has no list of locks. There, flock(2) also meets the locks of fcntl(2).
-fn try_locks(files: &[&Path]) -> Result<Option<LockHolder>, String> {
+fn try_locks(files: &[&Path]) -> Result<Option<LockHolder>, ErrorChain> {
     for path in files {
         match trust::open_regular(path).map_err(TryLockError::Error).and_then(|file| file.try_lock_shared()) {
             Err(TryLockError::WouldBlock) => return Ok(Some(LockHolder { pid: None, command: None })),
             Err(TryLockError::Error(error)) if error.kind() != std::io::ErrorKind::NotFound => {
-                return Err(format!("a server may be using {}: {error}", path.display()));
+                return Err(
+                    ErrorChain::from(error).context(format!("a server may be using {}", path.display()))
+                );
             }
             _ => {}
         }

@@ -46,6 +46,7 @@ pub use crate::facts::{
     LogPosition, SnapshotAhead,
 };
 
+use crate::error::{ErrorChain, bail};
 use crate::facts::{BackendKind, FileFacts, Landmarks};
 use crate::format::keys::KeyQuery;
 use crate::format::source::Source;
@@ -107,7 +108,7 @@ pub fn read_keys(path: &Path, options: ReadOptions<'_>, query: &KeyQuery) -> Res
 pub fn verify_archive(
     backend: BackendKind,
     source: &dyn Source,
-) -> Result<(SnapshotContent, Landmarks), String> {
+) -> Result<(SnapshotContent, Landmarks), ErrorChain> {
     let (raft_index, raft_term, keys, seal, landmarks) = match backend {
         BackendKind::Consul => consul::verify_archive(source)
             .map(|read| (read.index, read.term.unwrap_or_default(), read.keys.count, None, read.landmarks))?,
@@ -115,7 +116,7 @@ pub fn verify_archive(
             (Some(read.index), read.term, read.entries.total.count, describe_seal(&read), read.landmarks)
         })?,
         BackendKind::Etcd | BackendKind::Zookeeper => {
-            return Err("this system has no such archives".to_owned());
+            bail!("this system has no such archives");
         }
     };
     Ok((

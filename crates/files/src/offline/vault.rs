@@ -3,6 +3,7 @@
 use super::consul::log::{check_log_continuity, is_unlocked, name_lock_holder, read_log};
 use super::consul::summarise_damages;
 use super::recognise::{Unrecognised, unexpected_content, unreadable_path};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{ConsulFiles, ConsulLogStore, FilesVerdict, Reason, VaultData, VaultFiles, VaultLog};
 use crate::files::{ConsulLogFiles, FileSource};
 use crate::format::bbolt::Database;
@@ -66,12 +67,15 @@ pub fn read_vault_files(path: &Path) -> Result<VaultFiles, Unrecognised> {
 }
 
 /// Verifies an archive that is received from a server. The error is the reason why it is not whole, as a phrase.
-pub fn verify_archive(source: &dyn Source) -> Result<VaultData, String> {
+pub fn verify_archive(source: &dyn Source) -> Result<VaultData, ErrorChain> {
     let (data, damages) = read_archive(source).map_err(|foreign| match foreign {
-        NotASnapshot::Unpackable(damage) => damage.to_string(),
-        NotASnapshot::NoArchive | NotASnapshot::OtherArchive(_) => "it is not a snapshot of Vault".to_owned(),
+        NotASnapshot::Unpackable(damage) => damage.into(),
+        NotASnapshot::NoArchive | NotASnapshot::OtherArchive(_) => {
+            format_err!("it is not a snapshot of Vault")
+        }
     })?;
-    damages.first.first().map(Damage::to_string).or_else(|| describe_missing(&data)).map_or(Ok(data), Err)
+    let damage = damages.first.first().cloned().map(ErrorChain::from);
+    damage.or_else(|| describe_missing(&data).map(ErrorChain::msg)).map_or(Ok(data), Err)
 }
 
 fn describe_missing(data: &VaultData) -> Option<String> {

@@ -109,6 +109,8 @@ impl ForeignWriter {
     }
 }
 
+impl std::error::Error for ForeignWriter {}
+
 impl fmt::Display for ForeignWriter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let PathEntry { path, uid, gid, mode, .. } = &self.entry;

@@ -1,6 +1,7 @@
 //! Why an address or a member does not answer.
 
 use super::Reason;
+use crate::error::ErrorChain;
 use serde::{Deserialize, Serialize};
 
 /// Why an address did not give what was asked. Each kind is a diagnosis with its own name.
@@ -146,6 +147,14 @@ impl Trouble {
 
     pub fn includes_peer_port(&self) -> bool {
         self.kind == TroubleKind::NoAnswer && Reason::SilentPeerPort.is_in(&self.detail)
+    }
+
+    /// An error that shows only the detail.
+    pub fn without_kind(self) -> ErrorChain {
+        #[derive(Debug, thiserror::Error)]
+        #[error("{}", .0.detail)]
+        struct Detail(#[source] Trouble);
+        Detail(self).into()
     }
 
     /// The diagnosis as users read it and scripts match it.

@@ -2,6 +2,7 @@
 //! its place; the other files only grow.
 
 use crate::backend::etcd::Etcd;
+use crate::error::ErrorChain;
 use crate::facts::EtcdFiles;
 use crate::host::{Host, HostError};
 use crate::plan::driver::Timeouts;
@@ -25,38 +26,34 @@ pub(super) async fn read_live_files(
     site: &Site,
     host: &dyn Host,
     scratch: &Path,
-) -> Result<EtcdFiles, String> {
+) -> Result<EtcdFiles, ErrorChain> {
     let data = scratch.join("live");
     let snap = data.join("member/snap");
     fetch_once(host, &site.data_dir.join("member/snap"), "snap", &snap).await?;
     let idle = Timeouts::default().idle;
-    let etcd = Etcd::open(target.clone()).map_err(to_text)?;
-    let mut stream = etcd.open_snapshot(endpoint, Deadline::after(idle), idle).await.map_err(to_text)?;
-    let received = receive_snapshot(stream.as_mut(), &snap, &mut |_, _| {}).await.map_err(to_text)?;
-    let database = received.save_at(&snap.join("db")).map_err(to_text)?;
-    let file = private::open_private_log(&snap.join("db")).map_err(to_text)?;
-    file.set_len(database.file_bytes.saturating_sub(DIGEST_BYTES)).map_err(to_text)?;
+    let etcd = Etcd::open(target.clone())?;
+    let mut stream = etcd.open_snapshot(endpoint, Deadline::after(idle), idle).await?;
+    let received = receive_snapshot(stream.as_mut(), &snap, &mut |_, _| {}).await?;
+    let database = received.save_at(&snap.join("db"))?;
+    let file = private::open_private_log(&snap.join("db"))?;
+    file.set_len(database.file_bytes.saturating_sub(DIGEST_BYTES))?;
     fetch_once(host, &site.dirs().log_dir(), "wal", &data.join("member/wal")).await?;
     let read = tokio::task::spawn_blocking(move || offline::read_etcd_files(&data, None));
-    read.await.map_err(to_text)?.map_err(to_text)
+    read.await?.map_err(ErrorChain::from)
 }
 
 /// Copies the files with this extension. The server deletes old ones meanwhile.
-async fn fetch_once(host: &dyn Host, from: &Path, extension: &str, to: &Path) -> Result<(), String> {
+async fn fetch_once(host: &dyn Host, from: &Path, extension: &str, to: &Path) -> Result<(), ErrorChain> {
     let deadline = Deadline::after(FETCH_TIMEOUT);
-    private::create_private_dir(to).map_err(to_text)?;
-    let names = host.list_dir(from, deadline).await.map_err(to_text)?;
+    private::create_private_dir(to)?;
+    let names = host.list_dir(from, deadline).await?;
     for name in names.iter().filter(|name| Path::new(name).extension().is_some_and(|own| own == extension)) {
         let copy = to.join(name);
-        let file = std::fs::File::create_new(&copy).map_err(to_text)?;
+        let file = std::fs::File::create_new(&copy)?;
         match host.fetch_file(&from.join(name), &file, deadline).await {
-            Err(HostError::NotFound(_)) => std::fs::remove_file(copy).map_err(to_text)?,
-            fetched => fetched.map_err(to_text)?,
+            Err(HostError::NotFound(_)) => std::fs::remove_file(copy)?,
+            fetched => fetched?,
         }
     }
     Ok(())
-}
-
-fn to_text(error: impl std::fmt::Display) -> String {
-    error.to_string()
 }

@@ -5,6 +5,7 @@ use super::live_files::read_live_files;
 use super::members::Machine;
 use crate::backend::etcd::Etcd;
 use crate::backend::{Backend, choose_voter};
+use crate::error::ErrorChain;
 use crate::facts::{EtcdFiles, Facts, Member, Observed};
 use crate::failure::Failure;
 use crate::host::volumes::ObstacleKind;
@@ -52,7 +53,11 @@ pub async fn compare_histories(
 pub async fn check_hold(containers: &Containers, assume_paused: bool) -> Result<String, Refusal> {
     let check =
         containers.volumes.runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await.map_err(|why| {
-            Refusal::new(RefusalRule::NoSite, why, "Solve this problem, and run this command again.")
+            Refusal::new(
+                RefusalRule::NoSite,
+                why.to_string(),
+                "Solve this problem, and run this command again.",
+            )
         })?;
     let obstacles =
         check.obstacles.iter().filter(|one| !assume_paused || one.kind != ObstacleKind::UnseenOwner);
@@ -69,8 +74,8 @@ pub async fn read_member_files(
     site: &Site,
     hosts: &Hosts,
     scratch: &Path,
-) -> Result<EtcdFiles, String> {
-    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+) -> Result<EtcdFiles, ErrorChain> {
+    let host = hosts.open(&site.spec)?;
     let mut why_not_live = None;
     if let Some(endpoint) = member.endpoint.as_deref().filter(|_| member.reachable) {
         match read_live_files(target, endpoint, site, host.as_ref(), scratch).await {
@@ -87,7 +92,7 @@ pub async fn read_member_files(
     };
     match copy {
         Observed::Known(files) => Ok(*files),
-        Observed::Unknown(why) => Err(why_not_live.unwrap_or(why)),
+        Observed::Unknown(why) => Err(why_not_live.unwrap_or(ErrorChain::msg(why))),
     }
 }
 

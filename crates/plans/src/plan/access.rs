@@ -1,17 +1,18 @@
 //! A server that refuses our certificate or login does so however long a run waits. Says which option helps.
 
 use crate::advice::{Advice, Repeat};
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, Trouble, TroubleKind};
 
 /// A request of a step that has failed.
 pub(super) struct RequestError {
-    pub(super) why: String,
+    pub(super) why: ErrorChain,
     /// Whether the server has refused the connection or the login.
     pub(super) is_refused: bool,
 }
 
-impl From<String> for RequestError {
-    fn from(why: String) -> RequestError {
+impl From<ErrorChain> for RequestError {
+    fn from(why: ErrorChain) -> RequestError {
         RequestError { why, is_refused: false }
     }
 }
@@ -25,7 +26,7 @@ impl RequestError {
         let names = names.filter(|_| !crate::facts::Reason::KerberosFailed.is_in(&trouble.detail));
         let why =
             names.map_or_else(|| trouble.to_string(), |names| format!("{trouble}. Resume with {names}"));
-        RequestError { why, is_refused: options.is_some() }
+        RequestError { why: ErrorChain::msg(why), is_refused: options.is_some() }
     }
 }
 

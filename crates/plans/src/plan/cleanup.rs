@@ -88,7 +88,7 @@ impl Cleanup<'_> {
             for left in paths {
                 let state = match (&silence, self.driver.find_host(&left.host)) {
                     (Some(why), _) => OldDataState::Unseen { why: String::clone(why) },
-                    (None, Err(why)) => OldDataState::Unseen { why },
+                    (None, Err(why)) => OldDataState::Unseen { why: why.to_string() },
                     (None, Ok(host)) => self.survey_path(host, left).await.unwrap_or_else(|error| {
                         if matches!(error, HostError::Unreachable { .. } | HostError::TimedOut { .. }) {
                             silence = Some(error.to_string());

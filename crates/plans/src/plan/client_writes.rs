@@ -27,7 +27,7 @@ pub(super) struct WriteSearch<'a> {
 
 impl WriteSearch<'_> {
     /// The first write, or why there may be one.
-    pub(super) async fn find_write(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+    pub(super) async fn find_write(&self, servers: &[MemberDirs]) -> Result<Option<String>, ErrorChain> {
         match self.driver.backend().kind() {
             BackendKind::Consul | BackendKind::Vault => self.search_raft_logs(servers).await,
             BackendKind::Zookeeper | BackendKind::Etcd => self.search_zookeeper_logs(servers).await,
@@ -35,7 +35,7 @@ impl WriteSearch<'_> {
     }
 
     /// A write may be on any quorum of the servers. One that joined later has a shorter log, but one log must have all entries.
-    async fn search_raft_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+    async fn search_raft_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, ErrorChain> {
         let Position { term: old_term, index: after } = self.start.source;
         let mut found = None;
         let mut complete = Vec::new();
@@ -50,7 +50,7 @@ impl WriteSearch<'_> {
                 }
             };
             let files = open_consul_log(host, &server.dir).await?;
-            let store = files.open_store().map_err(error_text)?;
+            let store = files.open_store()?;
             // A leader with a shorter log has used lower indexes again.
             let log = match self.driver.backend().kind() {
                 BackendKind::Vault => vault::read_log_writes(&store, 0, &mut |term, path| {
@@ -85,7 +85,7 @@ impl WriteSearch<'_> {
         }
     }
 
-    async fn search_zookeeper_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+    async fn search_zookeeper_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, ErrorChain> {
         for server in servers {
             let host = self.driver.find_host(&server.host)?;
             let Some(logs) = self.list_new_logs(host, server).await? else {
@@ -93,9 +93,9 @@ impl WriteSearch<'_> {
             };
             for path in logs {
                 let source = open_host_file(host, &path).await?;
-                let (mut reader, _) = LogReader::open(&source).map_err(error_text)?;
+                let (mut reader, _) = LogReader::open(&source)?;
                 while let Some(record) = reader.next_record() {
-                    let record = record.map_err(|damage| format!("{}, {damage}", path.display()))?;
+                    let record = record.map_err(|damage| format_err!("{}, {damage}", path.display()))?;
                     if record.header.zxid.0 > self.start.source.to_zxid()
                         && let Some(write) = describe_zookeeper_write(&record)
                     {
@@ -112,7 +112,7 @@ impl WriteSearch<'_> {
         &self,
         host: &dyn Host,
         server: &MemberDirs,
-    ) -> Result<Option<Vec<PathBuf>>, String> {
+    ) -> Result<Option<Vec<PathBuf>>, ErrorChain> {
         let after = self.start.source.to_zxid();
         let new_epoch = self.start.term << 32;
         let log_dir = server.wal_dir.as_ref().unwrap_or(&server.dir);

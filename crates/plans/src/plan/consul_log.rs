@@ -15,35 +15,38 @@ const READ_ATTEMPTS: usize = 3;
 pub(crate) async fn find_log_store(
     host: &dyn Host,
     raft_dir: &Path,
-) -> Result<Option<ConsulLogStore>, String> {
+) -> Result<Option<ConsulLogStore>, ErrorChain> {
     for store in ConsulLogStore::ALL {
         if is_present(host, &raft_dir.join(store.database_path())).await? {
             return Ok(Some(store));
         }
     }
     match list_segments(host, raft_dir).await?.last() {
-        Some(segment) => Err(format!("{} has no wal-meta.db beside it", segment.display())),
+        Some(segment) => Err(format_err!("{} has no wal-meta.db beside it", segment.display())),
         None => Ok(None),
     }
 }
 
-pub(super) async fn require_log_store(host: &dyn Host, raft_dir: &Path) -> Result<ConsulLogStore, String> {
-    find_log_store(host, raft_dir).await?.ok_or_else(|| format!("{} has no log", raft_dir.display()))
+pub(super) async fn require_log_store(
+    host: &dyn Host,
+    raft_dir: &Path,
+) -> Result<ConsulLogStore, ErrorChain> {
+    find_log_store(host, raft_dir).await?.with_context(|| format!("{} has no log", raft_dir.display()))
 }
 
 /// The files of a WAL that have entries, the oldest first.
-pub(crate) async fn list_segments(host: &dyn Host, raft_dir: &Path) -> Result<Vec<PathBuf>, String> {
+pub(crate) async fn list_segments(host: &dyn Host, raft_dir: &Path) -> Result<Vec<PathBuf>, ErrorChain> {
     let dir = raft_dir.join(ConsulLogStore::Wal.entry_name());
     let names = list_names(host, &dir).await?;
     Ok(names.iter().filter(|name| is_segment_name(name)).map(|name| dir.join(name)).collect())
 }
 
 /// The server may run. If it changes its entries while the files are fetched, the copy can be damaged.
-pub(crate) async fn open_consul_log(host: &dyn Host, raft_dir: &Path) -> Result<ConsulLogFiles, String> {
+pub(crate) async fn open_consul_log(host: &dyn Host, raft_dir: &Path) -> Result<ConsulLogFiles, ErrorChain> {
     let store = require_log_store(host, raft_dir).await?;
     let path = raft_dir.join(store.database_path());
     match store {
-        _ if host.is_local() => ConsulLogFiles::open(store, &path).map_err(error_text),
+        _ if host.is_local() => ConsulLogFiles::open(store, &path).map_err(ErrorChain::from),
         ConsulLogStore::BoltDb => fetch_raft_db(host, &path).await,
         ConsulLogStore::Wal => fetch_wal(host, &path, usize::MAX).await,
     }
@@ -56,13 +59,16 @@ pub(crate) async fn read_consul_log(
     raft_dir: &Path,
     after: u64,
     each: &mut dyn FnMut(u64, ConsulWrite),
-) -> Result<ConsulLog, String> {
+) -> Result<ConsulLog, ErrorChain> {
     let files = open_consul_log(host, raft_dir).await?;
-    read_log_writes(&files.open_store().map_err(error_text)?, after, each)
+    read_log_writes(&files.open_store()?, after, each)
 }
 
 /// Term and index of the last entry; `None` without one. Only the end of the log is read.
-pub(super) async fn read_last_entry(host: &dyn Host, raft_dir: &Path) -> Result<Option<(u64, u64)>, String> {
+pub(super) async fn read_last_entry(
+    host: &dyn Host,
+    raft_dir: &Path,
+) -> Result<Option<(u64, u64)>, ErrorChain> {
     let Some(store) = find_log_store(host, raft_dir).await? else { return Ok(None) };
     let path = raft_dir.join(store.database_path());
     match store {
@@ -80,7 +86,7 @@ pub(super) struct WalEnd {
 
 impl WalEnd {
     /// `meta`: the path of `wal-meta.db`.
-    pub(super) async fn read(host: &dyn Host, meta: &Path) -> Result<WalEnd, String> {
+    pub(super) async fn read(host: &dyn Host, meta: &Path) -> Result<WalEnd, ErrorChain> {
         // The segment before the last one is needed only if that is empty.
         let mut end = WalEnd::try_read(host, meta, 1).await;
         for _ in 1..READ_ATTEMPTS {
@@ -91,49 +97,47 @@ impl WalEnd {
         end
     }
 
-    async fn try_read(host: &dyn Host, meta: &Path, segments: usize) -> Result<WalEnd, String> {
+    async fn try_read(host: &dyn Host, meta: &Path, segments: usize) -> Result<WalEnd, ErrorChain> {
         let files = match host.is_local() {
-            true => ConsulLogFiles::open(ConsulLogStore::Wal, meta).map_err(error_text)?,
+            true => ConsulLogFiles::open(ConsulLogStore::Wal, meta)?,
             false => fetch_wal(host, meta, segments).await?,
         };
-        let wal = files.open_wal().map_err(error_text)?;
+        let wal = files.open_wal()?;
         let list = wal.segment_list().clone();
-        Ok(WalEnd { list, last: LogStore::Wal(wal).find_last_entry().map_err(error_text)? })
+        Ok(WalEnd { list, last: LogStore::Wal(wal).find_last_entry()? })
     }
 }
 
-async fn fetch_raft_db(host: &dyn Host, path: &Path) -> Result<ConsulLogFiles, String> {
+async fn fetch_raft_db(host: &dyn Host, path: &Path) -> Result<ConsulLogFiles, ErrorChain> {
     let head = RaftDbHead::read(host, path).await;
     let copy = fetch_copy(host, path).await?;
     if let Ok(head) = head
         && head.has_same_entries(host, path).await == Ok(true)
     {
-        head.write_to_file(&copy).map_err(error_text)?;
+        head.write_to_file(&copy)?;
     }
-    ConsulLogFiles::from_copy(ConsulLogStore::BoltDb, FileSource::from_open_file(copy).map_err(error_text)?)
-        .map_err(error_text)
+    ConsulLogFiles::from_copy(ConsulLogStore::BoltDb, FileSource::from_open_file(copy)?)
+        .map_err(ErrorChain::from)
 }
 
 /// A copy with the last `segments` of the log. A sealed one never changes, and the last one only grows.
-async fn fetch_wal(host: &dyn Host, meta: &Path, segments: usize) -> Result<ConsulLogFiles, String> {
+async fn fetch_wal(host: &dyn Host, meta: &Path, segments: usize) -> Result<ConsulLogFiles, ErrorChain> {
     let dir = meta.parent().unwrap_or(meta);
     let (copy, list) = fetch_wal_meta(host, meta).await?;
     let existing = list_names(host, dir).await?;
     for name in list.file_names().iter().rev().take(segments).filter(|name| existing.contains(name)) {
-        let file = File::create_new(copy.segment_path(name)).map_err(error_text)?;
-        host.fetch_file(&dir.join(name), &file, Deadline::after(TRANSFER_TIMEOUT))
-            .await
-            .map_err(error_text)?;
+        let file = File::create_new(copy.segment_path(name))?;
+        host.fetch_file(&dir.join(name), &file, Deadline::after(TRANSFER_TIMEOUT)).await?;
     }
     if fetch_wal_meta(host, meta).await?.1 != list {
-        return Err(format!("the server changed {} while it was read", dir.display()));
+        bail!("the server changed {} while it was read", dir.display());
     }
     Ok(copy)
 }
 
-async fn fetch_wal_meta(host: &dyn Host, meta: &Path) -> Result<(ConsulLogFiles, SegmentList), String> {
-    let source = FileSource::from_open_file(fetch_copy(host, meta).await?).map_err(error_text)?;
-    let copy = ConsulLogFiles::from_copy(ConsulLogStore::Wal, source).map_err(error_text)?;
-    let list = copy.open_wal().map_err(error_text)?.segment_list().clone();
+async fn fetch_wal_meta(host: &dyn Host, meta: &Path) -> Result<(ConsulLogFiles, SegmentList), ErrorChain> {
+    let source = FileSource::from_open_file(fetch_copy(host, meta).await?)?;
+    let copy = ConsulLogFiles::from_copy(ConsulLogStore::Wal, source)?;
+    let list = copy.open_wal()?.segment_list().clone();
     Ok((copy, list))
 }

@@ -17,17 +17,17 @@ pub struct ContainerRef {
 
 impl ContainerRef {
     /// The current context of a kubeconfig can change between a run and its resumption.
-    pub(super) fn find_platform<'a>(&self, driver: &'a LiveDriver) -> Result<&'a dyn Platform, String> {
+    pub(super) fn find_platform<'a>(&self, driver: &'a LiveDriver) -> Result<&'a dyn Platform, ErrorChain> {
         let containers = driver.target.containers.as_ref();
         let platform =
-            containers.ok_or("name the cluster by its StatefulSet or its containers")?.platform.as_ref();
+            containers.context("name the cluster by its StatefulSet or its containers")?.platform.as_ref();
         match platform.describe().place {
             place if place == self.place => Ok(platform),
-            other => Err(format!("the plan is for {}, not for {other}", self.place)),
+            other => Err(format_err!("the plan is for {}, not for {other}", self.place)),
         }
     }
 
-    pub(super) async fn read_instance(&self, driver: &LiveDriver) -> Result<ContainerInstance, String> {
+    pub(super) async fn read_instance(&self, driver: &LiveDriver) -> Result<ContainerInstance, ErrorChain> {
         self.find_platform(driver)?.read_instance(&self.name, Deadline::after(driver.limits.host)).await
     }
 

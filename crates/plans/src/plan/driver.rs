@@ -19,6 +19,7 @@ use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
 use crate::diagnostic;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BackendKind, Facts};
 use crate::host::{FileContent, FileKind, Host, HostError, HostSpec, Hosts};
 use crate::quorum::{self, Quorum};
@@ -195,8 +196,8 @@ impl LiveDriver {
         LiveDriver { supervisor: Some(supervisor), ..self }
     }
 
-    pub(super) fn supervisor(&self) -> Result<&dyn Supervisor, String> {
-        self.supervisor.as_deref().ok_or_else(|| "this step is not part of a recovery".to_owned())
+    pub(super) fn supervisor(&self) -> Result<&dyn Supervisor, ErrorChain> {
+        self.supervisor.as_deref().context("this step is not part of a recovery")
     }
 
     /// How the changes of members ended, in order.
@@ -210,31 +211,31 @@ impl LiveDriver {
         ObserveOptions { timeout: self.target.extend_timeout(QUORUM_TIMEOUT), now, ..self.look.clone() }
     }
 
-    pub(super) fn etcd(&self) -> Result<&Etcd, String> {
+    pub(super) fn etcd(&self) -> Result<&Etcd, ErrorChain> {
         match &self.servers {
             Servers::Etcd(etcd) => Ok(etcd),
-            _ => Err("this is not an etcd cluster".to_owned()),
+            _ => Err(format_err!("this is not an etcd cluster")),
         }
     }
 
-    pub(super) fn consul(&self) -> Result<&Consul, String> {
+    pub(super) fn consul(&self) -> Result<&Consul, ErrorChain> {
         match &self.servers {
             Servers::Consul(consul) => Ok(consul),
-            _ => Err("this is not a Consul cluster".to_owned()),
+            _ => Err(format_err!("this is not a Consul cluster")),
         }
     }
 
-    pub(super) fn zookeeper(&self) -> Result<&Zookeeper, String> {
+    pub(super) fn zookeeper(&self) -> Result<&Zookeeper, ErrorChain> {
         match &self.servers {
             Servers::Zookeeper(zookeeper) => Ok(zookeeper),
-            _ => Err("this is not a ZooKeeper ensemble".to_owned()),
+            _ => Err(format_err!("this is not a ZooKeeper ensemble")),
         }
     }
 
-    pub(super) fn vault(&self) -> Result<&Vault, String> {
+    pub(super) fn vault(&self) -> Result<&Vault, ErrorChain> {
         match &self.servers {
             Servers::Vault(vault) => Ok(vault),
-            _ => Err("this is not a Vault cluster".to_owned()),
+            _ => Err(format_err!("this is not a Vault cluster")),
         }
     }
 
@@ -248,11 +249,11 @@ impl LiveDriver {
         }
     }
 
-    pub(super) fn find_host(&self, name: &str) -> Result<&dyn Host, String> {
-        self.hosts.get(name).map(AsRef::as_ref).ok_or_else(|| format!("the plan has no host {name}"))
+    pub(super) fn find_host(&self, name: &str) -> Result<&dyn Host, ErrorChain> {
+        self.hosts.get(name).map(AsRef::as_ref).with_context(|| format!("the plan has no host {name}"))
     }
 
-    pub(super) fn local_host(&self) -> Result<&dyn Host, String> {
+    pub(super) fn local_host(&self) -> Result<&dyn Host, ErrorChain> {
         self.find_host(LOCAL_HOST)
     }
 
@@ -305,38 +306,42 @@ impl LiveDriver {
         record: &Path,
         found: &serde_json::Value,
         consent: &Consent,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let text = found.to_string();
         let content = FileContent::Bytes(text.as_bytes());
         self.local_host()?
             .write_new_file(consent, record, content, 0o600, Deadline::after(QUERY_TIMEOUT))
             .await
-            .map_err(error_text)
+            .map_err(ErrorChain::from)
     }
 }
 
 /// Free bytes on the file system of the path, or of the nearest directory above that exists.
-pub async fn free_space_near(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<u64, String> {
+pub async fn free_space_near(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<u64, ErrorChain> {
     for above in path.ancestors() {
-        match host.stat(above, deadline).await.map_err(error_text)? {
+        match host.stat(above, deadline).await? {
             Some(found) if found.kind == FileKind::Directory => {
-                return host.free_space(above, deadline).await.map_err(error_text);
+                return host.free_space(above, deadline).await.map_err(ErrorChain::from);
             }
             _ => {}
         }
     }
-    Err(format!("nothing above {} exists", path.display()))
+    Err(format_err!("nothing above {} exists", path.display()))
 }
 
 #[async_trait(?Send)]
 impl Driver for LiveDriver {
     async fn check(&self, condition: &AnyCondition) -> CheckResult {
-        let result = condition.condition().check(self).await.unwrap_or_else(CheckResult::Unknown);
+        let result = condition
+            .condition()
+            .check(self)
+            .await
+            .unwrap_or_else(|why| CheckResult::Unknown(why.to_string()));
         self.awaited.borrow_mut().note_result(condition, &result);
         result
     }
 
-    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), ErrorChain> {
         self.awaited.take();
         let began = Deadline::after(Duration::ZERO);
         let applied = action.operation().apply(self, consent).await;
@@ -347,7 +352,11 @@ impl Driver for LiveDriver {
 
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
         self.awaited.take();
-        let idle = action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown);
+        let idle = action
+            .operation()
+            .is_idle(self)
+            .await
+            .unwrap_or_else(|why| CheckResult::Unknown(why.to_string()));
         if let CheckResult::No(why) = &idle
             && !self.has_named_busy_command.replace(true)
         {
@@ -379,7 +388,7 @@ impl Driver for LiveDriver {
         if is_raised { planned.max(self.limits.service) } else { planned }
     }
 
-    async fn remove_members(&self, lost: &[&MemberPlan], consent: &Consent) -> Result<(), String> {
+    async fn remove_members(&self, lost: &[&MemberPlan], consent: &Consent) -> Result<(), ErrorChain> {
         self.remove_from_list(lost, consent).await
     }
 
@@ -391,7 +400,7 @@ impl Driver for LiveDriver {
         Box::pin(self.find_harm_of_start(start, data)).await
     }
 
-    async fn renew_hold(&self, hold: &HoldContainers, consent: &Consent) -> Result<(), String> {
+    async fn renew_hold(&self, hold: &HoldContainers, consent: &Consent) -> Result<(), ErrorChain> {
         let Some(containers) = &self.target.containers else { return Ok(()) };
         let deadline = Deadline::after(self.limits.service);
         if containers.volumes.runtime.renew_hold(consent, &hold.hold, deadline).await? {
@@ -406,7 +415,7 @@ pub(super) async fn try_endpoints<'a, T>(
     driver: &LiveDriver,
     endpoints: &'a [String],
     request: impl AsyncFn(&str) -> Result<T, RequestError>,
-) -> Result<(&'a str, T), String> {
+) -> Result<(&'a str, T), ErrorChain> {
     let mut quiet = Some(Deadline::after(SERVER_TIMEOUT / 10));
     let limit = Deadline::after(SERVER_TIMEOUT);
     let (mut why, mut refused) = (String::new(), None::<Deadline>);
@@ -427,14 +436,10 @@ pub(super) async fn try_endpoints<'a, T>(
         }
         diagnostic::pause(limit.poll_interval(EFFECT_POLL_INTERVAL)).await;
     }
-    Err(why)
+    Err(ErrorChain::msg(why))
 }
 
 /// `Yes` if the condition holds, else `No` with the reason.
 pub(super) fn met_or(is: bool, otherwise: impl FnOnce() -> String) -> CheckResult {
     if is { CheckResult::Yes } else { CheckResult::No(otherwise()) }
-}
-
-pub(super) fn error_text(error: impl std::fmt::Display) -> String {
-    error.to_string()
 }

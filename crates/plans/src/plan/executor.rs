@@ -37,6 +37,7 @@ use super::run_files::FINISHED;
 use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, StartService, Step};
 use crate::consent::Consent;
 use crate::diagnostic::Activity;
+use crate::error::{ErrorChain, bail};
 use crate::start::ExpectedData;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -62,7 +63,7 @@ pub trait Driver {
     async fn check(&self, condition: &AnyCondition) -> CheckResult;
 
     /// Carries it out. An error says only that it is not known to be done.
-    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String>;
+    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), ErrorChain>;
 
     /// Whether nothing that an earlier process began for this action is still at work.
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult;
@@ -94,12 +95,12 @@ pub trait Driver {
     }
 
     /// Takes members that were lost during the run off the list of the new cluster, where they would hinder the others.
-    async fn remove_members(&self, _: &[&MemberPlan], _: &Consent) -> Result<(), String> {
+    async fn remove_members(&self, _: &[&MemberPlan], _: &Consent) -> Result<(), ErrorChain> {
         Ok(())
     }
 
     /// Makes sure that the containers are still held as this operation has left them.
-    async fn renew_hold(&self, _: &HoldContainers, _: &Consent) -> Result<(), String> {
+    async fn renew_hold(&self, _: &HoldContainers, _: &Consent) -> Result<(), ErrorChain> {
         Ok(())
     }
 }
@@ -117,10 +118,10 @@ async fn run_watched<T>(
     driver: &dyn Driver,
     watch: &StepWatch<'_>,
     work: impl Future<Output = T>,
-) -> Result<T, String> {
+) -> Result<T, ErrorChain> {
     let (watch, work) = (driver.watch(watch), std::pin::pin!(work));
     match futures_util::future::select(watch, work).await {
-        futures_util::future::Either::Left((why, _)) => Err(why),
+        futures_util::future::Either::Left((why, _)) => Err(ErrorChain::msg(why)),
         futures_util::future::Either::Right((done, _)) => Ok(done),
     }
 }
@@ -219,7 +220,7 @@ impl<'a> Executor<'a> {
         self.driver.renew_hold(hold, consent).await.map_err(|why| ExecutionError::NotAsPlanned {
             step: step.id.clone(),
             what: "the containers are still held".to_owned(),
-            why,
+            why: why.to_string(),
         })
     }
 
@@ -333,21 +334,21 @@ impl<'a> Executor<'a> {
         let answer = match only_asks_members(&step.action) {
             true => match run_watched(self.driver, &self.describe_watch(None), apply).await {
                 Ok(answer) => answer,
-                Err(why) => return Err(self.record_failure(step, why)?),
+                Err(why) => return Err(self.record_failure(step, why.to_string())?),
             },
             false => apply.await,
         };
         if let (Err(why), false) = (&answer, self.plan.purpose.is_recovery()) {
-            return Err(self.record_failure(step, why.clone())?);
+            return Err(self.record_failure(step, why.to_string())?);
         }
         let watch = self.describe_watch(Some(step));
         match run_watched(self.driver, &watch, self.await_effect(step, answer)).await.flatten() {
             Ok(()) => Ok(()),
-            Err(why) => Err(self.record_failure(step, why)?),
+            Err(why) => Err(self.record_failure(step, why.to_string())?),
         }
     }
 
-    async fn await_effect(&self, step: &Step, answer: Result<(), String>) -> Result<(), String> {
+    async fn await_effect(&self, step: &Step, answer: Result<(), ErrorChain>) -> Result<(), ErrorChain> {
         let limit = self.driver.extend_wait(Duration::from_secs(u64::from(step.settle_s)));
         let settled = Deadline::after(limit);
         // The caller names the step.
@@ -359,20 +360,17 @@ impl<'a> Executor<'a> {
                 (Ok(None), _) => return Ok(()),
                 // A server that is being started may not let itself be seen yet.
                 (Err(unseen), Ok(())) if step.settle_s > 0 => describe(unseen),
-                (Err(unseen), _) => return Err(describe(unseen)),
+                (Err(unseen), _) => return Err(ErrorChain::msg(describe(unseen))),
                 (Ok(Some(not)), Ok(())) => {
                     format!("it was carried out. Expected: {}. Found: {}", not.what, not.why)
                 }
                 (Ok(Some(_)), Err(why)) => return Err(why.clone()),
             };
             if step.settle_s == 0 {
-                return Err(not);
+                return Err(ErrorChain::msg(not));
             }
             if !self.driver.wait_for_retry(settled).await {
-                return Err(format!(
-                    "{not} (--service-timeout raises the limit of {})",
-                    humantime::format_duration(limit)
-                ));
+                bail!("{not} (--service-timeout raises the limit of {})", humantime::format_duration(limit));
             }
         }
     }
@@ -380,7 +378,7 @@ impl<'a> Executor<'a> {
     fn record_failure(&mut self, step: &Step, why: String) -> Result<ExecutionError, ExecutionError> {
         self.append_record(JournalRecord::Failed { step: step.id.clone(), why: why.clone() })?;
         (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.clone() });
-        Ok(ExecutionError::Failed { step: step.id.clone(), why })
+        Ok(ExecutionError::Failed { step: step.id.clone(), why: ErrorChain::msg(why) })
     }
 
     /// A command outlives the process that gave it: what it does in the end is not to come after what is done here.

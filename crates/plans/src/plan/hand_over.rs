@@ -5,6 +5,7 @@ use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::supervisor::Delay;
 use crate::backend::membership::{MemberChangeError, ProposedChange};
 use crate::consent::Consent;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{Facts, Member, Role};
 use crate::quorum;
 use crate::transport::Deadline;
@@ -16,14 +17,14 @@ impl LiveDriver {
         member: &MemberRef,
         finished: &[MemberRef],
         consent: &Consent,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let Err(why) = self.hand_over(member, finished, consent).await else { return Ok(()) };
         if self.supervisor()?.is_interrupted() {
             return Err(why);
         }
         let others_can_elect = self
             .wait_until(async || member.check_others_have_quorum(&self.observe_same_cluster().await?.common));
-        others_can_elect.await.map_err(|also| format!("{why}, and {also}"))?;
+        others_can_elect.await.map_err(|also| format_err!("{why}, and {also}"))?;
         let then = match self.backend().kind().profile().members.hands_over_at_stop {
             true => "it does so when it stops",
             false => "writes wait for an election when it stops",
@@ -39,7 +40,7 @@ impl LiveDriver {
         member: &MemberRef,
         finished: &[MemberRef],
         consent: &Consent,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let Some(api) = self.backend().membership() else { return Ok(()) };
         let supervisor = self.supervisor()?;
         let mut has_asked = false;
@@ -75,9 +76,8 @@ impl LiveDriver {
         });
         match refusal.await {
             Ok(None) => Ok(()),
-            Ok(Some(why)) | Err(why) => {
-                Err(format!("{} did not hand over the leadership: {why}", member.name))
-            }
+            Ok(Some(why)) => Err(format_err!("{} did not hand over the leadership: {why}", member.name)),
+            Err(why) => Err(why.context(format!("{} did not hand over the leadership", member.name))),
         }
     }
 }

@@ -1,12 +1,13 @@
 //! What a run leaves on its hosts: old directories under their other names, copies, and parts of what was never
 //! finished because a process was killed. It is looked for, not remembered: a kill leaves no record.
 
-use super::driver::{LiveDriver, QUERY_TIMEOUT, error_text};
+use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::journal::{self, JournalLine, JournalRecord, Leftover, StepProgress};
 use super::operation::{Resource, split_part_name};
 use super::run_files::{BEGUN, FINISHED, REJOINED, REOPENED, ROLLED_BACK};
 use super::shared::JOURNAL_SUFFIX;
 use super::{AnyCondition, AnyOperation, EtcdOperation, Plan, Undo};
+use crate::error::ErrorChain;
 use crate::host::HostError;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
@@ -22,7 +23,7 @@ impl LiveDriver {
         let looks = changed.keys().map(async |(host, dir)| {
             match self.find_host(host)?.list_dir(dir, Deadline::after(QUERY_TIMEOUT)).await {
                 Err(HostError::NotFound(_)) => Ok(Vec::new()),
-                listed => listed.map_err(error_text),
+                listed => listed.map_err(ErrorChain::from),
             }
         });
         for (((host, dir), names), listed) in changed.iter().zip(join_all(looks).await) {
@@ -34,7 +35,7 @@ impl LiveDriver {
                         .filter(|name| is_leftover(name, names, &plan.run_id))
                         .map(|name| Leftover { host: host.clone(), path: dir.join(name) }),
                 ),
-                Err(why) => unseen.push(why),
+                Err(why) => unseen.push(why.to_string()),
             }
         }
         (left, unseen)

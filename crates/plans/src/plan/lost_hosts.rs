@@ -1,10 +1,11 @@
 //! Members whose hosts are lost during a run: finds them, and takes them off the list of the new cluster.
 
-use super::driver::{LiveDriver, QUERY_TIMEOUT, error_text};
+use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::operation::etcd::retry_until_ready;
 use super::{MemberPlan, Plan};
 use crate::backend::membership::Membership;
 use crate::consent::Consent;
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::BackendKind;
 use crate::host::HostError;
 use crate::transport::Deadline;
@@ -42,7 +43,7 @@ impl LiveDriver {
         &self,
         lost: &[&MemberPlan],
         consent: &Consent,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         match self.backend().kind() {
             // It has room for one learner. A member that was removed stops by itself when it returns.
             BackendKind::Etcd => {}
@@ -55,11 +56,10 @@ impl LiveDriver {
             .reachable_members()
             .filter(|member| member.voter)
             .find_map(|member| member.endpoint.as_ref());
-        let through = through.ok_or("no member answers")?;
-        let (cluster, members) =
-            etcd.fetch_members(through, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+        let through = through.context("no member answers")?;
+        let (cluster, members) = etcd.fetch_members(through, Deadline::after(QUERY_TIMEOUT)).await?;
         if Some(&cluster) != self.cluster_id.as_ref() {
-            return Err(format!("{through} is a member of another cluster, {cluster}"));
+            bail!("{through} is a member of another cluster, {cluster}");
         }
         let is_lost = |url: &String| lost.iter().any(|member| member.urls.contains(url));
         for member in members.iter().filter(|member| member.peer_urls.iter().any(is_lost)) {

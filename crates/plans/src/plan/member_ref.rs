@@ -3,6 +3,7 @@
 use super::driver::LiveDriver;
 use super::operation::describe_sealed;
 use super::supervisor::Delay;
+use crate::error::ErrorChain;
 use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
 use crate::quorum;
 use schemars::JsonSchema;
@@ -123,7 +124,7 @@ impl LiveDriver {
     }
 
     /// The address of the leader if it takes the login, else that of another voter.
-    pub(super) async fn find_voter_endpoint(&self) -> Result<String, String> {
+    pub(super) async fn find_voter_endpoint(&self) -> Result<String, ErrorChain> {
         self.wait_until(async || {
             let facts = self.observe_same_cluster().await?;
             check_members_serve(&facts.common, [])?;

@@ -10,6 +10,7 @@ use super::run_files::{RunFiles, data_names, group_by_run};
 use super::{AnyCondition, AnyOperation, EtcdCondition, Plan, Resource};
 use crate::consent::{Consent, ConsentRequest};
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::BackendKind;
 use async_trait::async_trait;
 use replication::Replica;
@@ -98,16 +99,16 @@ impl ModelState {
         self.paths.get(&join_part(dir, &self.part)).map(String::as_str)
     }
 
-    pub(crate) fn create_path(&mut self, path: &Path, content: &str) -> Result<(), String> {
+    pub(crate) fn create_path(&mut self, path: &Path, content: &str) -> Result<(), ErrorChain> {
         if self.paths.contains_key(path) {
-            return Err(format!("{} exists", path.display()));
+            bail!("{} exists", path.display());
         }
         self.paths.insert(path.to_owned(), content.to_owned());
         Ok(())
     }
 
-    pub(crate) fn rename_path(&mut self, from: &Path, to: &Path) -> Result<(), String> {
-        let content = self.paths.get(from).cloned().ok_or("there is nothing to rename")?;
+    pub(crate) fn rename_path(&mut self, from: &Path, to: &Path) -> Result<(), ErrorChain> {
+        let content = self.paths.get(from).cloned().context("there is nothing to rename")?;
         self.create_path(to, &content)?;
         self.paths.remove(from);
         if self.backend == BackendKind::Vault {
@@ -190,14 +191,14 @@ impl ModelState {
         join_part(&find_data_dir(url), &self.part)
     }
 
-    pub(crate) fn simulate(&mut self, action: &AnyOperation) -> Result<(), String> {
+    pub(crate) fn simulate(&mut self, action: &AnyOperation) -> Result<(), ErrorChain> {
         let resources = action.operation().resources();
         let asked = resources.iter().filter_map(|resource| match resource {
             Resource::Member(url) => Some(self.stalled.contains(&find_data_dir(url))),
             _ => None,
         });
         if asked.reduce(|one, other| one && other) == Some(true) {
-            return Err("no answer".into());
+            bail!("no answer");
         }
         let done = match self.listed_quorums {
             Some(_) => self.simulate_with_lists(action),
@@ -299,15 +300,15 @@ impl Driver for ModelDriver {
         }
     }
 
-    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), ErrorChain> {
         let number = self.acted.get();
         self.acted.set(number + 1);
         self.harm.borrow_mut().extend(self.state.borrow().find_harm(action));
         match self.fault {
-            Some(Fault::RequestLost(at)) if at == number => Err("lost".to_owned()),
+            Some(Fault::RequestLost(at)) if at == number => Err(format_err!("lost")),
             Some(Fault::AnswerLost(at)) if at == number => {
                 let _ = self.state.borrow_mut().simulate(action);
-                Err("lost".to_owned())
+                Err(format_err!("lost"))
             }
             _ => self.state.borrow_mut().simulate(action),
         }

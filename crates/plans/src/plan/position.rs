@@ -30,7 +30,7 @@ struct CopyFiles {
 
 impl LiveDriver {
     /// See [`CopyReader::read_position`].
-    pub(crate) async fn read_position(&self, at: &MemberDirs) -> Result<Option<Position>, String> {
+    pub(crate) async fn read_position(&self, at: &MemberDirs) -> Result<Option<Position>, ErrorChain> {
         CopyReader { host: self.find_host(&at.host)?, backend: self.backend().kind(), at }
             .read_position()
             .await
@@ -39,12 +39,12 @@ impl LiveDriver {
 
 impl CopyReader<'_> {
     /// Text that changes with every entry, and with some other writes. Fails if the host does not answer.
-    pub(crate) async fn read_stamp(&self) -> Result<String, String> {
+    pub(crate) async fn read_stamp(&self) -> Result<String, ErrorChain> {
         let read = async {
             let CopyFiles { logs, snapshot } = self.list_files().await?;
             let Some(log) = logs.last() else { return Ok(format!("{}-{}", snapshot.term, snapshot.index)) };
-            let found = self.host.stat(log, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
-            let found = found.ok_or("it is gone")?;
+            let found = self.host.stat(log, Deadline::after(QUERY_TIMEOUT)).await?;
+            let found = found.context("it is gone")?;
             let name = log.file_name().unwrap_or_default().display();
             Ok(format!("{}-{} {name} {} {}", snapshot.term, snapshot.index, found.size, found.mtime))
         };
@@ -60,7 +60,7 @@ impl CopyReader<'_> {
     }
 
     /// `None` if the files are damaged. Fails if the host does not answer.
-    pub(crate) async fn read_position(&self) -> Result<Option<Position>, String> {
+    pub(crate) async fn read_position(&self) -> Result<Option<Position>, ErrorChain> {
         let read = async {
             let CopyFiles { logs, snapshot } = self.list_files().await?;
             for log in logs.iter().rev() {
@@ -74,14 +74,14 @@ impl CopyReader<'_> {
     }
 
     /// `None` for an error of the files.
-    async fn blame_files<T>(&self, read: Result<T, String>) -> Result<Option<T>, String> {
+    async fn blame_files<T>(&self, read: Result<T, ErrorChain>) -> Result<Option<T>, ErrorChain> {
         if read.is_err() {
-            self.host.user_id(Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+            self.host.user_id(Deadline::after(QUERY_TIMEOUT)).await?;
         }
         Ok(read.ok())
     }
 
-    async fn list_files(&self) -> Result<CopyFiles, String> {
+    async fn list_files(&self) -> Result<CopyFiles, ErrorChain> {
         let dir = &self.at.dir;
         let log_dir = self.at.wal_dir.as_ref().unwrap_or(dir);
         let names = list_names(self.host, log_dir).await?;
@@ -120,7 +120,7 @@ impl CopyReader<'_> {
     }
 
     /// `None` if the file has no entry.
-    async fn read_log_end(&self, log: &Path) -> Result<Option<Position>, String> {
+    async fn read_log_end(&self, log: &Path) -> Result<Option<Position>, ErrorChain> {
         let name = log.file_name().unwrap_or_default().to_string_lossy();
         match self.backend.profile().files.log {
             LogFormat::Wal => {
@@ -128,7 +128,7 @@ impl CopyReader<'_> {
                 let source = open_host_file(self.host, log).await?;
                 let scan = scan_segments(&[LogSegment { sequence, first_index, source: &source }]);
                 if scan.entries == 0 {
-                    return if scan.is_sound() { Ok(None) } else { Err("it is damaged".to_owned()) };
+                    return if scan.is_sound() { Ok(None) } else { Err(format_err!("it is damaged")) };
                 }
                 Ok(scan.last.map(|last| Position { term: last.term, index: last.index }))
             }
@@ -149,7 +149,7 @@ pub(crate) async fn find_transaction(
     host: &dyn Host,
     at: &MemberDirs,
     position: Position,
-) -> Result<Option<TxnHeader>, String> {
+) -> Result<Option<TxnHeader>, ErrorChain> {
     let dir = at.wal_dir.as_ref().unwrap_or(&at.dir);
     let zxid = position.to_zxid();
     let may_contain = |name: &str| parse_log_name(name).filter(|first| *first <= zxid);
@@ -168,14 +168,14 @@ pub(crate) async fn find_transaction(
 pub(crate) async fn find_first_transaction(
     host: &dyn Host,
     at: &MemberDirs,
-) -> Result<Option<TxnHeader>, String> {
+) -> Result<Option<TxnHeader>, ErrorChain> {
     let dir = at.wal_dir.as_ref().unwrap_or(&at.dir);
     let logs = sort_logs(dir, &list_names(host, dir).await?, parse_log_name);
     let Some(log) = logs.first() else { return Ok(None) };
     // With the default `jute.maxbuffer`, no record is longer.
     let head = host.read_head(log, OUTPUT_LIMIT as u64, Deadline::after(QUERY_TIMEOUT));
-    let source = head.await.map_err(error_text)?;
-    let (mut reader, _) = LogReader::open(&source).map_err(error_text)?;
+    let source = head.await?;
+    let (mut reader, _) = LogReader::open(&source)?;
     Ok(reader.next_record().and_then(Result::ok).map(|record| record.header))
 }
 
@@ -184,9 +184,9 @@ async fn read_transactions(
     host: &dyn Host,
     log: &Path,
     each: &mut dyn FnMut(TxnHeader),
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let source = open_host_file(host, log).await?;
-    let (mut reader, _) = LogReader::open(&source).map_err(error_text)?;
+    let (mut reader, _) = LogReader::open(&source)?;
     std::iter::from_fn(|| reader.next_record()).flatten().for_each(|record| each(record.header));
     Ok(())
 }

@@ -2,8 +2,7 @@
 
 pub(super) use super::condition::{Condition, Scope, ScriptContext};
 pub(super) use super::driver::{
-    LiveDriver, POLL_INTERVAL, QUERY_TIMEOUT, SERVER_TIMEOUT, TRANSFER_TIMEOUT, error_text, met_or,
-    try_endpoints,
+    LiveDriver, POLL_INTERVAL, QUERY_TIMEOUT, SERVER_TIMEOUT, TRANSFER_TIMEOUT, met_or, try_endpoints,
 };
 pub(super) use super::executor::CheckResult;
 #[cfg(test)]
@@ -16,6 +15,7 @@ pub(super) use super::shell::{
 pub(super) use super::supervisor::{Delay, met_unless};
 pub(super) use super::variants::variants;
 pub(super) use crate::consent::Consent;
+pub(super) use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 pub(super) use crate::host::{FileContent, Host};
 pub(super) use crate::plan::{LOCAL_HOST, MemberRef, Ownership};
 pub(super) use crate::transport::Deadline;

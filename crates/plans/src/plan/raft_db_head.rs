@@ -22,37 +22,37 @@ pub(super) struct RaftDbHead {
 }
 
 impl RaftDbHead {
-    pub(super) async fn read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, String> {
+    pub(super) async fn read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, ErrorChain> {
         let mut head = RaftDbHead::try_read(host, path).await;
         for _ in 1..READ_ATTEMPTS {
             if head.is_err() {
                 head = RaftDbHead::try_read(host, path).await;
             }
         }
-        head.map_err(|why| format!("{}: {why}", path.display()))
+        head.with_context(|| format!("{}", path.display()))
     }
 
-    async fn try_read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, String> {
-        let found = host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
-        let mut blocks = HeadBlocks::new(found.ok_or("it does not exist")?.size, BLOCK_BYTES);
+    async fn try_read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, ErrorChain> {
+        let found = host.stat(path, Deadline::after(QUERY_TIMEOUT)).await?;
+        let mut blocks = HeadBlocks::new(found.context("it does not exist")?.size, BLOCK_BYTES);
         while blocks.blocks.len() <= MAX_BLOCKS {
-            match blocks.parse_head().map_err(error_text)? {
+            match blocks.parse_head()? {
                 ParsedHead::NeedsBlock(number) => {
                     blocks.blocks.insert(number, read_block(host, path, number).await?);
                 }
                 ParsedHead::BucketRoots(bucket_roots) => {
                     return match blocks.is_current(read_block(host, path, 0).await?) {
                         true => Ok(RaftDbHead { blocks, bucket_roots }),
-                        false => Err("the server changes it faster than it is read".to_owned()),
+                        false => Err(format_err!("the server changes it faster than it is read")),
                     };
                 }
             }
         }
-        Err("its freelist is too large".to_owned())
+        Err(format_err!("its freelist is too large"))
     }
 
     /// False if the server has added or removed entries since: this head does not fit a copy that was made meanwhile.
-    pub(super) async fn has_same_entries(&self, host: &dyn Host, path: &Path) -> Result<bool, String> {
+    pub(super) async fn has_same_entries(&self, host: &dyn Host, path: &Path) -> Result<bool, ErrorChain> {
         Ok(RaftDbHead::read(host, path).await?.bucket_roots == self.bucket_roots)
     }
 
@@ -69,18 +69,18 @@ impl RaftDbHead {
         host: &dyn Host,
         consent: &Consent,
         copy: &Path,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         for (number, block) in &self.blocks.blocks {
             let written =
                 host.write_range(consent, copy, number * BLOCK_BYTES, block, Deadline::after(SERVER_TIMEOUT));
-            written.await.map_err(error_text)?;
+            written.await?;
         }
         Ok(())
     }
 }
 
 /// Term and index of the last entry, from the few pages that lead to it.
-pub(super) async fn read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, String> {
+pub(super) async fn read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, ErrorChain> {
     read_few_pages(host, path, |source| LogStore::BoltDb(Database::open(source)?).find_last_entry()).await
 }
 
@@ -91,7 +91,7 @@ pub(super) async fn read_few_pages<T>(
     host: &dyn Host,
     path: &Path,
     find: PageReader<T>,
-) -> Result<T, String> {
+) -> Result<T, ErrorChain> {
     let mut last = try_read_pages(host, path, find).await;
     for _ in 1..READ_ATTEMPTS {
         if last.is_err() {
@@ -101,21 +101,21 @@ pub(super) async fn read_few_pages<T>(
     last
 }
 
-async fn try_read_pages<T>(host: &dyn Host, path: &Path, find: PageReader<T>) -> Result<T, String> {
+async fn try_read_pages<T>(host: &dyn Host, path: &Path, find: PageReader<T>) -> Result<T, ErrorChain> {
     if host.is_local() {
-        return find(&FileSource::open(path).map_err(error_text)?).map_err(error_text);
+        return find(&FileSource::open(path)?).map_err(ErrorChain::from);
     }
-    let found = host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
-    let mut blocks = HeadBlocks::new(found.ok_or("it does not exist")?.size, BLOCK_BYTES);
+    let found = host.stat(path, Deadline::after(QUERY_TIMEOUT)).await?;
+    let mut blocks = HeadBlocks::new(found.context("it does not exist")?.size, BLOCK_BYTES);
     while blocks.blocks.len() <= MAX_BLOCKS {
         let last = find(&blocks);
-        let Some(number) = blocks.take_missing_block() else { return last.map_err(error_text) };
+        let Some(number) = blocks.take_missing_block() else { return last.map_err(ErrorChain::from) };
         blocks.blocks.insert(number, read_block(host, path, number).await?);
     }
-    Err("its last entry is too large".to_owned())
+    Err(format_err!("its last entry is too large"))
 }
 
-async fn read_block(host: &dyn Host, path: &Path, number: u64) -> Result<Vec<u8>, String> {
+async fn read_block(host: &dyn Host, path: &Path, number: u64) -> Result<Vec<u8>, ErrorChain> {
     let read = host.read_range(path, number * BLOCK_BYTES, BLOCK_BYTES, Deadline::after(QUERY_TIMEOUT));
-    read.await.map_err(error_text)
+    read.await.map_err(ErrorChain::from)
 }

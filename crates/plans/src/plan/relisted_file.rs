@@ -1,6 +1,7 @@
 //! A temporary copy of a ZooKeeper snapshot or log, with the member list of the rebuilt ensemble.
 
 use crate::backend::zookeeper::parse::parse_member_list;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::files::FileSource;
 use crate::format::zookeeper::{FileName, StoredLists};
 use std::io::{self, BufWriter, Write};
@@ -14,13 +15,13 @@ pub(super) struct RelistedFile {
 }
 
 /// `None` if there are no `lines`, or if the file names no other servers than they do.
-pub(super) async fn relist_file(path: &Path, lines: &[String]) -> Result<Option<RelistedFile>, String> {
+pub(super) async fn relist_file(path: &Path, lines: &[String]) -> Result<Option<RelistedFile>, ErrorChain> {
     let file = path.file_name().and_then(|name| FileName::parse(name.to_str()?));
     let Some(file) = file.filter(|_| !lines.is_empty()) else { return Ok(None) };
     let (from, text) = (path.to_owned(), format_list(lines));
     let written = tokio::task::spawn_blocking(move || write_copy(&from, file, &text)).await;
     let written = written.map_err(io::Error::other).and_then(|written| written);
-    written.map_err(|error| format!("cannot replace the member list in {}: {error}", path.display()))
+    written.with_context(|| format!("cannot replace the member list in {}", path.display()))
 }
 
 /// As a server writes it: with the role of each, and with version 0 for a list in zoo.cfg.

@@ -86,7 +86,7 @@ impl LiveDriver {
             }
         };
         match self.supervisor() {
-            Ok(_) => self.wait_until(look).await.unwrap_or_else(Some),
+            Ok(_) => self.wait_until(look).await.unwrap_or_else(|why| Some(why.to_string())),
             Err(_) => look().await.unwrap_or_else(|delay| Some(delay.into_reason())),
         }
     }

@@ -10,29 +10,29 @@ use crate::host::HostError;
 use std::fs::File;
 
 /// A file of another host is read in a copy.
-pub(crate) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileSource, String> {
+pub(crate) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileSource, ErrorChain> {
     if host.is_local() {
-        return FileSource::open(path).map_err(error_text);
+        return FileSource::open(path).map_err(ErrorChain::from);
     }
-    FileSource::from_open_file(fetch_copy(host, path).await?).map_err(error_text)
+    FileSource::from_open_file(fetch_copy(host, path).await?).map_err(ErrorChain::from)
 }
 
-pub(crate) async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
-    let copy = tempfile::tempfile().map_err(error_text)?;
-    host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await.map_err(error_text)?;
+pub(crate) async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, ErrorChain> {
+    let copy = tempfile::tempfile()?;
+    host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await?;
     Ok(copy)
 }
 
-pub(crate) async fn is_present(host: &dyn Host, path: &Path) -> Result<bool, String> {
-    Ok(host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?.is_some())
+pub(crate) async fn is_present(host: &dyn Host, path: &Path) -> Result<bool, ErrorChain> {
+    Ok(host.stat(path, Deadline::after(QUERY_TIMEOUT)).await?.is_some())
 }
 
 /// Empty if the directory does not exist. Servers write no name that is not UTF-8.
-pub(crate) async fn list_names(host: &dyn Host, dir: &Path) -> Result<Vec<String>, String> {
+pub(crate) async fn list_names(host: &dyn Host, dir: &Path) -> Result<Vec<String>, ErrorChain> {
     match host.list_dir(dir, Deadline::after(QUERY_TIMEOUT)).await {
         Ok(names) => Ok(names.into_iter().filter_map(|name| name.into_string().ok()).collect()),
         Err(HostError::NotFound(_)) => Ok(Vec::new()),
-        Err(error) => Err(error_text(error)),
+        Err(error) => Err(ErrorChain::from(error)),
     }
 }
 
@@ -40,7 +40,7 @@ pub(crate) async fn list_names(host: &dyn Host, dir: &Path) -> Result<Vec<String
 pub(crate) async fn find_consul_snapshot(
     host: &dyn Host,
     raft_dir: &Path,
-) -> Result<Option<(u64, PathBuf)>, String> {
+) -> Result<Option<(u64, PathBuf)>, ErrorChain> {
     let dir = raft_dir.join("snapshots");
     let names = list_names(host, &dir).await?;
     let newest = names.iter().filter_map(|name| Some((SnapshotName::parse(name)?, name))).max();
@@ -52,7 +52,7 @@ pub(super) async fn read_state_position(
     host: &dyn Host,
     backend: BackendKind,
     raft_dir: &Path,
-) -> Result<Position, String> {
+) -> Result<Position, ErrorChain> {
     if backend.profile().files.database.is_some() {
         return read_applied(host, raft_dir)
             .await

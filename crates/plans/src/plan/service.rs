@@ -1,9 +1,10 @@
 //! A plan's services: the commands of people and scripts for them, and how their processes are recognised.
 
-use super::driver::{LiveDriver, error_text};
+use super::driver::LiveDriver;
 use super::executor::CheckResult;
 use super::shell::{function_call, path_text};
 use super::{ProcessSpec, ServiceSpec};
+use crate::error::ErrorChain;
 use crate::host::trusted::ServerData;
 use crate::host::{HostError, Process};
 use crate::profile::{LogFormat, find_program_profile};
@@ -56,13 +57,13 @@ pub(crate) async fn read_status(
     host: &str,
     service: &ServiceSpec,
     managed: bool,
-) -> Result<RunStatus, String> {
+) -> Result<RunStatus, ErrorChain> {
     let processes = service.trace.to_matcher();
     let service = Service::new(driver.find_host(host)?, &service.manager, Some(&processes));
     let deadline = Deadline::after(driver.limits.host);
     let status =
         if managed { service.managed_status(deadline).await } else { service.status(deadline).await };
-    status.map_err(error_text)
+    status.map_err(ErrorChain::from)
 }
 
 /// Whether no command to stop or start the service is still at work: it outlives the process that gave it.
@@ -70,19 +71,21 @@ pub(crate) async fn check_idle(
     driver: &LiveDriver,
     host: &str,
     service: &ServiceSpec,
-) -> Result<CheckResult, String> {
+) -> Result<CheckResult, ErrorChain> {
     let service = Service::new(driver.find_host(host)?, &service.manager, None);
-    let at_work = service.pending_command(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
+    let at_work = service.pending_command(Deadline::after(driver.limits.host)).await?;
     Ok(at_work.map_or(CheckResult::Yes, CheckResult::No))
 }
 
 /// With what to do about it.
-pub(crate) fn add_advice(error: ServiceError) -> String {
+pub(crate) fn add_advice(error: ServiceError) -> ErrorChain {
     match &error {
-        ServiceError::StillRunning { .. } | ServiceError::Host(HostError::TimedOut { .. }) => format!(
-            "{error}; find the reason on its host (logs of the service), or wait longer with --service-timeout"
-        ),
-        _ => error.to_string(),
+        ServiceError::StillRunning { .. } | ServiceError::Host(HostError::TimedOut { .. }) => {
+            ErrorChain::from(error).advise(
+                "Find the reason on its host (logs of the service), or wait longer with --service-timeout",
+            )
+        }
+        _ => error.into(),
     }
 }
 

@@ -200,7 +200,7 @@ impl RunSession<'_> {
         }
         let hazard = match &stop {
             ExecutionError::Gate(GateError::NoLock(why)) if self.way == RunMode::Run => {
-                Some(describe_missing_lock(why, &self.plan.backend))
+                Some(describe_missing_lock(&why.to_string(), &self.plan.backend))
             }
             _ => None,
         };

@@ -3,6 +3,7 @@
 use super::driver::{LiveDriver, POLL_INTERVAL};
 use super::executor::CheckResult;
 use crate::diagnostic;
+use crate::error::{ErrorChain, bail};
 use crate::facts::Facts;
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
@@ -75,7 +76,7 @@ impl LiveDriver {
     pub(super) async fn wait_until<T>(
         &self,
         mut look: impl AsyncFnMut() -> Result<T, Delay>,
-    ) -> Result<T, String> {
+    ) -> Result<T, ErrorChain> {
         let supervisor = self.supervisor()?;
         let limit = Deadline::after(self.limits.ready);
         let mut surprised: Option<Deadline> = None;
@@ -96,10 +97,10 @@ impl LiveDriver {
                 }
             };
             if supervisor.is_interrupted() {
-                return Err(format!("interrupted while waiting: {why}"));
+                bail!("interrupted while waiting: {why}");
             }
             if until.remaining().is_zero() || self.needs_member_back.get() {
-                return Err(why);
+                return Err(ErrorChain::msg(why));
             }
             reminder.remind(&why);
             diagnostic::pause(limit.poll_interval(POLL_INTERVAL)).await;
@@ -108,6 +109,6 @@ impl LiveDriver {
 }
 
 /// The result of a wait as that of a condition.
-pub(super) fn met_unless(waited: Result<(), String>) -> Result<CheckResult, String> {
-    Ok(waited.map_or_else(CheckResult::No, |()| CheckResult::Yes))
+pub(super) fn met_unless(waited: Result<(), ErrorChain>) -> Result<CheckResult, ErrorChain> {
+    Ok(waited.map_or_else(|why| CheckResult::No(why.to_string()), |()| CheckResult::Yes))
 }

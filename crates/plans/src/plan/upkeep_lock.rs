@@ -12,6 +12,7 @@ use crate::backend::upkeep_mark::{MARK_KEY, MarkHolder, UpkeepMark};
 use crate::backend::{Backend, choose_voter};
 use crate::consent::Consent;
 use crate::diagnostic;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::{BackendKind, Facts, Quota};
 use crate::hazard::{Hazard, HazardName};
 use crate::membership::MembershipChange;
@@ -70,7 +71,7 @@ pub fn describe_missing_lock(why: &str, backend: &str) -> Hazard {
     Hazard::new(
         HazardName::NoUpkeepLock,
         "another operator could change the cluster at the same time",
-        GateError::NoLock(why.to_owned()).to_string(),
+        GateError::NoLock(ErrorChain::msg(why)).to_string(),
         Advice::from(format!("{cure} a login that may write {MARK_KEY}:")).and(Advice::offer(
             "the rights are in ",
             crate::advice::QuorateCommand::new("runbook show").operand(format!("{backend}-hardening")),
@@ -146,13 +147,13 @@ impl<'a> UpkeepLock<'a> {
         facts: &Facts,
         consent: &Consent,
         has_ended: &dyn Fn(&UpkeepMark) -> bool,
-    ) -> Result<Option<UpkeepMark>, String> {
+    ) -> Result<Option<UpkeepMark>, ErrorChain> {
         let mut state = self.state.lock().await;
         if is_near_quota(facts) {
-            return Err("the database is at its quota".to_owned());
+            bail!("the database is at its quota");
         }
         if !crate::quorum::assess_quorum(&facts.common).state.is_serving() {
-            return Err("the cluster has no quorum".to_owned());
+            bail!("the cluster has no quorum");
         }
         state.endpoint = Some(self.choose_endpoint(facts)?);
         for _ in 0..SWAP_ATTEMPTS {
@@ -179,7 +180,7 @@ impl<'a> UpkeepLock<'a> {
             }
             diagnostic::pause(WATCH_INTERVAL).await;
         }
-        Err("it changes all the time".to_owned())
+        Err(format_err!("it changes all the time"))
     }
 
     /// Returns the value once it has changed, or has stayed for too long. No clocks are compared.
@@ -188,7 +189,7 @@ impl<'a> UpkeepLock<'a> {
         other: &UpkeepMark,
         value: Option<&[u8]>,
         state: &mut LockState,
-    ) -> Result<Option<Vec<u8>>, String> {
+    ) -> Result<Option<Vec<u8>>, ErrorChain> {
         self.driver.notify(&format!("waiting: {}; looking whether it is still at work", other.describe()));
         let limit = Deadline::after(HOLDER_SILENCE);
         loop {
@@ -259,7 +260,7 @@ impl<'a> UpkeepLock<'a> {
         consent: &Consent,
         expected: Option<&[u8]>,
         state: &mut LockState,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, ErrorChain> {
         let mark = UpkeepMark {
             run: self.plan.run_id.clone(),
             written_at: (self.clock)(),
@@ -280,33 +281,33 @@ impl<'a> UpkeepLock<'a> {
         expected: Option<&[u8]>,
         new: Option<&[u8]>,
         state: &mut LockState,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, ErrorChain> {
         let endpoint = self.take_endpoint(state).await?;
         let marks = self.driver.backend().marks();
         let swapped =
             marks.swap_mark(consent, &endpoint, expected, new, Deadline::after(QUERY_TIMEOUT)).await;
         state.endpoint = swapped.is_ok().then_some(endpoint);
-        swapped.map_err(|trouble| trouble.to_string())
+        swapped.map_err(ErrorChain::from)
     }
 
-    async fn read(&self, state: &mut LockState) -> Result<Option<Vec<u8>>, String> {
+    async fn read(&self, state: &mut LockState) -> Result<Option<Vec<u8>>, ErrorChain> {
         let endpoint = self.take_endpoint(state).await?;
         let read =
             self.driver.backend().marks().read_own_mark(&endpoint, Deadline::after(QUERY_TIMEOUT)).await;
         state.endpoint = read.is_ok().then_some(endpoint);
-        read.map_err(|trouble| trouble.to_string())
+        read.map_err(ErrorChain::from)
     }
 
-    async fn take_endpoint(&self, state: &mut LockState) -> Result<String, String> {
+    async fn take_endpoint(&self, state: &mut LockState) -> Result<String, ErrorChain> {
         match state.endpoint.take() {
             Some(endpoint) => Ok(endpoint),
             None => self.choose_endpoint(&self.driver.observe_quorum().await),
         }
     }
 
-    fn choose_endpoint(&self, facts: &Facts) -> Result<String, String> {
+    fn choose_endpoint(&self, facts: &Facts) -> Result<String, ErrorChain> {
         let voter = choose_voter(self.driver.backend(), facts, false);
-        voter.and_then(|voter| voter.endpoint.clone()).ok_or_else(|| "no voter answers".to_owned())
+        voter.and_then(|voter| voter.endpoint.clone()).context("no voter answers")
     }
 }
 
@@ -319,7 +320,12 @@ impl Gate for UpkeepLock<'_> {
             return Ok(());
         }
         self.renew_if_due(consent, HOLDER_SILENCE / 2).await;
-        self.state.lock().await.lost_to.clone().map_or(Ok(()), |other| Err(GateError::LockLost(other)))
+        self.state
+            .lock()
+            .await
+            .lost_to
+            .clone()
+            .map_or(Ok(()), |other| Err(GateError::LockLost(ErrorChain::msg(other))))
     }
 }
 

@@ -5,9 +5,9 @@ use crate::format::bbolt::Database;
 use crate::format::vault::{AppliedPosition, DATABASE_FILE, read_position};
 
 /// Of the database beside the directory `raft`. All zero if it is missing or empty.
-pub(crate) async fn read_applied(host: &dyn Host, raft_dir: &Path) -> Result<AppliedPosition, String> {
+pub(crate) async fn read_applied(host: &dyn Host, raft_dir: &Path) -> Result<AppliedPosition, ErrorChain> {
     let path = raft_dir.with_file_name(DATABASE_FILE);
-    let found = host.stat(&path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+    let found = host.stat(&path, Deadline::after(QUERY_TIMEOUT)).await?;
     if found.is_none_or(|found| found.size == 0) {
         return Ok(AppliedPosition::default());
     }

@@ -1,7 +1,8 @@
 //! What makes a file a whole snapshot. Each is read once: what was found is written beside it with what identifies the
 //! file, so that neither a later check nor a later process reads it again unless it has changed.
 
-use super::driver::{LiveDriver, error_text};
+use super::driver::LiveDriver;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::{EtcdDatabase, EtcdFilesKind};
 use crate::offline;
 use crate::private;
@@ -61,18 +62,18 @@ pub(super) struct VerifiedSnapshots(Mutex<BTreeMap<PathBuf, VerificationRecord>>
 
 impl LiveDriver {
     /// What it holds, when it is whole down to every record; read only if that was not done before.
-    pub(super) async fn read_snapshot(&self, path: &Path) -> Result<SnapshotSummary, String> {
+    pub(super) async fn read_snapshot(&self, path: &Path) -> Result<SnapshotSummary, ErrorChain> {
         if let Some(found) =
-            self.snapshots.find_verified(path).map_err(|error| format!("{}: {error}", path.display()))?
+            self.snapshots.find_verified(path).with_context(|| format!("{}", path.display()))?
         {
             return Ok(found);
         }
         let of = path.to_owned();
         let read = tokio::task::spawn_blocking(move || {
-            let before = of.metadata().map_err(error_text)?;
-            Ok::<_, String>((FileIdentity::from_metadata(&before), verify_snapshot(&of)?))
+            let before = of.metadata()?;
+            Ok::<_, ErrorChain>((FileIdentity::from_metadata(&before), verify_snapshot(&of)?))
         });
-        let (file, found) = read.await.map_err(error_text)??;
+        let (file, found) = read.await??;
         self.snapshots.remember(path, VerificationRecord { file, found: found.clone() });
         Ok(found)
     }
@@ -149,23 +150,27 @@ impl SnapshotSummary {
 }
 
 /// Reads it down to every record.
-pub(super) fn verify_snapshot(path: &Path) -> Result<SnapshotSummary, String> {
-    let facts = offline::read_etcd_files(path, None).map_err(error_text)?;
+pub(super) fn verify_snapshot(path: &Path) -> Result<SnapshotSummary, ErrorChain> {
+    let facts = offline::read_etcd_files(path, None)?;
     if let Some(damage) = facts.damage.first() {
-        return Err(format!("it is damaged: {}: {}", damage.place, damage.what));
+        bail!("it is damaged: {}: {}", damage.place, damage.what);
     }
     if let Some(gap) = facts.gaps.first() {
-        return Err(format!("it could not be read: {}: {}", gap.what, gap.why));
+        bail!("it could not be read: {}: {}", gap.what, gap.why);
     }
     if facts.kind != EtcdFilesKind::Snapshot {
-        return Err(format!("it is {}, and no whole snapshot", facts.kind.name_with_article()));
+        bail!("it is {}, and no whole snapshot", facts.kind.name_with_article());
     }
-    facts.database.as_ref().map(SnapshotSummary::from_database).ok_or_else(|| "it has no database".into())
+    facts
+        .database
+        .as_ref()
+        .map(SnapshotSummary::from_database)
+        .ok_or_else(|| format_err!("it has no database"))
 }
 
-pub(super) fn check_revision(revision: i64, wanted: u64) -> Result<(), String> {
+pub(super) fn check_revision(revision: i64, wanted: u64) -> Result<(), ErrorChain> {
     if revision < i64::try_from(wanted).unwrap_or(i64::MAX) {
-        return Err(format!("it is at revision {revision}, before {wanted}"));
+        bail!("it is at revision {revision}, before {wanted}");
     }
     Ok(())
 }

@@ -3,6 +3,7 @@
 use super::situation::Situation;
 use super::testing::{consul_situation, zookeeper_situation};
 use crate::advice::NextStep;
+use crate::error::format_err;
 use crate::facts::{Observed, StatefulSet, StoredDamage, Workload, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::recover::planner::build_plan;
@@ -40,7 +41,7 @@ fn a_survivor_that_runs_on_damaged_files_is_salvaged_or_stopped() {
 #[test]
 fn a_consul_server_that_runs_on_a_damaged_log_is_not_the_source() {
     let mut situation = consul_situation(false);
-    let damage = UnusableData::Damaged("raft.db: page 7 is zeroed".into());
+    let damage = UnusableData::Damaged(format_err!("raft.db: page 7 is zeroed"));
     situation.sites.get_mut("n1").expect("a site").raft.landmarks = Some(Err(damage));
     let refusal = build_plan(&situation).expect_err("refused");
     assert_eq!(refusal.why, "the files of n1 are damaged: raft.db: page 7 is zeroed");

@@ -98,9 +98,9 @@ impl Situation {
             BackendKind::Consul | BackendKind::Vault if is_unwritten => return DiskContent::Empty,
             BackendKind::Consul | BackendKind::Vault => match (&site.raft.landmarks, self.copies.get(name)) {
                 (_, None) => return unread(),
-                (Some(Err(UnusableData::Damaged(why))), _) => Some(why.clone()),
+                (Some(Err(UnusableData::Damaged(why))), _) => Some(why.to_string()),
                 (_, Some(copy)) if copy.position.is_none() => Some("its log cannot be decoded".to_owned()),
-                (Some(Err(UnusableData::Unread(why))), _) => return DiskContent::Unread(why.clone()),
+                (Some(Err(UnusableData::Unread(why))), _) => return DiskContent::Unread(why.to_string()),
                 (Some(Ok(_)) | None, Some(_)) => None,
             },
         };

@@ -40,7 +40,7 @@ impl ReadBackup {
         let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
         let full = here.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
         let opened = OpenedBackup::open(&full).map_err(refuse_unopened)?;
-        let packed = PackedBackup::describe(&full, &opened).map_err(refused)?;
+        let packed = PackedBackup::describe(&full, &opened).map_err(|error| refused(error.to_string()))?;
         let content = opened.path();
         // The manifest is beside the directory that contains `version-2`.
         let saved = content.parent().filter(|_| content.ends_with("version-2")).unwrap_or(content);

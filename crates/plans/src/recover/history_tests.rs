@@ -2,6 +2,7 @@
 //! recovers the cluster, or an answer is unknown. No acknowledged write is lost beyond what the plan stated, or the run stops.
 
 use super::testing::scenario::{Fate, ModelMember, Scenario, build_scenario};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::BackendKind;
 use crate::plan::dice::Dice;
 use crate::plan::executor::{ExecutionError, Executor, StepEvent};
@@ -242,7 +243,7 @@ fn is_on_old_disk(state: &ModelState, member: &ModelMember) -> bool {
 }
 
 /// The error is the story of a history that lost a write.
-fn play(scenario: &Scenario, empty_plan: &Plan, seed: u64) -> Result<Ending, String> {
+fn play(scenario: &Scenario, empty_plan: &Plan, seed: u64) -> Result<Ending, ErrorChain> {
     let mut dice = Dice(seed);
     let calm = [3, 8, 25][dice.below(3)];
     let promised = scenario.promised.clone();
@@ -266,7 +267,7 @@ fn play(scenario: &Scenario, empty_plan: &Plan, seed: u64) -> Result<Ending, Str
                 return if lost.is_empty() {
                     Ok(ending)
                 } else {
-                    Err(format!("seed {seed} lost {lost:?}:\n{}", story()))
+                    Err(format_err!("seed {seed} lost {lost:?}:\n{}", story()))
                 };
             }
             Err(ExecutionError::Outdated { .. } | ExecutionError::WentBack) => back = true,
@@ -285,7 +286,7 @@ fn play_all(
     backend: BackendKind,
     count: u64,
     change: fn(&mut Plan),
-) -> impl Iterator<Item = Result<Ending, String>> {
+) -> impl Iterator<Item = Result<Ending, ErrorChain>> {
     (0..count / HISTORIES_PER_SCENARIO).flat_map(move |number| {
         let mut scenario = build_scenario(backend, &mut Dice(!number));
         change(&mut scenario.plan);
@@ -298,7 +299,8 @@ fn play_all(
 
 fn assert_no_write_is_lost(backend: BackendKind, count: u64) {
     let results: Vec<_> = play_all(backend, count, |_| {}).collect();
-    let mut losses: Vec<&String> = results.iter().filter_map(|result| result.as_ref().err()).collect();
+    let mut losses: Vec<String> =
+        results.iter().filter_map(|result| result.as_ref().err()).map(ErrorChain::to_string).collect();
     losses.sort_by_key(|story| story.len());
     let shortest: Vec<&str> = losses.iter().take(3).map(|story| story.as_str()).collect();
     assert!(

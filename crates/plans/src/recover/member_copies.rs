@@ -4,6 +4,7 @@
 use super::destination::Destination;
 use super::situation::Situation;
 use crate::copies::{DataCopy, MemberList, Verdict, relate};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, EtcdStatus, LogPosition, Member, Observed, ZookeeperFiles};
 use crate::plan::Position;
 use crate::profile::Consensus;
@@ -26,16 +27,20 @@ pub(super) fn to_position(backend: BackendKind, end: LogPosition) -> Position {
 impl Situation {
     /// The error says why its keys are not known.
     pub(super) fn read_disk(&self, name: &str) -> Result<DataCopy<'_>, UnusableData> {
-        let unread =
-            |why: Option<&str>| UnusableData::Unread(why.unwrap_or("its files were not read").to_owned());
-        let site = self.sites.get(name).ok_or_else(|| UnusableData::Unread(self.explain_no_site(name)))?;
+        let unread = |why: Option<&str>| {
+            UnusableData::Unread(ErrorChain::msg(why.unwrap_or("its files were not read").to_owned()))
+        };
+        let site = self
+            .sites
+            .get(name)
+            .ok_or_else(|| UnusableData::Unread(ErrorChain::msg(self.explain_no_site(name))))?;
         match site.backend {
             BackendKind::Etcd => site.etcd_files().map(DataCopy::from_etcd_files).ok_or_else(|| unread(None)),
             BackendKind::Zookeeper => match self.zookeeper.server_files.get(name) {
                 Some(Observed::Known(files)) if has_sound_data(files) => {
                     Ok(DataCopy::from_zookeeper_disk(files))
                 }
-                Some(Observed::Known(_)) => Err(UnusableData::Damaged("its files are damaged".to_owned())),
+                Some(Observed::Known(_)) => Err(UnusableData::Damaged(format_err!("its files are damaged"))),
                 other => Err(unread(other.and_then(Observed::reason))),
             },
             BackendKind::Consul | BackendKind::Vault => {

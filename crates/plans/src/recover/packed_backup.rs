@@ -1,5 +1,6 @@
 //! A backup inside gzip, zstd, zip or tar. The copy from which the plan is made is temporary, so the run unpacks its own.
 
+use crate::error::ErrorChain;
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
 use crate::plan::{ExtractBackup, FileHash, LOCAL_HOST, Phase, StepList};
@@ -18,10 +19,10 @@ pub struct PackedBackup {
 
 impl PackedBackup {
     /// `None` if the backup at `path` is not packed.
-    pub(super) fn describe(path: &Path, opened: &OpenedBackup) -> Result<Option<PackedBackup>, String> {
+    pub(super) fn describe(path: &Path, opened: &OpenedBackup) -> Result<Option<PackedBackup>, ErrorChain> {
         let Some(unpacked_bytes) = opened.unpacked_bytes() else { return Ok(None) };
-        let source = FileSource::open(path).map_err(|error| error.to_string())?;
-        let (_, sha256) = read_digest(&source).map_err(|damage| damage.to_string())?;
+        let source = FileSource::open(path)?;
+        let (_, sha256) = read_digest(&source)?;
         let name = opened.path().file_name().unwrap_or_default().into();
         Ok(Some(PackedBackup { sha256, name, unpacked_bytes }))
     }

@@ -54,6 +54,8 @@ impl From<Failure> for PlanningError {
     }
 }
 
+impl std::error::Error for PlanningError {}
+
 impl std::fmt::Display for PlanningError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

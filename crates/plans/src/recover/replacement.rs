@@ -4,6 +4,7 @@ use super::situation::Replacement;
 use crate::address::Address;
 use crate::discovery;
 use crate::discovery::InstalledServer;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::BackendKind;
 use crate::facts::Member;
 use crate::failure::Failure;
@@ -33,21 +34,23 @@ pub struct GivenReplacement {
 }
 
 /// Reads `n2=n4,https://10.0.0.7:2380,ssh=root@10.0.0.7`. The form of the address is checked once the system is known.
-pub fn parse_replacement(text: &str) -> Result<GivenReplacement, String> {
+pub fn parse_replacement(text: &str) -> Result<GivenReplacement, ErrorChain> {
     let expected =
         || "write OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo], such as n2=n4,https://10.0.0.7:2380".to_owned();
-    let (old, rest) = text.split_once('=').ok_or_else(expected)?;
+    let (old, rest) = text.split_once('=').with_context(expected)?;
     let mut parts = rest.split(',').peekable();
-    let (Some(name), Some(url)) = (parts.next(), parts.next()) else { return Err(expected()) };
+    let (Some(name), Some(url)) = (parts.next(), parts.next()) else {
+        return Err(ErrorChain::msg(expected()));
+    };
     if old.is_empty() || name.is_empty() || url.is_empty() {
-        return Err(expected());
+        return Err(ErrorChain::msg(expected()));
     }
     let ssh =
         parts.next_if(|option| option.starts_with("ssh=")).map(|option| option["ssh=".len()..].to_owned());
     let sudo = parts.next_if_eq(&"sudo").is_some();
     match parts.next() {
         None => Ok(GivenReplacement { old: old.into(), name: name.into(), peer_url: url.into(), ssh, sudo }),
-        Some(_) => Err(expected()),
+        Some(_) => Err(ErrorChain::msg(expected())),
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::advice::{ASSUME_DEAD, Advice, QuorateCommand};
 use crate::backend::upkeep_mark::MarkHolder;
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::plan::Plan;
@@ -66,7 +67,7 @@ impl<'a> SharedRuns<'a> {
     }
 
     /// Only to be shown.
-    pub fn read_plan(&self, stored: &StoredRun) -> Result<Result<Plan, String>, Failure> {
+    pub fn read_plan(&self, stored: &StoredRun) -> Result<Result<Plan, ErrorChain>, Failure> {
         let read =
             block_on(async { open_store(self.target, &self.open_hosts(), None).read_plan(stored).await })?;
         Ok(read.and_then(|bytes| stored.parse_plan(&bytes)))
@@ -96,14 +97,15 @@ impl<'a> SharedRuns<'a> {
                 .with(ASSUME_DEAD, self.dead.iter().chain(&unread));
             return Err(refuse(why).advise(Advice::offer("if they are lost for good: ", without)));
         }
-        let plan = self.read_plan(stored)?.map_err(refuse)?;
+        let plan = self.read_plan(stored)?.map_err(|error| refuse(error.to_string()))?;
         let options = observe_options(operator.state_dir(), operator.now());
         let options = crate::backend::ObserveOptions {
             timeout: self.target.extend_timeout(QUERY_TIMEOUT / 2),
             ..options
         };
         let own = block_on(async { OwnCluster::observe(self.target, &self.open_hosts(), &options).await })??;
-        adopt_run(stored, plan, &own, &run_dirs.run_dir(&entry.run), Path::exists).map_err(refuse)
+        adopt_run(stored, plan, &own, &run_dirs.run_dir(&entry.run), Path::exists)
+            .map_err(|error| refuse(error.to_string()))
     }
 
     /// For a run that ends without a step.

@@ -5,6 +5,7 @@ use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::other_disks::OtherDisks;
 use super::packed_backup::PackedBackup;
+use crate::error::ErrorChain;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::plan::{DataLoss, PLAN_SCHEMA, Plan, Position, Purpose, SeenCopy, Step};
@@ -100,7 +101,7 @@ pub struct ZookeeperSituation {
     /// Whether only a `zoo.cfg` or the backup has shown who the members are. A run asks the servers, so it cannot see that their quorum is lost.
     pub is_listed_by_files: bool,
     /// The service for which the KDC gives a ticket, or why it gives none. `None` if the login is not with Kerberos.
-    pub ticket: Option<Result<String, String>>,
+    pub ticket: Option<Result<String, ErrorChain>>,
 }
 
 #[derive(Debug, Clone, Default)]

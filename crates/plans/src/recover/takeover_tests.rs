@@ -2,6 +2,7 @@
 
 use super::testing::scenario::build_scenario;
 use crate::backend::upkeep_mark::MarkHolder;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::BackendKind;
 use crate::plan::dice::Dice;
 use crate::plan::shared::{Entry, StoredRun, redact_plan, visit_fields};
@@ -20,8 +21,8 @@ fn stored_plan(backend: BackendKind, seed: u64) -> Value {
     serde_json::from_slice(&redact_plan(&build_scenario(backend, &mut Dice(seed)).plan)).expect("JSON")
 }
 
-fn adopt(backend: BackendKind, plan: Value) -> Result<AdoptedRun, String> {
-    let plan: Plan = serde_json::from_value(plan).map_err(|error| error.to_string())?;
+fn adopt(backend: BackendKind, plan: Value) -> Result<AdoptedRun, ErrorChain> {
+    let plan: Plan = serde_json::from_value(plan)?;
     let entry = Entry {
         run: plan.run_id.clone(),
         number: 1,
@@ -74,9 +75,8 @@ fn of_the_notes_only_our_own_advice_is_stored_and_adopted() {
 fn every_plan_is_adopted_with_the_services_and_programs_of_this_machine() {
     for (backend, seed) in SYSTEMS.into_iter().flat_map(|backend| (0..40).map(move |seed| (backend, seed))) {
         let stored = stored_plan(backend, seed);
-        let adopted = adopt(backend, stored.clone())
-            .map_err(|why| format!("{backend:?} {seed}: {why}"))
-            .expect("adopted");
+        let adopted =
+            adopt(backend, stored.clone()).with_context(|| format!("{backend:?} {seed}")).expect("adopted");
         assert_eq!(Some(adopted.plan.steps.len()), stored["steps"].as_array().map(Vec::len));
         assert!(adopted.records.is_empty(), "{:?}", adopted.records);
         let steps = serde_json::to_string(&adopted.plan.steps).expect("JSON");
@@ -166,5 +166,5 @@ fn a_mode_with_setuid_is_refused() {
         }
         true
     });
-    assert!(adopt(BackendKind::Etcd, stored).is_err_and(|why| why.contains("setuid")));
+    assert!(adopt(BackendKind::Etcd, stored).is_err_and(|why| why.to_string().contains("setuid")));
 }

@@ -31,6 +31,7 @@ pub use zookeeper_files::{read_log_times, read_server_files};
 use super::observe::{Depth, HostObservation, MemberFiles, MemberHost, ServiceReading, observe_host};
 use super::{MemberDisk, Site};
 use crate::diagnostic::Wait;
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, Observed};
 use crate::host::{Host, HostError, HostSpec, Hosts};
 use crate::offline::{self, EtcdFiles};
@@ -260,7 +261,7 @@ async fn inspect_etcd(
     let data = site.data_part();
     site.free = free_space_near(host, data.parent().unwrap_or(&data), deadline)
         .await
-        .map_or_else(Observed::unknown, Observed::Known);
+        .map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
 }
 
 async fn inspect_disk(
@@ -270,7 +271,7 @@ async fn inspect_disk(
     deadline: Deadline,
 ) -> Observed<Option<MemberDisk>> {
     if let Err(why) = layout::find_movable_parts(site, host, deadline).await {
-        return Observed::unknown(why);
+        return Observed::unknown(why.to_string());
     }
     let found = match host.stat(&site.data_part(), deadline).await {
         Ok(None) => return Observed::Known(None),
@@ -286,12 +287,12 @@ async fn inspect_disk(
         (_, _, FileReading::None) => Observed::unknown("its files were not read"),
         (_, HostSpec::Local, _) => match read_copy(&site.data_dir, site.wal_dir.as_deref()).await {
             Ok(copy) => Observed::Known(Box::new(copy)),
-            Err(why) => Observed::unknown(why),
+            Err(why) => Observed::unknown(why.to_string()),
         },
         (_, _, FileReading::Local) => Observed::unknown("its files are on another host and were not read"),
         (_, _, FileReading::All(scratch)) => match read_remote_copy(site, host, scratch).await {
             Ok(copy) => Observed::Known(Box::new(copy)),
-            Err(why) => Observed::unknown(why),
+            Err(why) => Observed::unknown(why.to_string()),
         },
     };
     Observed::Known(Some(MemberDisk {
@@ -302,16 +303,16 @@ async fn inspect_disk(
 }
 
 /// Beside everything else that is waited for.
-async fn read_copy(dir: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles, String> {
+async fn read_copy(dir: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles, ErrorChain> {
     let _wait = Wait::begin("quorate is verifying the database and the log of a member");
     let dir = dir.to_owned();
     let wal_dir = wal_dir.map(Path::to_owned);
     let read = tokio::task::spawn_blocking(move || offline::read_etcd_files(&dir, wal_dir.as_deref()));
-    read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+    read.await?.map_err(ErrorChain::from)
 }
 
 /// What is in the directory of another host, read in a copy that is here. It is called what it is called there.
-async fn read_remote_copy(site: &Site, host: &dyn Host, scratch: &Path) -> Result<EtcdFiles, String> {
+async fn read_remote_copy(site: &Site, host: &dyn Host, scratch: &Path) -> Result<EtcdFiles, ErrorChain> {
     let deadline = Deadline::after(FETCH_TIMEOUT);
     let member = scratch.join("data/member");
     let log = scratch.join("log");

@@ -18,6 +18,7 @@ pub use tls_files::read_tls_files;
 use super::observe::{Depth, HostObservation, MemberFiles, MemberHost, ServiceReading, observe_host};
 use crate::discovery::NamedPaths;
 use crate::discovery::distribution::Distribution;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{
     BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, ServiceRuns,
     StartObstacle, TroubleKind,
@@ -49,7 +50,7 @@ pub async fn look_at_machines(
     target: &Target,
     facts: &Facts,
     deadline: Deadline,
-) -> Vec<(String, Result<MachineLook, String>)> {
+) -> Vec<(String, Result<MachineLook, ErrorChain>)> {
     if let Some((containers, workload)) = target.containers.as_ref().zip(facts.common.workload.as_ref()) {
         return containers::look_at_containers(
             containers.platform.as_ref(),
@@ -70,14 +71,14 @@ pub async fn look_at_machines(
         let is_certain = doubt.is_none();
         Some(async move {
             let look = async {
-                let host = hosts.open(at).map_err(|error| error.to_string())?;
+                let host = hosts.open(at)?;
                 let place = MemberHost { backend: target.backend, member, at, host: host.as_ref() };
-                let mut look = look_at_machine(place, deadline).await.map_err(|error| error.to_string())?;
+                let mut look = look_at_machine(place, deadline).await?;
                 compare_history(name, &mut look.machine, (target, hosts), facts, deadline).await;
                 look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
                 Ok(MachineLook { doubt, ..look })
             };
-            let late = || Err(format!("{} did not answer in time: pass a longer --timeout", at.name()));
+            let late = || Err(format_err!("{} did not answer in time: pass a longer --timeout", at.name()));
             let look = deadline.run(look).await.unwrap_or_else(late);
             (is_certain || look.is_ok()).then(|| (name.clone(), look))
         })
@@ -151,7 +152,7 @@ fn may_serve(facts: &CommonFacts, member: &Member) -> bool {
 #[derive(Default)]
 struct PastRuns {
     service: Option<ServiceRuns>,
-    logs: Vec<Result<LogTail, String>>,
+    logs: Vec<Result<LogTail, ErrorChain>>,
 }
 
 async fn read_past_runs(place: MemberHost<'_>, deadline: Deadline) -> PastRuns {
@@ -178,7 +179,7 @@ async fn observe_with_past(
 pub struct LocatedServer {
     pub pid: Option<u32>,
     pub service: Option<ServiceRuns>,
-    pub log: Result<LogTail, String>,
+    pub log: Result<LogTail, ErrorChain>,
 }
 
 pub async fn locate_server(
@@ -187,17 +188,17 @@ pub async fn locate_server(
     at: &HostSpec,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<LocatedServer, String> {
+) -> Result<LocatedServer, ErrorChain> {
     let observed =
         observe_with_past(MemberHost { backend, member, at, host }, Depth::Process, deadline).await;
-    let (seen, PastRuns { service, logs }) = observed.map_err(|error| error.to_string())?;
+    let (seen, PastRuns { service, logs }) = observed?;
     let pid = seen.process().map(|process| process.id.pid);
     let files = read_log_files(member, &seen.named, pid, host, deadline).await;
     let log = files
         .into_iter()
         .chain(logs)
         .min_by_key(|log| (log.is_err(), log.as_ref().is_ok_and(|log| log.text.is_empty())));
-    Ok(LocatedServer { pid, service, log: log.unwrap_or_else(|| Err(UNKNOWN_LOG.to_owned())) })
+    Ok(LocatedServer { pid, service, log: log.unwrap_or_else(|| Err(ErrorChain::msg(UNKNOWN_LOG))) })
 }
 
 pub(super) async fn look_at_machine(
@@ -225,8 +226,8 @@ pub(super) async fn look_at_machine(
         Some(state) => describe_state(state),
         None => (Observed::unknown("the config file has no `service` of it"), None),
     };
-    let unread = logs.iter().find_map(|log| log.as_ref().err()).map(String::as_str);
-    let unread = unread.unwrap_or(UNKNOWN_LOG);
+    let unread = logs.iter().find_map(|log| log.as_ref().err()).map(ErrorChain::to_string);
+    let unread = unread.as_deref().unwrap_or(UNKNOWN_LOG);
     let mut machine = MemberMachine {
         ssh: (*at != HostSpec::Local).then(|| at.name()),
         uses_sudo: at.uses_sudo(),
@@ -272,18 +273,18 @@ pub async fn look_at_member(
     name: &str,
     facts: &Facts,
     deadline: Deadline,
-) -> Option<Result<MemberMachine, String>> {
+) -> Option<Result<MemberMachine, ErrorChain>> {
     let member = target.members.get(name).filter(|_| target.containers.is_none())?;
     let at = member.host.as_ref()?;
     let look = async {
         let hosts = Hosts::new(deadline.remaining());
-        let host = hosts.open(at).map_err(|error| error.to_string())?;
+        let host = hosts.open(at)?;
         let place = MemberHost { backend: target.backend, member, at, host: host.as_ref() };
-        let mut machine = look_at_machine(place, deadline).await.map_err(|error| error.to_string())?.machine;
+        let mut machine = look_at_machine(place, deadline).await?.machine;
         compare_history(name, &mut machine, (target, &hosts), facts, deadline).await;
         Ok(machine)
     };
-    Some(deadline.run(look).await.unwrap_or_else(|| Err(format!("{} did not answer in time", at.name()))))
+    Some(deadline.run(look).await.unwrap_or_else(|| Err(format_err!("{} did not answer in time", at.name()))))
 }
 
 fn to_text(path: &Path) -> String {
@@ -313,7 +314,7 @@ async fn read_log_files(
     pid: Option<u32>,
     host: &dyn Host,
     deadline: Deadline,
-) -> Vec<Result<LogTail, String>> {
+) -> Vec<Result<LogTail, ErrorChain>> {
     let file = match &member.log {
         Some(declared) => Some(host.real_path(declared, deadline).await.unwrap_or_else(|_| declared.clone())),
         None => match named.find_log(host, deadline).await {

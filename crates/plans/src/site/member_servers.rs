@@ -1,6 +1,7 @@
 //! The members of a cluster with what is found on their machines.
 
 use crate::discovery::{self, InstalledServer, Inventory};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, Member};
 use crate::failure::Failure;
 use crate::host::{Host, HostSpec, open_host};
@@ -20,7 +21,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const MACHINE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What a machine says of one member's server.
-pub type MachineAnswer = Result<InstalledServer, String>;
+pub type MachineAnswer = Result<InstalledServer, ErrorChain>;
 
 /// Looks for the server of each member on its machine, all at the same time.
 pub fn inspect_machines(
@@ -57,15 +58,15 @@ async fn confirm_commands(at: &HostSpec, declared: &DeclaredMember) -> Option<Se
     matches!(status, Ok(RunStatus::Running)).then(|| service.clone())
 }
 
-async fn inspect_machine(at: &HostSpec) -> Result<Inventory, String> {
-    let host: Box<dyn Host> = open_host(at).map_err(|error| error.to_string())?;
+async fn inspect_machine(at: &HostSpec) -> Result<Inventory, ErrorChain> {
+    let host: Box<dyn Host> = open_host(at)?;
     let deadline = Deadline::after(MACHINE_TIMEOUT);
-    discovery::find_servers(host.as_ref(), at, true, deadline).await.map_err(|error| error.to_string())
+    discovery::find_servers(host.as_ref(), at, true, deadline).await.map_err(ErrorChain::from)
 }
 
 /// The server with this name, else the only one of its system that is not another member.
 fn pick_server(
-    found: Result<&Inventory, &String>,
+    found: Result<&Inventory, &ErrorChain>,
     name: &str,
     endpoint: Option<&str>,
     backend: BackendKind,
@@ -80,15 +81,15 @@ fn pick_server(
     };
     let by_name = of_system.iter().filter(|server| server.name == name).min_by_key(has_other_port);
     let complete = |server: &InstalledServer| match server.find_denial() {
-        Some(denial) => Err(format!("{denial}: use --sudo")),
+        Some(denial) => Err(format_err!("{denial}: use --sudo")),
         None => Ok(server.clone()),
     };
     let denied = found.denied.iter().find(|denial| denial.backend == backend);
     match (by_name, of_system.as_slice()) {
         (Some(server), _) => complete(server),
-        (None, _) if let Some(denial) = denied => Err(format!("{denial}: use --sudo")),
+        (None, _) if let Some(denial) = denied => Err(format_err!("{denial}: use --sudo")),
         (None, [only]) if members.contains_key(&only.name) => {
-            Err(format!("only the server of {} was found there", only.name))
+            Err(format_err!("only the server of {} was found there", only.name))
         }
         (None, [only]) => complete(only),
         (None, []) => {
@@ -97,10 +98,12 @@ fn pick_server(
                 .as_ref()
                 .map(|path| format!("only root may read {} there: use --sudo", path.display()));
             let why = forbidden.or_else(|| found.unused.first().cloned());
-            Err(why.unwrap_or_else(|| format!("no server of {} was found there", backend.name())))
+            Err(ErrorChain::msg(
+                why.unwrap_or_else(|| format!("no server of {} was found there", backend.name())),
+            ))
         }
         (None, several) => {
-            Err(format!("{} servers were found there, but no server is named {name}", several.len()))
+            Err(format_err!("{} servers were found there, but no server is named {name}", several.len()))
         }
     }
 }
@@ -170,13 +173,13 @@ mod tests {
         let partial =
             Inventory { servers: vec![InstalledServer { unread, ..server.clone() }], ..Inventory::default() };
         let refused = pick_server(Ok(&partial), "n1", None, BackendKind::Etcd, &BTreeMap::new());
-        assert!(refused.is_err_and(|why| why.ends_with("use --sudo")));
+        assert!(refused.is_err_and(|why| why.to_string().ends_with("use --sudo")));
         let found = Inventory { servers: vec![server], ..Inventory::default() };
         let pick = |names: &[&str]| {
             let members = names.iter().map(|name| ((*name).to_owned(), HostSpec::Local)).collect();
             pick_server(Ok(&found), "n2", None, BackendKind::Etcd, &members).map(|server| server.name)
         };
-        assert_eq!(pick(&["n1", "n2"]), Err("only the server of n1 was found there".to_owned()));
+        assert_eq!(pick(&["n1", "n2"]), Err(format_err!("only the server of n1 was found there")));
         assert_eq!(pick(&["n2"]), Ok("n1".to_owned()));
     }
 }

@@ -1,6 +1,7 @@
 //! What the place of a server has if it uses HashiCorp's Raft library, as Consul and Vault do.
 
 use crate::backend::membership::ListedMembers;
+use crate::error::ErrorChain;
 use crate::facts::{ConsulLogStore, KeyWrites, Landmarks};
 use std::ffi::OsString;
 
@@ -29,14 +30,14 @@ impl RaftSite {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UnusableData {
     #[error("{0}")]
-    Damaged(String),
+    Damaged(#[source] ErrorChain),
     /// They may be sound.
     #[error("{0}")]
-    Unread(String),
+    Unread(#[source] ErrorChain),
 }
 
-impl From<String> for UnusableData {
-    fn from(why: String) -> UnusableData {
+impl From<ErrorChain> for UnusableData {
+    fn from(why: ErrorChain) -> UnusableData {
         UnusableData::Unread(why)
     }
 }

@@ -3,6 +3,7 @@
 
 use super::{FileKind, Host, HostError, Process, mounts};
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, bail};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -24,18 +25,17 @@ impl ProgramFiles {
         host: &dyn Host,
         process: &Process,
         deadline: Deadline,
-    ) -> Result<ProgramFiles, String> {
-        let text = |error: HostError| error.to_string();
+    ) -> Result<ProgramFiles, ErrorChain> {
         let dir = PathBuf::from(format!("/proc/{}", process.id.pid));
         // With the dot, the directory is looked at and not the link to it.
         let own = Path::new("/.");
         let its = dir.join("root/.");
-        let own = host.stat(own, deadline).await.map_err(text)?.map(|root| (root.dev, root.ino));
+        let own = host.stat(own, deadline).await?.map(|root| (root.dev, root.ino));
         match host.stat(&its, deadline).await {
             Ok(its) if its.map(|root| (root.dev, root.ino)) == own => return Ok(ProgramFiles::Host),
             // Only root may look. Without root, a server of another user is taken to run on the host.
             Ok(None) | Err(HostError::Permission(_)) => return Ok(ProgramFiles::Host),
-            other => drop(other.map_err(text)?),
+            other => drop(other?),
         }
         // What has only another root directory sees the mounts of the host, and its paths are those of the host.
         if is_in_own_namespace(host, &dir, "mnt", deadline).await? {
@@ -43,16 +43,16 @@ impl ProgramFiles {
         }
         // With rights in a user namespace of its own, a process can choose what it has as its root.
         if !is_in_own_namespace(host, &dir, "user", deadline).await? {
-            return Err("it runs in a container that another user could have made".into());
+            bail!("it runs in a container that another user could have made");
         }
-        let mounts = host.read_file(&dir.join("mountinfo"), MOUNTS_LIMIT, deadline).await.map_err(text)?;
+        let mounts = host.read_file(&dir.join("mountinfo"), MOUNTS_LIMIT, deadline).await?;
         let mut layers = Vec::new();
         for layer in mounts::find_root_layers(&mounts) {
             // Some runtimes name layers by links.
-            layers.push(host.real_path(&layer, deadline).await.map_err(text)?);
+            layers.push(host.real_path(&layer, deadline).await?);
         }
         if layers.is_empty() {
-            return Err("it runs in a container, and the layers of its image are unknown".into());
+            bail!("it runs in a container, and the layers of its image are unknown");
         }
         Ok(ProgramFiles::Image(layers))
     }
@@ -114,12 +114,12 @@ async fn is_in_own_namespace(
     process: &Path,
     kind: &str,
     deadline: Deadline,
-) -> Result<bool, String> {
+) -> Result<bool, ErrorChain> {
     let [its, own] = [process, Path::new("/proc/self")].map(|dir| dir.join("ns").join(kind).into_os_string());
     let argv: [OsString; 3] = ["readlink".into(), its, own];
     let output =
         host.run_read_only(&argv, deadline).await.and_then(|output| output.require_success(host, &argv));
-    let output = output.map_err(|error| error.to_string())?;
+    let output = output?;
     let mut lines = output.stdout.split(|byte| *byte == b'\n');
     Ok(lines.next() == lines.next())
 }

@@ -1,6 +1,7 @@
 //! Errors of operations on a host.
 
 use crate::diagnostic::Activity;
+use crate::error::ErrorChain;
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -27,7 +28,11 @@ pub enum HostError {
     Refused { operation: HostOperation, reason: String },
     /// ssh could not connect or lost the connection. A change may have happened.
     #[error("{host} cannot be reached: {reason}")]
-    Unreachable { host: String, reason: String },
+    Unreachable {
+        host: String,
+        #[source]
+        reason: ErrorChain,
+    },
     /// The machine is running, and the command was not started.
     #[error("{}. {}", .0, .0.advise())]
     Sudo(super::ssh::SudoRefusal),
@@ -49,7 +54,9 @@ impl HostError {
     pub fn is_slow_answer(&self) -> bool {
         match self {
             HostError::TimedOut { .. } => true,
-            HostError::Unreachable { reason, .. } => reason.contains("timed out during banner exchange"),
+            HostError::Unreachable { reason, .. } => {
+                reason.to_string().contains("timed out during banner exchange")
+            }
             _ => false,
         }
     }

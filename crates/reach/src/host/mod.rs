@@ -37,6 +37,7 @@ pub use pool::{HOST_TIMEOUT, Hosts};
 pub use process::{Process, ProcessId, ProcessStat, Signal};
 
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 
 use crate::deadline::Deadline;
 use async_trait::async_trait;
@@ -323,7 +324,7 @@ pub fn open_host(declared: &HostSpec) -> Result<Box<dyn Host>, HostError> {
 
 fn refuse_without_platform(container: &str) -> HostError {
     let reason = "name the cluster by its StatefulSet or its containers".to_owned();
-    HostError::Unreachable { host: container.to_owned(), reason }
+    HostError::Unreachable { host: container.to_owned(), reason: ErrorChain::msg(reason) }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,6 +3,7 @@
 
 use super::{FileKind, FileStat, Host, HostError, Process};
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::quote::shell_join;
 use crate::trust::{ForeignWriter, PathEntry, SETTINGS_LIMIT, SystemAccounts, TrustedUsers};
 use std::ffi::OsString;
@@ -10,17 +11,21 @@ use std::path::{Path, PathBuf};
 
 /// The real path of a program, if only root and quorate's user on that host can change the file and the directories above
 /// it. The error says why not, and what to do.
-pub async fn resolve_program(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<PathBuf, String> {
+pub async fn resolve_program(
+    host: &dyn Host,
+    path: &Path,
+    deadline: Deadline,
+) -> Result<PathBuf, ErrorChain> {
     let (real, writer) = find_foreign_writer(host, path, None, deadline).await?;
     match writer {
         None => Ok(real),
-        Some(writer) => Err(format!(
+        Some(writer) => Err(format_err!(
             "{} is not run, because another user could have changed it: {writer} on {}; run `{} {}` there, or \
              declare a program that you trust as `program` of the member in the config file",
             real.display(),
             host.name(),
             writer.repair_command(),
-            shell_join(&[writer.path().display().to_string()]),
+            shell_join(&[writer.path().display().to_string()])
         )),
     }
 }
@@ -32,9 +37,9 @@ pub async fn check_server_file(
     path: &Path,
     server_user: Option<u32>,
     deadline: Deadline,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let (_, writer) = find_foreign_writer(host, path, server_user, deadline).await?;
-    writer.map_or(Ok(()), |writer| Err(writer.to_string()))
+    writer.map_or(Ok(()), |writer| Err(writer.into()))
 }
 
 /// The real path, and who else can change what is there.
@@ -43,13 +48,13 @@ async fn find_foreign_writer(
     path: &Path,
     also_trusted: Option<u32>,
     deadline: Deadline,
-) -> Result<(PathBuf, Option<ForeignWriter>), String> {
-    let real = host.real_path(path, deadline).await.map_err(|error| error.to_string())?;
-    let users = TrustedUsers::root_and_user(host.user_id(deadline).await.map_err(|error| error.to_string())?);
+) -> Result<(PathBuf, Option<ForeignWriter>), ErrorChain> {
+    let real = host.real_path(path, deadline).await?;
+    let users = TrustedUsers::root_and_user(host.user_id(deadline).await?);
     let users = also_trusted.into_iter().fold(users, TrustedUsers::with_user);
     for path in real.ancestors() {
-        let found = host.stat(path, deadline).await.map_err(|error| error.to_string())?;
-        let found = found.ok_or_else(|| format!("{} no longer exists", path.display()))?;
+        let found = host.stat(path, deadline).await?;
+        let found = found.with_context(|| format!("{} no longer exists", path.display()))?;
         let entry = trust_entry(path, &found);
         if let Some(writer) = users.find_foreign_writer(std::slice::from_ref(&entry)) {
             let alone = users.clone().with_group(found.gid);

@@ -1,6 +1,7 @@
 //! Kubeconfig files, merged as kubectl does it: the first file that has a name or the current context decides. kube's own reader
 //! checks no owner, quotes secrets in its errors, and takes an empty value for one that is set.
 
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::format::yaml::describe_yaml_error;
 use crate::quote::shell_join;
 use crate::trust::{self, ConfigError};
@@ -88,10 +89,10 @@ pub(super) fn read_context(
     paths: &[PathBuf],
     name: Option<&str>,
     sudo_uid: Option<u32>,
-) -> Result<ChosenContext, String> {
-    let read = |path: &PathBuf| read_file(path, sudo_uid).map_err(|why| format!("{}: {why}", path.display()));
+) -> Result<ChosenContext, ErrorChain> {
+    let read = |path: &PathBuf| read_file(path, sudo_uid).with_context(|| format!("{}", path.display()));
     let files: Vec<Kubeconfig> = paths.iter().map(read).collect::<Result<_, _>>()?;
-    let wrong = |why: &str| format!("{}: {why}", join_paths(paths));
+    let wrong = |why: &str| format_err!("{}: {why}", join_paths(paths));
     let current =
         files.iter().find_map(|file| file.current_context.as_deref().filter(|name| !name.is_empty()));
     let name =
@@ -121,10 +122,9 @@ fn find_entry<T: Clone + Default>(list: Option<&[NamedEntry<T>]>, name: &str) ->
 }
 
 /// A kubeconfig names a server, files that are sent to it, and programs that run: no other user may have written it.
-fn read_file(path: &Path, sudo_uid: Option<u32>) -> Result<Kubeconfig, String> {
+fn read_file(path: &Path, sudo_uid: Option<u32>) -> Result<Kubeconfig, ErrorChain> {
     let text = trust::read_config(path, sudo_uid).map_err(|error| match error {
-        ConfigError::Unreadable(error) => error.to_string(),
-        ConfigError::Foreign(writer) => format!(
+        ConfigError::Unreadable(error) => error.into(), ConfigError::Foreign(writer) => format_err!(
             "it is not used, because another user could have written it: {writer}. Read the file; if it is yours, run `{} {}`",
             writer.repair_command(),
             shell_join(&[writer.path().display().to_string()])

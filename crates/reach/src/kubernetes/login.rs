@@ -5,6 +5,7 @@ use super::connect::Connector;
 use super::kubeconfig::{ChosenContext, ClusterEntry, Setting, UserEntry, join_paths, read_context};
 use crate::address::{Address, redact_credentials};
 use crate::dialer::start_runtime;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::{Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::format::base64::{decode_folded_base64, encode_base64};
@@ -66,8 +67,8 @@ impl Surroundings<'_> {
 
 impl ApiServer {
     /// Runs the login program, if there is one, but does not connect. The error says what is wrong.
-    pub fn open(access: &ApiAccess, around: Surroundings<'_>) -> Result<ApiServer, String> {
-        ApiServer::open_or_advise(access, around).map_err(|failure| failure.message)
+    pub fn open(access: &ApiAccess, around: Surroundings<'_>) -> Result<ApiServer, ErrorChain> {
+        ApiServer::open_or_advise(access, around).map_err(ErrorChain::from)
     }
 
     /// The same, with what to do about an error.
@@ -97,21 +98,21 @@ impl ApiServer {
 
     /// For the tests of other crates.
     #[doc(hidden)]
-    pub fn without_login(url: &str) -> Result<ApiServer, String> {
+    pub fn without_login(url: &str) -> Result<ApiServer, ErrorChain> {
         let cluster = ClusterEntry { server: Setting(Some(url.to_owned())), ..ClusterEntry::default() };
         let context = ChosenContext { cluster, user: UserEntry::default(), namespace: "jobs".to_owned() };
         log_in(&context, Surroundings { env: &BTreeMap::new(), sudo_uid: None, has_terminal: false })
     }
 }
 
-fn describe_own_pod(host: &str, port: &str) -> Result<ChosenContext, String> {
+fn describe_own_pod(host: &str, port: &str) -> Result<ChosenContext, ErrorChain> {
     let file = |name: &str| Setting(Some(format!("{SERVICE_ACCOUNT}/{name}")));
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     let namespace = trust::read_text(Path::new(SERVICE_ACCOUNT).join("namespace"));
     let namespace = match namespace {
         Ok(namespace) => namespace.trim().to_owned(),
         Err(_) if Path::new(SERVICE_ACCOUNT).is_dir() => "default".to_owned(),
-        Err(error) => return Err(format!("{SERVICE_ACCOUNT}: {error}")),
+        Err(error) => return Err(ErrorChain::from(error).context(format!("{SERVICE_ACCOUNT}"))),
     };
     Ok(ChosenContext {
         cluster: ClusterEntry {
@@ -124,12 +125,12 @@ fn describe_own_pod(host: &str, port: &str) -> Result<ChosenContext, String> {
     })
 }
 
-fn log_in(context: &ChosenContext, around: Surroundings<'_>) -> Result<ApiServer, String> {
+fn log_in(context: &ChosenContext, around: Surroundings<'_>) -> Result<ApiServer, ErrorChain> {
     install_provider();
     let ChosenContext { cluster, user, namespace } = context;
     let files = list_tls_files(cluster, user)?;
-    let url = complete_url(cluster.server.0.as_deref().ok_or("its cluster has no `server`")?, &files);
-    let uri: Uri = url.parse().map_err(|_| format!("`{}` is not a URL", redact_credentials(&url)))?;
+    let url = complete_url(cluster.server.0.as_deref().context("its cluster has no `server`")?, &files);
+    let uri: Uri = url.parse().map_err(|_| format_err!("`{}` is not a URL", redact_credentials(&url)))?;
     let token = ApiToken::choose(user);
     let mut config = kube::Config::new(uri.clone());
     config.auth_info = describe_user(context, &files, token.is_some(), around)?;
@@ -137,14 +138,14 @@ fn log_in(context: &ChosenContext, around: Surroundings<'_>) -> Result<ApiServer
     if uri.scheme_str() != Some("https")
         && (token.is_some() || exec.is_some() || auth_provider.is_some() || password.is_some())
     {
-        return Err(format!("no token is sent to {url}: it is not encrypted"));
+        bail!("no token is sent to {url}: it is not encrypted");
     }
     config
         .headers
         .push((USER_AGENT, HeaderValue::from_static(concat!("quorate/", env!("CARGO_PKG_VERSION")))));
-    let explain = |error| explain_failed_login(error, exec.as_ref());
+    let explain = |error| ErrorChain::msg(explain_failed_login(error, exec.as_ref()));
     let login = config.auth_layer().map_err(explain)?;
-    let material = TlsMaterial::load(&files).map_err(|error| error.to_string())?;
+    let material = TlsMaterial::load(&files)?;
     let mut tls = material.client_config(&["http/1.1"]);
     if exec.is_some() && login.is_none() {
         // The program has given a certificate instead of a token.
@@ -165,9 +166,13 @@ fn log_in(context: &ChosenContext, around: Surroundings<'_>) -> Result<ApiServer
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
         .option_layer(login)
-        .layer(config.extra_headers_layer().map_err(|_| "the user or group in `as` is not valid")?)
+        .layer(
+            config
+                .extra_headers_layer()
+                .map_err(|_| format_err!("the user or group in `as` is not valid"))?,
+        )
         .service(with_token);
-    let runtime = start_runtime().map_err(|error| error.to_string())?;
+    let runtime = start_runtime()?;
     let client = {
         let _entered = runtime.enter();
         kube::Client::new(service, namespace)
@@ -220,7 +225,7 @@ fn describe_user(
     files: &TlsFiles,
     has_token: bool,
     around: Surroundings<'_>,
-) -> Result<AuthInfo, String> {
+) -> Result<AuthInfo, ErrorChain> {
     let user = &context.user;
     let has_own = has_token || files.cert.is_some() || user.username.0.is_some();
     let unless = |is_unused: bool, value: &Value| if is_unused { Value::Null } else { value.clone() };
@@ -236,14 +241,14 @@ fn describe_user(
     });
     // The message of the parser would quote a value.
     let mut info: AuthInfo = serde_json::from_value(described)
-        .map_err(|_| "`exec`, `auth-provider` or `as-…` of its user has an unexpected value")?;
+        .map_err(|_| format_err!("`exec`, `auth-provider` or `as-…` of its user has an unexpected value"))?;
     withhold_variables(&mut info);
     if let Some(exec) = &mut info.exec {
         exec.cluster =
             exec.provide_cluster_info.then(|| describe_cluster(&context.cluster, files)).transpose()?;
         if !around.has_terminal {
             if exec.interactive_mode == Some(ExecInteractiveMode::Always) {
-                return Err("its login program needs a terminal (`interactiveMode: Always`)".into());
+                bail!("its login program needs a terminal (`interactiveMode: Always`)");
             }
             exec.interactive_mode = Some(ExecInteractiveMode::Never);
         }
@@ -271,7 +276,7 @@ fn withhold_variables(info: &mut AuthInfo) {
 }
 
 /// For a login program with `provideClusterInfo`.
-fn describe_cluster(cluster: &ClusterEntry, files: &TlsFiles) -> Result<ExecAuthCluster, String> {
+fn describe_cluster(cluster: &ClusterEntry, files: &TlsFiles) -> Result<ExecAuthCluster, ErrorChain> {
     let inline = files.ca.as_ref().and_then(|ca| files.in_memory.get(ca));
     let described = json!({
         "server": cluster.server.0,
@@ -283,8 +288,8 @@ fn describe_cluster(cluster: &ClusterEntry, files: &TlsFiles) -> Result<ExecAuth
         "extensions": cluster.extensions,
     });
     let cluster: kube::config::Cluster = serde_json::from_value(described)
-        .map_err(|_| "`extensions` of its cluster has an unexpected value")?;
-    ExecAuthCluster::try_from(&cluster).map_err(|error| error.to_string())
+        .map_err(|_| format_err!("`extensions` of its cluster has an unexpected value"))?;
+    ExecAuthCluster::try_from(&cluster).map_err(ErrorChain::from)
 }
 
 fn explain_failed_login(error: kube::Error, program: Option<&ExecConfig>) -> String {
@@ -320,11 +325,11 @@ pub(super) fn describe_login_error(error: &AuthError) -> String {
 }
 
 /// Certificates and keys in the kubeconfig itself stay in memory. Errors call them by their key.
-fn list_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsFiles, String> {
+fn list_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsFiles, ErrorChain> {
     let mut in_memory = MemoryFiles::default();
     let mut file = |name: &str, data: &Setting, path: &Setting| {
-        let Some(data) = &data.0 else { return Ok::<_, String>(path.0.clone().map(PathBuf::from)) };
-        let pem = decode_folded_base64(data).ok_or_else(|| format!("{name} is not base64"))?;
+        let Some(data) = &data.0 else { return Ok::<_, ErrorChain>(path.0.clone().map(PathBuf::from)) };
+        let pem = decode_folded_base64(data).with_context(|| format!("{name} is not base64"))?;
         Ok(Some(in_memory.insert(format!("in {name}"), &pem)))
     };
     Ok(TlsFiles {
@@ -343,9 +348,9 @@ fn list_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsFiles, 
 }
 
 /// client-go verifies a proxy as it verifies the server. The proxy gets no client certificate.
-fn load_proxy_tls(files: &TlsFiles) -> Result<Arc<rustls::ClientConfig>, String> {
+fn load_proxy_tls(files: &TlsFiles) -> Result<Arc<rustls::ClientConfig>, ErrorChain> {
     let material = TlsMaterial::load(&TlsFiles { cert: None, key: None, ..files.clone() });
-    Ok(material.map_err(|error| error.to_string())?.client_config(&["http/1.1"]))
+    Ok(material?.client_config(&["http/1.1"]))
 }
 
 /// `proxy-url` counts for every server. The variables do not count for loopback, as in Go.
@@ -353,7 +358,7 @@ fn choose_proxy(
     cluster: &ClusterEntry,
     server: &Uri,
     around: Surroundings<'_>,
-) -> Result<Option<Intercept>, String> {
+) -> Result<Option<Intercept>, ErrorChain> {
     let either = |name: &str| around.var(name).or_else(|| around.var(&name.to_ascii_lowercase()));
     let (proxy, exceptions) = match &cluster.proxy_url.0 {
         Some(proxy) => (proxy.as_str(), ""),
@@ -369,7 +374,7 @@ fn choose_proxy(
     let is_supported =
         |found: &Intercept| found.uri().scheme_str().is_some_and(|scheme| !scheme.starts_with("socks4"));
     let unsupported =
-        || format!("the proxy `{}` is not a URL with http, https or socks5", redact_credentials(proxy));
+        || format_err!("the proxy `{}` is not a URL with http, https or socks5", redact_credentials(proxy));
     let intercept = |exceptions: &str| {
         let matcher = Matcher::builder().all(proxy).no(exceptions).build_strict();
         matcher.map(|matcher| matcher.intercept(server)).map_err(|_| unsupported())
@@ -397,6 +402,6 @@ mod tests {
         };
         let around = Surroundings { env: &BTreeMap::new(), sudo_uid: None, has_terminal: false };
         let Err(why) = log_in(&context, around) else { unreachable!("the program has failed") };
-        assert!(why.ends_with("name unset, version own, token=REDACTED"), "{why}");
+        assert!(why.to_string().ends_with("name unset, version own, token=REDACTED"), "{why}");
     }
 }

@@ -1,8 +1,9 @@
 use super::kubeconfig::read_context;
 use super::*;
+use crate::error::ErrorChain;
 use std::collections::BTreeMap;
 
-fn open(user: &str, server: &str) -> Result<ApiServer, String> {
+fn open(user: &str, server: &str) -> Result<ApiServer, ErrorChain> {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("config");
     let text = format!(
@@ -27,7 +28,7 @@ fn the_current_context_decides() {
 #[test]
 fn a_plain_connection_gets_no_login() {
     for user in ["{token: t}", "{username: u, password: p}", "{exec: {command: 'false'}}"] {
-        assert!(open(user, "http://k").expect_err("refused").contains("not encrypted"), "{user}");
+        assert!(open(user, "http://k").expect_err("refused").to_string().contains("not encrypted"), "{user}");
     }
 }
 
@@ -35,7 +36,7 @@ fn a_plain_connection_gets_no_login() {
 fn an_error_quotes_nothing_from_the_file() {
     for user in ["canary", "{token: canary, token: canary}", "{token: [canary]}", "{token: canary"] {
         let why = open(user, "https://k").expect_err("refused");
-        assert!(why.contains("at line") && !why.contains("canary"), "{why}");
+        assert!(why.to_string().contains("at line") && !why.to_string().contains("canary"), "{why}");
     }
 }
 
@@ -52,7 +53,7 @@ fn a_login_program_that_fails_is_named_without_its_output() {
         ("{command: sh, args: canary}", "unexpected value"),
     ] {
         let why = open(&format!("{{exec: {exec}}}"), "https://k").expect_err("refused");
-        assert!(why.contains(wanted) && !why.contains("canary"), "{why}");
+        assert!(why.to_string().contains(wanted) && !why.to_string().contains("canary"), "{why}");
     }
     assert!(open("{token: t, exec: {command: 'false'}}", "https://k").is_ok(), "the token comes first");
 }
@@ -75,7 +76,9 @@ fn several_files_are_merged() {
     assert_eq!((context.user.token_file.0, context.user.client_key.0), (Some(beside("token")), None));
     assert_eq!(context.user.exec["command"], beside("bin/login"));
     assert_eq!(read_context(&paths, Some("e"), None).expect("a context").namespace, "e");
-    assert!(read_context(&paths, Some("x"), None).is_err_and(|why| why.ends_with("(it has: c, e)")));
+    assert!(
+        read_context(&paths, Some("x"), None).is_err_and(|why| why.to_string().ends_with("(it has: c, e)"))
+    );
 }
 
 /// Gives each request the next answer: its status with further headers, and its body.

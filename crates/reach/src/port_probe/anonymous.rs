@@ -210,7 +210,7 @@ impl TlsProbe {
         match (&self.reply, certificate::parse_chain(&self.chain)) {
             (Err(trouble), Ok(chain)) if chain.is_empty() => Observed::unknown(trouble.to_string()),
             (_, Ok(chain)) => Observed::Known(chain),
-            (_, Err(why)) => Observed::unknown(why),
+            (_, Err(why)) => Observed::unknown(why.to_string()),
         }
     }
 

@@ -1,5 +1,6 @@
 //! DER to [`Certificate`]. Pure and total: whatever a server presents, this returns.
 
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{Authority, Certificate};
 use crate::format::sha256::Sha256;
 use crate::value::format_hex;
@@ -16,9 +17,8 @@ use x509_parser::prelude::FromDer;
 use x509_parser::x509::SubjectPublicKeyInfo;
 
 /// Reads one certificate. The error says what is wrong with it.
-pub fn parse_certificate(der: &[u8]) -> Result<Certificate, String> {
-    let (_, x509) =
-        X509Certificate::from_der(der).map_err(|error| format!("not an X.509 certificate: {error}"))?;
+pub fn parse_certificate(der: &[u8]) -> Result<Certificate, ErrorChain> {
+    let (_, x509) = X509Certificate::from_der(der).context("not an X.509 certificate")?;
     let (key, key_bits) = describe_key(x509.public_key());
     let usage = x509.extended_key_usage().ok().flatten().map(|extension| extension.value);
     let allows = |named: fn(&x509_parser::extensions::ExtendedKeyUsage<'_>) -> bool| {
@@ -57,7 +57,7 @@ pub(crate) fn parse_authority(der: &[u8]) -> Option<Authority> {
 }
 
 /// A chain, leaf first; the error names the first certificate that cannot be read.
-pub fn parse_chain(chain: &[Vec<u8>]) -> Result<Vec<Certificate>, String> {
+pub fn parse_chain(chain: &[Vec<u8>]) -> Result<Vec<Certificate>, ErrorChain> {
     chain.iter().map(|der| parse_certificate(der)).collect()
 }
 

@@ -104,7 +104,7 @@ pub async fn survey_tls(
         plaintext,
         versions: if spoken { versions } else { Vec::new() },
         chain: certificate::parse_chain(&best.chain)
-            .map_err(|why| Trouble::new(TroubleKind::TlsFailure, why))?,
+            .map_err(|why| Trouble::new(TroubleKind::TlsFailure, why.to_string()))?,
         client_certificate: client_certificate_policy(&newer, &older),
         verification: verify_chain(&best.chain, address, material, now),
     })

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::ServiceRuns;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::trusted::ServerData;
@@ -129,7 +130,7 @@ impl Manager for CommandLines {
         if output.code == 0 {
             return Ok(());
         }
-        Err(service.not_started_error(format_args!(
+        Err(service.not_started_error(format_err!(
             "the command exited with {}: {}",
             output.code,
             output.messages()
@@ -178,11 +179,11 @@ impl Manager for CommandLines {
         Ok(find_detached_process(service.host, &[&self.start, &self.stop], deadline).await?)
     }
 
-    async fn read_launch(&self, _: &dyn Host, _: Deadline) -> Result<Launch, String> {
-        Err("its start command does not contain it".into())
+    async fn read_launch(&self, _: &dyn Host, _: Deadline) -> Result<Launch, ErrorChain> {
+        Err(format_err!("its start command does not contain it"))
     }
 
-    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, String> {
+    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, ErrorChain> {
         let start_line = Some(self.start.clone());
         let runs = ServiceRuns {
             name: "its service".to_owned(),

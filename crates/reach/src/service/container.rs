@@ -8,6 +8,7 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BootSetting, BootStart};
 use crate::host::Host;
 use crate::host::cgroup::ProcessOrigin;
@@ -71,7 +72,7 @@ impl Manager for MemberContainer {
             Ok(ContainerState::Running) => RunStatus::Running,
             Ok(ContainerState::Changing) => RunStatus::Starting,
             Ok(ContainerState::Stopped) => RunStatus::Stopped,
-            Err(why) => RunStatus::Unknown(why),
+            Err(why) => RunStatus::Unknown(why.to_string()),
         })
     }
 
@@ -138,12 +139,12 @@ impl Manager for MemberContainer {
         Ok(None)
     }
 
-    async fn read_launch(&self, _: &dyn Host, _: Deadline) -> Result<Launch, String> {
-        Err("its platform has its command".into())
+    async fn read_launch(&self, _: &dyn Host, _: Deadline) -> Result<Launch, ErrorChain> {
+        Err(format_err!("its platform has its command"))
     }
 
-    async fn read_history(&self, _: &dyn Host, _: Deadline) -> Result<ServiceHistory, String> {
-        Err("its platform has its log".into())
+    async fn read_history(&self, _: &dyn Host, _: Deadline) -> Result<ServiceHistory, ErrorChain> {
+        Err(format_err!("its platform has its log"))
     }
 
     async fn has_started(&self, _: &ProcessOrigin, _: &dyn Host, _: Deadline) -> Option<bool> {

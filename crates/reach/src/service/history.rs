@@ -1,6 +1,7 @@
 //! What a service tells of the past runs of its server, and where their log is.
 
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::facts::ServiceRuns;
 use crate::host::Host;
 use crate::quote::command_line;
@@ -13,7 +14,7 @@ pub(super) const TAIL_BYTES: &str = "524288";
 pub struct ServiceHistory {
     pub runs: ServiceRuns,
     /// The error says why one was not read.
-    pub logs: Vec<Result<LogTail, String>>,
+    pub logs: Vec<Result<LogTail, ErrorChain>>,
 }
 
 /// The end of a log. It is not trusted, and may have secrets.
@@ -46,7 +47,7 @@ if [ -L "$1" ] || [ ! -f "$1" ]; then echo "$1 is not a regular file" >&2; exit 
 exec tail -c "$2" -- "$1"
 "#;
 
-pub async fn read_log_file(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<LogTail, String> {
+pub async fn read_log_file(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<LogTail, ErrorChain> {
     let path = path.display().to_string();
     let text = run_script(host, TAIL_OF_FILE, &[&path, TAIL_BYTES], deadline).await?;
     Ok(LogTail { command: command_line("tail -n 50", &[&path]), text, source: LogSource::File(path.into()) })
@@ -58,11 +59,11 @@ pub async fn run_script(
     script: &str,
     arguments: &[&str],
     deadline: Deadline,
-) -> Result<Vec<u8>, String> {
+) -> Result<Vec<u8>, ErrorChain> {
     let argv = super::to_argv(&[&["sh", "-c", script, "sh"], arguments].concat());
-    let output = host.run_read_only(&argv, deadline).await.map_err(|error| error.to_string())?;
+    let output = host.run_read_only(&argv, deadline).await?;
     match output.code {
         0 => Ok(output.stdout),
-        _ => Err(output.messages()),
+        _ => Err(ErrorChain::msg(output.messages())),
     }
 }

@@ -3,6 +3,7 @@
 use super::{HoldResult, RunStatus, Service, ServiceError, ServiceHistory, ServiceState};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BootSetting, BootStart};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::LaunchCommand;
@@ -153,7 +154,7 @@ pub trait Manager: Sync {
         _: &Consent,
         _: Deadline,
     ) -> Result<(), ServiceError> {
-        Err(service.not_started_error("it cannot be held from the next boot on"))
+        Err(service.not_started_error(format_err!("it cannot be held from the next boot on")))
     }
 
     /// What a person would type for that; `None` if this kind cannot do it.
@@ -198,7 +199,7 @@ pub trait Manager: Sync {
         _: &BootSetting,
         _: Deadline,
     ) -> Result<(), ServiceError> {
-        Err(service.boot_error("its kind of service has no such setting"))
+        Err(service.boot_error(format_err!("its kind of service has no such setting")))
     }
 
     /// The unit of systemd that has to be enabled for that.
@@ -224,10 +225,10 @@ pub trait Manager: Sync {
     ) -> Result<Option<String>, ServiceError>;
 
     /// The error says why that is not known.
-    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, String>;
+    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, ErrorChain>;
 
     /// The error says why that is not known.
-    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, String>;
+    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, ErrorChain>;
 
     /// Whether it can have started a process of this origin; `None` if that cannot be read.
     async fn has_started(&self, origin: &ProcessOrigin, host: &dyn Host, deadline: Deadline) -> Option<bool>;

@@ -25,6 +25,7 @@ pub use systemd::{BOOT_LIBRARY, HOLD_LIBRARY, Unit};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::ErrorChain;
 use crate::facts::{BootSetting, BootStart};
 use crate::host::trusted::{self, ServerData, ServerProcesses};
 use crate::host::{Host, HostError, Process, ProcessId};
@@ -141,9 +142,17 @@ pub enum ServiceError {
     #[error("{service} has not stopped after {}: {status}", humantime::format_duration(*after))]
     StillRunning { service: String, status: RunStatus, after: Duration },
     #[error("{service} did not start: {reason}")]
-    NotStarted { service: String, reason: String },
+    NotStarted {
+        service: String,
+        #[source]
+        reason: ErrorChain,
+    },
     #[error("cannot verify that {service} has stopped: {reason}")]
-    Unproven { service: String, reason: String },
+    Unproven {
+        service: String,
+        #[source]
+        reason: ErrorChain,
+    },
     #[error("{service} does not exist: {reason}")]
     Missing { service: String, reason: String },
     #[error("{service} does not start this server: {reason}")]
@@ -151,7 +160,11 @@ pub enum ServiceError {
     #[error("{service} is not the only one that starts this server: {reason}")]
     SecondManifest { service: String, reason: String },
     #[error("cannot read or change whether {service} starts after a reboot: {reason}")]
-    Boot { service: String, reason: String },
+    Boot {
+        service: String,
+        #[source]
+        reason: ErrorChain,
+    },
 }
 
 impl<'a> Service<'a> {
@@ -319,12 +332,12 @@ impl<'a> Service<'a> {
         }
     }
 
-    fn not_started_error(&self, reason: impl fmt::Display) -> ServiceError {
-        ServiceError::NotStarted { service: self.to_string(), reason: reason.to_string() }
+    fn not_started_error(&self, reason: impl Into<ErrorChain>) -> ServiceError {
+        ServiceError::NotStarted { service: self.to_string(), reason: reason.into() }
     }
 
-    fn boot_error(&self, reason: impl fmt::Display) -> ServiceError {
-        ServiceError::Boot { service: self.to_string(), reason: reason.to_string() }
+    fn boot_error(&self, reason: impl Into<ErrorChain>) -> ServiceError {
+        ServiceError::Boot { service: self.to_string(), reason: reason.into() }
     }
 
     fn missing_error(&self, reason: impl fmt::Display) -> ServiceError {

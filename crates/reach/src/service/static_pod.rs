@@ -19,6 +19,7 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BootSetting, BootStart};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::parse_manifest;
@@ -169,7 +170,7 @@ impl Manager for Manifest {
         if service.processes.is_none() {
             return Err(ServiceError::Unproven {
                 service: service.to_string(),
-                reason: "the processes of the pod are unknown".into(),
+                reason: format_err!("the processes of the pod are unknown"),
             });
         }
         end_left_processes(service, consent, deadline).await
@@ -232,7 +233,7 @@ impl Manager for Manifest {
     }
 
     /// Also while its manifest is moved away.
-    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, String> {
+    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, ErrorChain> {
         let manifest = self.0.as_path();
         let mut path = manifest.to_owned();
         let mut read = host.read_file(manifest, MANIFEST_LIMIT, deadline).await;
@@ -240,12 +241,12 @@ impl Manager for Manifest {
             read = host.read_file(&aside, MANIFEST_LIMIT, deadline).await;
             path = aside;
         }
-        let text = read.map_err(|error| error.to_string())?;
+        let text = read?;
         let parsed = parse_manifest(&String::from_utf8_lossy(&text));
-        Ok(Launch::Containers(path, parsed.map_err(|why| format!("{}: {why}", manifest.display()))?))
+        Ok(Launch::Containers(path, parsed.with_context(|| format!("{}", manifest.display()))?))
     }
 
-    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, String> {
+    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, ErrorChain> {
         history::read_history(&self.0, host, deadline).await
     }
 
@@ -324,7 +325,8 @@ async fn let_kubelet_start(
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
     if is_kubelet_stopped(service, deadline).await? {
-        return Err(service.not_started_error("the kubelet is stopped; run `systemctl start kubelet` there"));
+        return Err(service
+            .not_started_error(format_err!("the kubelet is stopped; run `systemctl start kubelet` there")));
     }
     end_waiting_api_server(service, consent, manifest, deadline).await
 }

@@ -13,6 +13,7 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::{ErrorChain, bail};
 use crate::facts::{BootSetting, BootStart};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
@@ -242,12 +243,12 @@ impl Manager for Unit {
         Ok(moves.then(|| format!("the unit {unit} is {}", properties.describe())))
     }
 
-    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, String> {
+    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, ErrorChain> {
         let unit = self.0.as_str();
         let argv: Vec<OsString> = ["systemctl", "show", UNIT_PROPERTIES, "--", unit].map(Into::into).into();
-        let output = host.run_read_only(&argv, deadline).await.map_err(|error| error.to_string())?;
+        let output = host.run_read_only(&argv, deadline).await?;
         if output.code != 0 {
-            return Err(format!("systemd does not report the start command of {unit}"));
+            bail!("systemd does not report the start command of {unit}");
         }
         let started = UnitLaunch::parse(&String::from_utf8_lossy(&output.stdout));
         let mut variables = Vec::new();
@@ -255,14 +256,14 @@ impl Manager for Unit {
             match host.read_file(file, FILE_LIMIT, deadline).await {
                 Ok(text) => variables.push(String::from_utf8_lossy(&text).into_owned()),
                 Err(HostError::NotFound(_)) => {}
-                Err(error) => return Err(error.to_string()),
+                Err(error) => return Err(error.into()),
             }
         }
         let launch = started.with_variables(variables.iter().map(String::as_str));
         Ok(Launch::Command(launch))
     }
 
-    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, String> {
+    async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, ErrorChain> {
         history::read_history(&self.0, host, deadline).await
     }
 
@@ -397,9 +398,11 @@ async fn start_unit(
             RunStatus::Running => return Ok(()),
             // Without a job, it will not start any more.
             RunStatus::Stopped if !properties.has_job() => {
-                return Err(service.not_started_error(properties.describe()));
+                return Err(service.not_started_error(ErrorChain::msg(properties.describe())));
             }
-            _ if deadline.remaining() <= POLL => return Err(service.not_started_error(properties.describe())),
+            _ if deadline.remaining() <= POLL => {
+                return Err(service.not_started_error(ErrorChain::msg(properties.describe())));
+            }
             _ => diagnostic::pause(deadline.poll_interval(POLL / 4).min(POLL)).await,
         }
     }

@@ -6,6 +6,7 @@ use super::exchange::{RawReply, connect_tcp, connect_tls, request_until_closed};
 use super::tls::TlsMaterial;
 use crate::diagnostic::Activity;
 use crate::dialer::Dialer;
+use crate::error::{ErrorChain, bail};
 use crate::facts::{Trouble, TroubleKind};
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
@@ -24,14 +25,12 @@ const TLS_SCHEMES: [&str; 6] = ["zk+tls", "zk+https", "zookeeper+tls", "zookeepe
 
 /// Reads a server's address as users write it: `zk://HOST:2181`, `zk+tls://HOST:2281`, `HOST:2181` (TLS then as
 /// `default_tls` says), `HOST`. The error says what to write instead.
-pub fn parse_server_address(text: &str, default_tls: bool) -> Result<Address, String> {
+pub fn parse_server_address(text: &str, default_tls: bool) -> Result<Address, ErrorChain> {
     let (tls, rest) = match text.split_once("://") {
         Some((scheme, rest)) if PLAINTEXT_SCHEMES.contains(&scheme) => (false, rest),
         Some((scheme, rest)) if TLS_SCHEMES.contains(&scheme) => (true, rest),
         Some((scheme, _)) => {
-            return Err(format!(
-                "scheme `{scheme}` is not ZooKeeper's: write zk://HOST:PORT or zk+tls://HOST:PORT"
-            ));
+            bail!("scheme `{scheme}` is not ZooKeeper's: write zk://HOST:PORT or zk+tls://HOST:PORT");
         }
         None => (default_tls, text),
     };

@@ -5,6 +5,7 @@ use super::membership::ListedMembers;
 use super::memory::{Kept, RunMemory};
 use super::samples::{self, Sample};
 use super::{ObserveOptions, OpenError};
+use crate::error::ErrorChain;
 use crate::facts::*;
 use crate::port_probe::certificate;
 use crate::target::{KnownPeers, Target};
@@ -37,7 +38,7 @@ impl Connection {
     /// `parse` reads an address as the target's system writes it.
     pub(crate) fn open(
         mut target: Target,
-        parse: impl Fn(&str) -> Result<Address, String>,
+        parse: impl Fn(&str) -> Result<Address, ErrorChain>,
     ) -> Result<Connection, OpenError> {
         if let Some(endpoint) = target.endpoints.get(MAX_ADDRESSES).cloned() {
             let reason = format!(
@@ -48,7 +49,10 @@ impl Connection {
         }
         let credentials = Credentials::take_from(&mut target, |text| parse(text).ok())?;
         let parse_endpoint = |endpoint: &String| {
-            parse(endpoint).map_err(|reason| OpenError::Endpoint { endpoint: endpoint.clone(), reason })
+            parse(endpoint).map_err(|reason| OpenError::Endpoint {
+                endpoint: endpoint.clone(),
+                reason: reason.to_string(),
+            })
         };
         let addresses = target.endpoints.iter().map(parse_endpoint).collect::<Result<_, _>>()?;
         Ok(Connection {
@@ -96,7 +100,7 @@ impl Connection {
         value
     }
 
-    pub(crate) fn sends_credentials_to(&self, address: Result<Address, String>) -> bool {
+    pub(crate) fn sends_credentials_to(&self, address: Result<Address, ErrorChain>) -> bool {
         address.is_ok_and(|address| self.credentials.withheld_reason(&address).is_none())
     }
 
@@ -165,7 +169,7 @@ impl Connection {
     pub(crate) fn fallback_addresses(
         &self,
         last: Option<&LastRun>,
-        parse: impl Fn(&str) -> Result<Address, String>,
+        parse: impl Fn(&str) -> Result<Address, ErrorChain>,
     ) -> Vec<(Address, EndpointOrigin)> {
         let declared = self.target.members.values().filter_map(|member| member.endpoint.as_ref());
         let remembered = last.into_iter().flat_map(LastRun::client_urls);

@@ -1,5 +1,6 @@
 //! Who uses a cluster, as far as its client ports tell. Nothing here writes, and no value is kept.
 
+use crate::error::ErrorChain;
 use crate::facts::activity::{Catalog, Reading, StoredKeys, Writes};
 use crate::facts::{Facts, Member};
 use crate::transport::Deadline;
@@ -59,9 +60,9 @@ pub struct JavaHeap {
 #[async_trait(?Send)]
 pub trait UsageSource {
     /// The caller sets the time of the reading.
-    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String>;
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, ErrorChain>;
 
-    async fn read_settings(&self, _: AskedMember<'_>, _: Deadline) -> Result<FurtherSettings, String> {
+    async fn read_settings(&self, _: AskedMember<'_>, _: Deadline) -> Result<FurtherSettings, ErrorChain> {
         Ok(FurtherSettings::default())
     }
 
@@ -71,7 +72,7 @@ pub trait UsageSource {
         _: AskedMember<'_>,
         _deep: bool,
         _: Deadline,
-    ) -> Option<Result<Vec<ListedConnection>, String>> {
+    ) -> Option<Result<Vec<ListedConnection>, ErrorChain>> {
         None
     }
 
@@ -81,12 +82,12 @@ pub trait UsageSource {
         _: AskedMember<'_>,
         _window: Duration,
         _: Deadline,
-    ) -> Option<Result<Writes, String>> {
+    ) -> Option<Result<Writes, ErrorChain>> {
         None
     }
 
     /// `None` if the system has no catalog.
-    async fn read_catalog(&self, _: AskedMember<'_>, _: Deadline) -> Option<Result<Catalog, String>> {
+    async fn read_catalog(&self, _: AskedMember<'_>, _: Deadline) -> Option<Result<Catalog, ErrorChain>> {
         None
     }
 
@@ -95,5 +96,5 @@ pub trait UsageSource {
         at: AskedMember<'_>,
         depth: ScanDepth,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String>;
+    ) -> Result<StoredKeys, ErrorChain>;
 }

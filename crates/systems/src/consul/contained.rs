@@ -2,6 +2,7 @@ use super::discovery::{Settings, choose_endpoint};
 use crate::address::Address;
 use crate::discovery::contained::credentials::{ServerLogin, ServerTls, find_client_files};
 use crate::discovery::contained::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
+use crate::error::{ErrorChain, bail};
 use crate::format::consul::{merge_settings, parse_settings};
 use crate::target::{Auth, Secret};
 use std::collections::BTreeMap;
@@ -30,7 +31,7 @@ fn read_settings(reader: &ServerReader<'_>) -> Settings {
     Settings(settings)
 }
 
-pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServer, ErrorChain> {
     let settings = read_settings(reader);
     let command = &reader.command;
     let value = |flag: &str, key: &str| command.flag(flag).map(str::to_owned).or_else(|| settings.text(key));
@@ -44,11 +45,11 @@ pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServ
             .map_or(reader.var("CONSUL_BOOTSTRAP_EXPECT").is_some(), |mode| mode == "server")
         || has_server_port;
     if !is_server {
-        return Err("it is a client agent, not a server".to_owned());
+        bail!("it is a client agent, not a server");
     }
     let listens = Address::parse(&choose_endpoint(command, &settings)?, false, 8500)?;
     if listens.is_socket() {
-        return Err(format!("its HTTP API is only on {}", listens.url()));
+        bail!("its HTTP API is only on {}", listens.url());
     }
     let is_everywhere = |address: Option<String>| {
         address.is_none_or(|text| {

@@ -5,6 +5,7 @@ use crate::discovery::launched::LaunchedServer;
 use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::{InstalledServer, SettingsError, find_process_path};
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::{merge_settings, parse_settings};
 use crate::format::process::SocketTable;
@@ -106,7 +107,7 @@ pub(super) async fn config_files(
     for dir in server.command.flags("config-dir") {
         let dir = server.on_host(dir)?;
         let names =
-            host.list_dir(&dir, deadline).await.map_err(|error| SettingsError::from_host(&error, &dir))?;
+            host.list_dir(&dir, deadline).await.map_err(|error| SettingsError::from_host(error, &dir))?;
         for path in names.iter().map(|name| dir.join(name)) {
             let is_read = match server.command.flag("config-format") {
                 Some(_) => host.list_dir(&path, deadline).await.is_err(),
@@ -127,7 +128,7 @@ pub(super) async fn describe_server(
     let command = &server.command;
     let is_dev = command.has_switch("dev");
     if !is_dev && !command.has_switch("server") && !settings.is_true("server") {
-        return Err("it is a client agent, not a server".into());
+        return Err(format_err!("it is a client agent, not a server").into());
     }
     let mut endpoint = choose_endpoint(command, &settings)?;
     let addresses = ["client_addr", "addresses.http", "addresses.https"].map(|key| settings.text(key));
@@ -245,7 +246,7 @@ pub(super) async fn read_start_settings(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartReading, String> {
+) -> Result<StartReading, ErrorChain> {
     let settings = Settings::read(server, host, deadline).await?;
     let find = |key| find_tls_setting(&settings, "internal_rpc", key);
     let verifies = ["verify_incoming", "verify_outgoing", "verify_server_hostname"].map(find);
@@ -313,13 +314,13 @@ fn guess_peers(command: &LaunchCommand, settings: &Settings, endpoint: &str) -> 
 }
 
 /// HTTP if it is on, else HTTPS.
-pub(super) fn choose_endpoint(command: &LaunchCommand, settings: &Settings) -> Result<String, String> {
+pub(super) fn choose_endpoint(command: &LaunchCommand, settings: &Settings) -> Result<String, ErrorChain> {
     let given = command.flag("http-port").and_then(|port| port.parse().ok());
     let http = given.or_else(|| settings.number("ports.http")).unwrap_or(DEFAULT_HTTP_PORT);
     let https = settings.number("ports.https").unwrap_or(-1);
     let (scheme, key, port) = if http > 0 { ("http", "http", http) } else { ("https", "https", https) };
     if port <= 0 {
-        return Err("its HTTP API is off".to_owned());
+        bail!("its HTTP API is off");
     }
     let client = command.flag("client").map(str::to_owned).or_else(|| settings.text("client_addr"));
     let address = settings.text(&format!("addresses.{key}")).or(client);
@@ -329,7 +330,7 @@ pub(super) fn choose_endpoint(command: &LaunchCommand, settings: &Settings) -> R
     let host = match first.map(|address| address.trim_matches(['[', ']'])) {
         None | Some("0.0.0.0" | "::") => "127.0.0.1".to_owned(),
         Some(socket) if socket.starts_with("unix:///") && http > 0 => return Ok(socket.to_owned()),
-        Some(socket) if socket.starts_with("unix:") => return Err(format!("its HTTP API is on {socket}")),
+        Some(socket) if socket.starts_with("unix:") => bail!("its HTTP API is on {socket}"),
         Some(ip) if ip.contains(':') => format!("[{ip}]"),
         Some(host) => host.to_owned(),
     };
@@ -346,7 +347,7 @@ fn client_files(server: &LaunchedServer, settings: &Settings) -> TlsFiles {
 mod tests {
     use super::*;
 
-    fn endpoint(line: &str, files: &[&str]) -> Result<String, String> {
+    fn endpoint(line: &str, files: &[&str]) -> Result<String, ErrorChain> {
         let command =
             LaunchCommand { argv: line.split(' ').map(str::to_owned).collect(), ..Default::default() };
         let settings = Settings(files.iter().flat_map(|text| parse_settings(text)).collect());

@@ -11,6 +11,7 @@ use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::{Discovery, InstalledServer, SettingsError};
+use crate::error::ErrorChain;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::lab::member::LabServer;
@@ -62,7 +63,7 @@ impl Discovery for ConsulSystem {
         _: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<crate::discovery::start::StartReading, String> {
+    ) -> Result<crate::discovery::start::StartReading, ErrorChain> {
         discovery::read_start_settings(server, host, deadline).await
     }
 
@@ -85,7 +86,7 @@ impl Discovery for ConsulSystem {
                 || spec.has_variable(&["CONSUL_AGENT_MODE", "CONSUL_BOOTSTRAP_EXPECT"]))
     }
 
-    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, ErrorChain> {
         contained::describe_server(reader)
     }
 

@@ -12,6 +12,7 @@ pub mod pods;
 
 use crate::dialer::{Dialer, Network};
 use crate::discovery::contained::{ContainedServer, ServerLogin};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::BackendKind;
 use crate::host::volumes::{ContainerRuntime, VolumeHosts};
 use crate::target::{Containers, DeclaredMember, Platform, Target};
@@ -30,7 +31,7 @@ pub enum PlatformUrl {
 
 impl PlatformUrl {
     /// `None` for another scheme. The error says what to write.
-    pub fn parse(text: &str) -> Option<Result<PlatformUrl, String>> {
+    pub fn parse(text: &str) -> Option<Result<PlatformUrl, ErrorChain>> {
         let (scheme, rest) = text.split_once("://")?;
         let is_name = |name: &str| {
             name.len() <= 253
@@ -52,14 +53,14 @@ impl PlatformUrl {
             ) if (namespace.is_empty() || is_name(namespace)) && is_name(name) => {
                 Ok(PlatformUrl::Pods { namespace: own(namespace), name: own(name) })
             }
-            ("k8s", _) => Err("write k8s://NAMESPACE/STATEFULSET, k8s://NAMESPACE or k8s://".to_owned()),
+            ("k8s", _) => Err(format_err!("write k8s://NAMESPACE/STATEFULSET, k8s://NAMESPACE or k8s://")),
             ("docker" | "podman", [name] | [name, ""]) if name.is_empty() || is_name(name) => {
                 Ok(PlatformUrl::Docker {
                     program: if scheme == "docker" { "docker" } else { "podman" },
                     name: own(name).filter(|name| !name.is_empty()),
                 })
             }
-            ("docker" | "podman", _) => Err(format!("write {scheme}://PROJECT or {scheme}://CONTAINER")),
+            ("docker" | "podman", _) => Err(format_err!("write {scheme}://PROJECT or {scheme}://CONTAINER")),
             _ => return None,
         })
     }

@@ -1,6 +1,7 @@
 //! A server whose start is known: what it is called, and what its files say.
 
 use super::SettingsError;
+use crate::error::format_err;
 use crate::facts::BackendKind;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::{Denied, LaunchCommand};
@@ -81,7 +82,9 @@ impl LaunchedServer {
             return Err(Denied::Directory.into());
         }
         let path = self.command.resolve(path);
-        self.paths.to_host(&path).ok_or_else(|| format!("{} is only in its container", path.display()).into())
+        self.paths
+            .to_host(&path)
+            .ok_or_else(|| format_err!("{} is only in its container", path.display()).into())
     }
 
     pub(crate) async fn read_file(
@@ -91,7 +94,7 @@ impl LaunchedServer {
         deadline: Deadline,
     ) -> Result<String, SettingsError> {
         String::from_utf8(read_bytes(host, path, deadline).await?)
-            .map_err(|_| format!("{} is not a text file", path.display()).into())
+            .map_err(|_| format_err!("{} is not a text file", path.display()).into())
     }
 
     pub(crate) async fn read_properties(
@@ -105,7 +108,7 @@ impl LaunchedServer {
 }
 
 async fn read_bytes(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, SettingsError> {
-    host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| SettingsError::from_host(&error, path))
+    host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| SettingsError::from_host(error, path))
 }
 
 /// `etcd` of `etcd.service`.

@@ -41,6 +41,7 @@ pub use service_start::ServiceStart;
 pub use settings_error::DeniedServer;
 pub(crate) use settings_error::SettingsError;
 
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::host::launch::{Denied, LaunchCommand};
 use crate::host::path_map::PathMap;
@@ -107,7 +108,7 @@ pub(crate) trait Discovery {
         data_dir: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<start::StartReading, String>;
+    ) -> Result<start::StartReading, ErrorChain>;
 
     /// `None` if its program cannot judge its settings without a start.
     async fn find_validator(
@@ -125,7 +126,7 @@ pub(crate) trait Discovery {
     /// For a container whose command does not show the server. `image` has no registry and no tag.
     fn is_server_image(&self, image: &str, spec: &ContainerSpec) -> bool;
 
-    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String>;
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, ErrorChain>;
 
     fn find_container_login(&self, reader: &ServerReader<'_>, server: &ContainedServer) -> ServerLogin;
 }

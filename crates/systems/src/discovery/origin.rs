@@ -3,6 +3,7 @@
 use super::launched::unit_name;
 use super::units::read_unit_command;
 use super::{find_server_command, recognise_server};
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::BackendKind;
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
@@ -16,28 +17,25 @@ pub(super) async fn judge_process(
     command: &LaunchCommand,
     users: &[u32],
     deadline: Deadline,
-) -> Result<ProcessOrigin, String> {
-    let origin =
-        find_process_origin(host, process.id.pid, deadline).await.map_err(|error| error.to_string())?;
+) -> Result<ProcessOrigin, ErrorChain> {
+    let origin = find_process_origin(host, process.id.pid, deadline).await?;
     let is_trusted = |uid: u32| uid == 0 || users.contains(&uid);
     match &origin {
         // User 0 in a container is any tenant of the machine, but only root starts other containers than pods.
         ProcessOrigin::Pod | ProcessOrigin::Container => return Ok(origin),
         ProcessOrigin::Session(uid) if !is_trusted(*uid) => {
-            return Err(format!("user {uid} started it; if you trust it, give its address as TARGET"));
+            bail!("user {uid} started it; if you trust it, give its address as TARGET");
         }
         _ if is_trusted(process.uid) => return Ok(origin),
         ProcessOrigin::Unit(unit) => {
-            let starts = read_unit_command(host, unit_name(unit), deadline)
-                .await
-                .map_err(|error| error.to_string())?;
+            let starts = read_unit_command(host, unit_name(unit), deadline).await?;
             if starts_such_a_server(&starts, command) {
                 return Ok(origin);
             }
         }
         ProcessOrigin::Session(_) | ProcessOrigin::Other => {}
     }
-    Err(format!(
+    Err(format_err!(
         "it runs as user {}, and no unit of systemd starts it; if you trust it, give its address as TARGET",
         process.uid
     ))

@@ -4,6 +4,7 @@ use super::launched::LaunchedServer;
 use super::named_paths::NamedPaths;
 use super::start::FILE_LIMIT;
 use super::{InstalledServer, Inventory, find_server_command};
+use crate::error::{ErrorChain, bail};
 use crate::facts::{BackendKind, Observed};
 use crate::host::Host;
 use crate::host::launch::manifest::PodContainer;
@@ -45,7 +46,7 @@ impl ServiceStart {
                             });
                         }
                     }
-                    Err(why) => start.server = Observed::Unknown(why),
+                    Err(why) => start.server = Observed::Unknown(why.to_string()),
                 }
             }
             Some(service) => match service.kind().read_launch(host, deadline).await {
@@ -53,7 +54,7 @@ impl ServiceStart {
                     start.server = find_server(backend, service, &launch);
                     start.launch = Some(launch);
                 }
-                Err(why) => start.server = Observed::Unknown(why),
+                Err(why) => start.server = Observed::Unknown(why.to_string()),
             },
         }
         start
@@ -148,17 +149,14 @@ async fn read_shell_line(
     line: &str,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<(LaunchCommand, Vec<(String, String)>), String> {
+) -> Result<(LaunchCommand, Vec<(String, String)>), ErrorChain> {
     let (mut unexported, mut exports_all) = (Vec::new(), false);
     let mut command =
         LaunchCommand { argv: ["sh", "-c", line].map(str::to_owned).into(), ..LaunchCommand::default() };
     for part in command.started_commands() {
         match part.argv.iter().map(String::as_str).collect::<Vec<_>>()[..] {
             ["." | "source", file] if file.starts_with('/') => {
-                let text = host
-                    .read_file(Path::new(file), FILE_LIMIT, deadline)
-                    .await
-                    .map_err(|error| error.to_string())?;
+                let text = host.read_file(Path::new(file), FILE_LIMIT, deadline).await?;
                 let text = String::from_utf8_lossy(&text);
                 let read = UnitLaunch { command: LaunchCommand::default(), variable_files: Vec::new() };
                 let variables =
@@ -169,7 +167,7 @@ async fn read_shell_line(
             }
             ["set", ..] => exports_all = true,
             ["." | "source" | "eval" | "export", ..] => {
-                return Err("a shell sets the variables of its server".to_owned());
+                bail!("a shell sets the variables of its server");
             }
             _ => {}
         }

@@ -1,5 +1,6 @@
 //! Why the settings of a server could not be read. A setting that could not be read never gets its default value.
 
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::host::HostError;
 use crate::host::launch::Denied;
@@ -10,35 +11,16 @@ pub(crate) enum SettingsError {
     /// root could read them.
     #[error(transparent)]
     Denied(#[from] Denied),
-    /// A phrase.
     #[error("{0}")]
-    Unusable(String),
+    Unusable(#[from] ErrorChain),
 }
 
 impl SettingsError {
-    pub(crate) fn from_host(error: &HostError, path: &Path) -> SettingsError {
+    pub(crate) fn from_host(error: HostError, path: &Path) -> SettingsError {
         match error {
             HostError::Permission(_) => Denied::File(path.to_owned()).into(),
-            other => SettingsError::Unusable(other.to_string()),
+            other => SettingsError::Unusable(other.into()),
         }
-    }
-}
-
-impl From<String> for SettingsError {
-    fn from(phrase: String) -> SettingsError {
-        SettingsError::Unusable(phrase)
-    }
-}
-
-impl From<&str> for SettingsError {
-    fn from(phrase: &str) -> SettingsError {
-        SettingsError::Unusable(phrase.to_owned())
-    }
-}
-
-impl From<SettingsError> for String {
-    fn from(error: SettingsError) -> String {
-        error.to_string()
     }
 }
 

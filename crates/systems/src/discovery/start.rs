@@ -4,6 +4,7 @@
 use super::launched::LaunchedServer;
 use super::service_start::ServiceStart;
 use super::tls_needs::{TlsInspector, TlsNeed};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{Observed, PeerFiles, StartFacts, StartMounts, StartSettings, StartTls};
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::declared_mounts::find_unmounted_disk;
@@ -73,9 +74,9 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
     let list = async |dir: &Path| match host.list_dir(dir, deadline).await {
         Ok(names) => Ok(names.iter().map(|name| name.to_string_lossy().into_owned()).collect::<Vec<_>>()),
         Err(HostError::NotFound(_)) => Ok(Vec::new()),
-        Err(error) => Err(error.to_string()),
+        Err(error) => Err(error.into()),
     };
-    let has = |names: Result<Vec<String>, String>, is_data: fn(&str) -> bool| {
+    let has = |names: Result<Vec<String>, ErrorChain>, is_data: fn(&str) -> bool| {
         names.map(|names| names.iter().any(|name| is_data(name)))
     };
     let log_dir = read.as_ref().ok().and_then(|read| read.log_dir.as_deref()).or(place.wal_dir);
@@ -192,10 +193,10 @@ async fn read_settings(
     place: StartPlace<'_>,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<DeclaredStart, String> {
+) -> Result<DeclaredStart, ErrorChain> {
     let (server, is_guessed) = match place.service.find_complete_server() {
         Observed::Known(server) => (server, false),
-        Observed::Unknown(why) => (guess_server(place, host, deadline).await.ok_or(why)?, true),
+        Observed::Unknown(why) => (guess_server(place, host, deadline).await.context(why)?, true),
     };
     let discovery = find_system(place.service.backend).discovery();
     let mut reading = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;

@@ -11,6 +11,7 @@ use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::units::read_unit_command;
 use crate::discovery::{InstalledServer, SettingsError, find_process_path, find_server_command};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{BackendKind, ListedMember, StartSettings};
 use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
@@ -73,7 +74,7 @@ impl<'a> Settings<'a> {
         };
         let text = server.read_file(host, &path, deadline).await?;
         let file = serde_saphyr::from_str(&text)
-            .map_err(|error| format!("{}: {}", path.display(), describe_yaml_error(&error)))?;
+            .map_err(|error| describe_yaml_error(&error).context(path.display().to_string()))?;
         Ok(Settings { command, file: Some(file) })
     }
 
@@ -205,7 +206,7 @@ pub(super) async fn read_start_settings(
     data_dir: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartReading, String> {
+) -> Result<StartReading, ErrorChain> {
     let settings = Settings::read(server, host, deadline).await?;
     let initial = settings.urls("initial-cluster");
     let names: BTreeSet<&str> = initial.iter().filter_map(|pair| Some(pair.split_once('=')?.0)).collect();
@@ -269,7 +270,7 @@ fn guess_members(initial: &[String], own: &str, endpoint: &str) -> BTreeMap<Stri
 }
 
 /// The address that the server tells others, if it listens there; else one on which it listens.
-fn choose_client_url(listens: &[String], advertised: &[String]) -> Result<String, String> {
+fn choose_client_url(listens: &[String], advertised: &[String]) -> Result<String, ErrorChain> {
     let default = [DEFAULT_CLIENT_URL.to_owned()];
     let listens = if listens.is_empty() { &default[..] } else { listens };
     let parse = |url: &String| Address::parse(url, false, 1).ok().filter(|address| !address.is_socket());
@@ -281,7 +282,7 @@ fn choose_client_url(listens: &[String], advertised: &[String]) -> Result<String
     advertised
         .or_else(|| listens.iter().find_map(|url| reachable_url(url)))
         .or_else(|| listens.iter().find(|url| url.contains(":///")).cloned())
-        .ok_or_else(|| format!("it listens only on {}", listens.join(", ")))
+        .with_context(|| format!("it listens only on {}", listens.join(", ")))
 }
 
 /// An address that a client on the same machine can use; `None` for a socket.

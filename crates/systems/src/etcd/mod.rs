@@ -12,6 +12,7 @@ use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::{Discovery, InstalledServer, SettingsError};
+use crate::error::ErrorChain;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::lab::member::LabServer;
@@ -63,7 +64,7 @@ impl Discovery for EtcdSystem {
         data_dir: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<crate::discovery::start::StartReading, String> {
+    ) -> Result<crate::discovery::start::StartReading, ErrorChain> {
         discovery::read_start_settings(server, data_dir, host, deadline).await
     }
 
@@ -87,7 +88,7 @@ impl Discovery for EtcdSystem {
                 || spec.has_port(2380) && !spec.has_word(&["etcdctl", "sleep"]))
     }
 
-    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, ErrorChain> {
         Ok(contained::describe_server(reader))
     }
 

@@ -17,6 +17,7 @@ pub use routes::{NO_ROUTE, open_routes};
 pub use stages::run_sandbox_stage;
 
 use super::member::{MemberLocation, MemberSpec};
+use crate::error::{ErrorChain, bail};
 use crate::trust;
 use std::path::Path;
 use std::process::Stdio;
@@ -44,9 +45,9 @@ impl Sandbox {
     const ALL: [Sandbox; 2] = [Sandbox::Privileged, Sandbox::Unprivileged];
 
     /// Tries each kind with a command that does nothing. The error is why the last one failed.
-    pub fn find_working(quorate: &Path) -> Result<Sandbox, String> {
+    pub fn find_working(quorate: &Path) -> Result<Sandbox, ErrorChain> {
         if !crate::os::IS_LINUX {
-            return Err("it needs the namespaces of Linux".to_owned());
+            bail!("it needs the namespaces of Linux");
         }
         let mut why = String::new();
         for sandbox in Sandbox::ALL {
@@ -60,7 +61,7 @@ impl Sandbox {
                 Err(error) => why = format!("cannot run {}: {error}", quorate.display()),
             }
         }
-        Err(why)
+        Err(ErrorChain::msg(why))
     }
 
     /// The same server in a sandbox, where only `endpoint` reaches it.

@@ -103,7 +103,7 @@ impl Queue<'_> {
             self.notify_once(format!("the servers allow a TTL of at most {} s", renewal.ttl.as_secs()));
         }
         check_timing(renewal.ttl, session.shortest_renewal(), self.rules.grace)
-            .map_err(|why| NotAcquired::Failed(LockError::Refused(why)))?;
+            .map_err(|why| NotAcquired::Failed(LockError::Refused(why.to_string())))?;
         let deadline = Deadline::after(ANSWER_TIMEOUT);
         if let Some(token) = session.join(deadline).await.map_err(NotAcquired::Failed)? {
             // An epoch that was read before the token could be from before a recovery.

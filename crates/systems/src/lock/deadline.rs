@@ -1,5 +1,6 @@
 //! Until when a command may run under a lock. It must be gone before a server can give the lock to another client.
 
+use crate::error::{ErrorChain, format_err};
 use std::time::Duration;
 
 /// Clocks of two machines may run at rates that differ by one in a hundred.
@@ -75,7 +76,7 @@ pub(super) fn find_longest_grace(ttl: Duration, shortest_renewal: Duration) -> D
 
 /// Whether one renewal can fail and be repeated before the command is asked to end. No renewal is faster than `shortest_renewal`.
 /// The error says what to choose instead.
-pub fn check_timing(ttl: Duration, shortest_renewal: Duration, grace: Duration) -> Result<(), String> {
+pub fn check_timing(ttl: Duration, shortest_renewal: Duration, grace: Duration) -> Result<(), ErrorChain> {
     let longest = find_longest_grace(ttl, shortest_renewal);
     if grace <= longest && !longest.is_zero() {
         return Ok(());
@@ -83,7 +84,7 @@ pub fn check_timing(ttl: Duration, shortest_renewal: Duration, grace: Duration) 
     // Half of the TTL and one in a hundred are for renewals and clocks.
     let shortest = (grace + RESERVE + shortest_renewal).as_secs_f64() / 0.49;
     let ttl = ttl.as_secs_f64();
-    Err(format!(
+    Err(format_err!(
         "a lock that expires after {ttl} s leaves no {} s to end the command: the TTL must be at least {} s, or the grace \
          at most {:.1} s",
         grace.as_secs_f64(),
@@ -147,7 +148,10 @@ mod tests {
         let check = |ttl, grace| check_timing(ttl, Duration::ZERO, grace);
         assert_eq!(check(seconds(15), seconds(5)), Ok(()));
         let why = check(seconds(10), seconds(5)).expect_err("too short");
-        assert!(why.contains("at least 12 s") && why.contains("at most 4.4 s"), "{why}");
+        assert!(
+            why.to_string().contains("at least 12 s") && why.to_string().contains("at most 4.4 s"),
+            "{why}"
+        );
         assert_eq!(check(seconds(12), seconds(5)), Ok(()));
         assert_eq!(check(seconds(10), Duration::from_millis(4400)), Ok(()));
         assert!(check(Duration::from_millis(100), Duration::ZERO).is_err());
@@ -157,7 +161,10 @@ mod tests {
     fn a_slow_renewal_can_be_repeated_before_the_command_is_asked_to_end() {
         let slow = Duration::from_millis(1500);
         let why = check_timing(seconds(6), slow, seconds(2)).expect_err("too short");
-        assert!(why.contains("at least 9 s") && why.contains("at most 0.9 s"), "{why}");
+        assert!(
+            why.to_string().contains("at least 9 s") && why.to_string().contains("at most 0.9 s"),
+            "{why}"
+        );
         assert_eq!(check_timing(seconds(15), slow, seconds(5)), Ok(()), "the defaults");
         for (ttl, grace) in (1..60).flat_map(|ttl| (0..ttl).map(move |grace| (seconds(ttl), seconds(grace))))
         {

@@ -2,6 +2,7 @@ use super::client::{parse_api_address, parse_cluster_address};
 use super::discovery::{VaultSetup, choose_listener, is_settings_file, list_joins, require_raft};
 use crate::discovery::contained::credentials::{ServerLogin, ServerTls, find_client_files};
 use crate::discovery::contained::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
+use crate::error::ErrorChain;
 use crate::format::vault::VaultSettings;
 use std::path::Path;
 
@@ -26,7 +27,7 @@ fn read_settings(reader: &ServerReader<'_>) -> VaultSettings {
     VaultSettings::parse(&texts, &reader.command.env)
 }
 
-pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServer, ErrorChain> {
     let settings = read_settings(reader);
     require_raft(&reader.command, &settings)?;
     // The files may be out of reach.

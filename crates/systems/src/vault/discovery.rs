@@ -8,6 +8,7 @@ use crate::discovery::launched::LaunchedServer;
 use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::{InstalledServer, SettingsError, find_process_path};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::vault::{TcpListener, VaultSettings};
 use crate::host::Host;
@@ -59,11 +60,11 @@ pub(super) fn is_settings_file(path: &Path) -> bool {
     path.extension().is_some_and(|end| end == "json" || end == "hcl")
 }
 
-pub(super) fn require_raft(command: &LaunchCommand, settings: &VaultSettings) -> Result<(), String> {
+pub(super) fn require_raft(command: &LaunchCommand, settings: &VaultSettings) -> Result<(), ErrorChain> {
     match settings.storage.as_deref() {
-        None if command.has_switch("dev") => Err("it keeps its data in memory (-dev)".to_owned()),
+        None if command.has_switch("dev") => Err(format_err!("it keeps its data in memory (-dev)")),
         Some("raft") | None => Ok(()),
-        Some(other) => Err(format!("its storage is {other}, not raft")),
+        Some(other) => Err(format_err!("its storage is {other}, not raft")),
     }
 }
 
@@ -114,9 +115,9 @@ pub(super) async fn describe_server(
     let data_dir = match (&settings.path, &server.command.unread.variables) {
         (Some(path), _) => server.on_host(path)?,
         (None, Some(denied)) => return Err(denied.clone().into()),
-        (None, None) => return Err("its settings have no path for the storage raft".into()),
+        (None, None) => return Err(format_err!("its settings have no path for the storage raft").into()),
     };
-    let (listens, listener) = choose_listener(&settings).ok_or("it has no TCP listener")?;
+    let (listens, listener) = choose_listener(&settings).context("it has no TCP listener")?;
     let endpoint = choose_endpoint(listens, &settings).url();
     let name = match &settings.node_id {
         Some(id) => id.clone(),
@@ -188,7 +189,7 @@ pub(super) async fn read_start_settings(
     server: &LaunchedServer,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartReading, String> {
+) -> Result<StartReading, ErrorChain> {
     let settings = read_settings(server, host, deadline).await?;
     let listeners = settings.listeners.iter().filter(|listener| listener.uses_tls);
     let mut tls_needs = Vec::new();
@@ -201,7 +202,7 @@ pub(super) async fn read_start_settings(
         lack: super::seal_service::find_seal_lack(server, &settings, host, deadline).await,
         place: server.name_start(),
         serves_alone: ["dev", "recovery"].iter().any(|flag| server.command.has_switch(flag)),
-        refusal: require_raft(&server.command, &settings).err(),
+        refusal: require_raft(&server.command, &settings).err().map(|why| why.to_string()),
         ..StartSettings::default()
     };
     Ok(StartReading { settings, log_dir: None, tls_needs })

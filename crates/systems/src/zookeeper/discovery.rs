@@ -7,6 +7,7 @@ use crate::discovery::launched::LaunchedServer;
 use crate::discovery::start::StartReading;
 use crate::discovery::tls_needs::{JavaStore, TlsNeed};
 use crate::discovery::{InstalledServer, SettingsError};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BackendKind, StartSettings, ZookeeperConfig, ZookeeperServer, ZookeeperStartFiles};
 use crate::format::zookeeper::settings::parse_start_settings;
 use crate::host::launch::LaunchCommand;
@@ -80,7 +81,7 @@ pub(super) async fn describe_server(
 ) -> Result<InstalledServer, SettingsError> {
     let (config, text) = read_config(server, host, deadline).await?;
     let settings = parse_settings(&text);
-    let data_dir = settings.get("dataDir").ok_or("its configuration names no dataDir")?;
+    let data_dir = settings.get("dataDir").context("its configuration names no dataDir")?;
     let data_dir = server.on_host(data_dir)?;
     let mut unread = None;
     // A standalone server has no `myid`.
@@ -145,7 +146,7 @@ pub(super) async fn read_start_settings(
     data_dir: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<StartReading, String> {
+) -> Result<StartReading, ErrorChain> {
     let (config, text) = read_config(server, host, deadline).await?;
     let file = parse_start_settings(&text);
     let dynamic = match file.get("dynamicConfigFile") {
@@ -155,7 +156,7 @@ pub(super) async fn read_start_settings(
     let myid = match host.read_file(&data_dir.join("myid"), MYID_LIMIT, deadline).await {
         Ok(bytes) => Some(String::from_utf8_lossy(&bytes).lines().next().unwrap_or_default().to_owned()),
         Err(HostError::NotFound(_)) => None,
-        Err(error) => return Err(error.to_string()),
+        Err(error) => return Err(error.into()),
     };
     let dynamic = dynamic.as_deref().map(parse_start_settings);
     let files = ZookeeperStartFiles { file, dynamic, myid, left_over: None };
@@ -229,7 +230,7 @@ async fn read_config(
         // A relative path needs the directory of the process.
         server.on_host(given)?;
     }
-    let mut why = SettingsError::from("its start command names no configuration");
+    let mut why = SettingsError::from(format_err!("its start command names no configuration"));
     for path in config_paths(&server.command) {
         let on_host = server.on_host(&path.display().to_string())?;
         match server.read_properties(host, &on_host, deadline).await {
@@ -250,7 +251,7 @@ async fn read_config(
 fn choose_endpoint(
     settings: &BTreeMap<String, String>,
     own_line: Option<&ZookeeperServer>,
-) -> Result<String, String> {
+) -> Result<String, ErrorChain> {
     let local = |port: &String, address: &str| {
         let host = settings.get(address).map_or("0.0.0.0", |host| host.trim_matches(['[', ']']));
         match host.parse::<IpAddr>() {
@@ -265,7 +266,7 @@ fn choose_endpoint(
     if let Some(listed) = own_line.and_then(|line| line.client.clone()) {
         return Ok(listed);
     }
-    let port = settings.get("secureClientPort").ok_or("its configuration names no port for clients")?;
+    let port = settings.get("secureClientPort").context("its configuration names no port for clients")?;
     // A certificate has the name by which the peers know the server, and rarely loopback.
     let known_as = own_line.and_then(|line| Address::parse(&line.quorum, false, 1).ok());
     match known_as

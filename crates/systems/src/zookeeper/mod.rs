@@ -11,6 +11,7 @@ use crate::backend::{Backend, OpenError};
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::{Discovery, InstalledServer, SettingsError};
+use crate::error::ErrorChain;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::lab::member::LabServer;
@@ -62,7 +63,7 @@ impl Discovery for ZookeeperSystem {
         data_dir: &Path,
         host: &dyn Host,
         deadline: Deadline,
-    ) -> Result<crate::discovery::start::StartReading, String> {
+    ) -> Result<crate::discovery::start::StartReading, ErrorChain> {
         discovery::read_start_settings(server, data_dir, host, deadline).await
     }
 
@@ -78,7 +79,7 @@ impl Discovery for ZookeeperSystem {
             || spec.has_port(2888) && spec.has_port(3888)
     }
 
-    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, ErrorChain> {
         Ok(contained::describe_server(reader))
     }
 

@@ -227,7 +227,7 @@ mod tests {
     #[track_caller]
     fn assert_refused(env: &str, files: &[(&str, &str)], words: &str) {
         let error = resolve(Provider::Amazon, env, files).err().expect("an error");
-        assert!(error.contains(words) && !error.contains("canary"), "{error}");
+        assert!(error.to_string().contains(words) && !error.to_string().contains("canary"), "{error}");
     }
 
     #[test]

@@ -78,8 +78,9 @@ mod tests {
     use super::super::settings::Provider;
     use super::super::settings::tests::resolve;
     use super::*;
+    use crate::error::ErrorChain;
 
-    fn show(env: &str) -> Result<String, String> {
+    fn show(env: &str) -> Result<String, ErrorChain> {
         let settings = resolve(Provider::Azure, env, &[])?;
         Ok([ACCOUNT, KEY, SIGNATURE, ENDPOINT].map(|names| settings.get(names[0]).unwrap_or("-")).join(" "))
     }
@@ -125,7 +126,7 @@ mod tests {
             ),
         ] {
             let error = show(env).expect_err("an error");
-            assert!(error.contains(words) && !error.contains("canary"), "{error}");
+            assert!(error.to_string().contains(words) && !error.to_string().contains("canary"), "{error}");
         }
     }
 }

@@ -97,7 +97,7 @@ mod tests {
             (r#"GOOGLE_APPLICATION_CREDENTIALS={"private_key": "canary"}"#, ("/f", ""), "not its content"),
         ] {
             let error = resolve(Provider::Google, env, &[file]).err().expect("an error");
-            assert!(error.contains(words) && !error.contains("canary"), "{error}");
+            assert!(error.to_string().contains(words) && !error.to_string().contains("canary"), "{error}");
         }
         assert!(resolve(Provider::Google, "GOOGLE_BEARER_TOKEN=t", &[(usual, federated)]).is_ok());
         assert!(resolve(Provider::Google, "", &[(usual, r#"{"type": "authorized_user"}"#)]).is_ok());

@@ -169,13 +169,14 @@ impl Settings {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
+    use crate::error::{ErrorChain, format_err};
 
     /// `env` has a `NAME=VALUE` in each line. The home directory is `/h`. An error comes with its hints.
     pub(in crate::repository::bucket) fn resolve(
         provider: Provider,
         env: &str,
         files: &[(&str, &str)],
-    ) -> Result<Settings, String> {
+    ) -> Result<Settings, ErrorChain> {
         let pairs = env.lines().filter_map(|line| line.split_once('=')).chain([("HOME", "/h")]);
         let env = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         let read = |path: &Path| match files.iter().find(|(name, _)| Path::new(name) == path) {
@@ -184,7 +185,7 @@ pub(super) mod tests {
             None => Err(io::ErrorKind::NotFound.into()),
         };
         Settings::resolve(provider, "PLACE", &env, &read)
-            .map_err(|failure| format!("{failure}\n{}", failure.hints.join("\n")))
+            .map_err(|failure| format_err!("{failure}\n{}", failure.hints.join("\n")))
     }
 
     #[test]

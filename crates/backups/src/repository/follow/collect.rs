@@ -4,6 +4,7 @@ use super::counting::KeyCounter;
 use super::outbox::{Outbox, QueuedSegment};
 use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
 use crate::diagnostic;
+use crate::error::ErrorChain;
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::format_file_timestamp;
@@ -65,7 +66,7 @@ pub(super) trait ChangeSource {
     fn has_history(&self) -> bool;
 
     /// Adds what the changes of the batch need beside them. An error says what is still missing.
-    async fn complete(&mut self, _: &mut Batch, _: &Progress) -> Result<(), String> {
+    async fn complete(&mut self, _: &mut Batch, _: &Progress) -> Result<(), ErrorChain> {
         Ok(())
     }
 }
@@ -95,7 +96,7 @@ impl Follower {
                     )
                     .await
                 }
-                Err(why) => Err(SourceEnd::Lost(why)),
+                Err(why) => Err(SourceEnd::Lost(why.to_string())),
             };
             progress.connection.replace(None);
             outbox.source.replace(None);
@@ -232,7 +233,7 @@ impl Follower {
             let collected = source.collect(&mut batch, Deadline::after(SEGMENT_TIME), hurries).await;
             match source.complete(&mut batch, progress).await {
                 Ok(()) => complaint.forget(),
-                Err(why) => complaint.raise(self, why),
+                Err(why) => complaint.raise(self, why.to_string()),
             }
             if batch.is_current || batch.header.last > cursor.header.last {
                 progress.note_progress();

@@ -10,6 +10,7 @@ use crate::backend::etcd::changes::{
     ChangeStream, ClusterPosition, WatchMessage, WatchedChange, WatchedMember,
 };
 use crate::backend::snapshots::StoreHashes;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::format::changes::{Change, ChangeKind};
@@ -295,15 +296,14 @@ impl ChangeSource for WatchSource {
     }
 
     /// An event has only the id of its lease, and no event shows a compaction.
-    async fn complete(&mut self, batch: &mut Batch, progress: &Progress) -> Result<(), String> {
+    async fn complete(&mut self, batch: &mut Batch, progress: &Progress) -> Result<(), ErrorChain> {
         let has_changes = !batch.records.is_empty();
         let mut leases = progress.leases.take();
         leases.append(&mut self.used_leases);
         let asked = self.fetch_ttls(&mut leases, &mut batch.records).await;
         let left = format_count(leases.len(), "lease");
         progress.leases.replace(leases);
-        asked
-            .map_err(|trouble| format!("the TTL of {left} is not shipped yet: {}: {trouble}", self.label))?;
+        asked.with_context(|| format!("the TTL of {left} is not shipped yet: {}", self.label))?;
         if has_changes {
             let known = batch.header.compacted;
             let asked = self

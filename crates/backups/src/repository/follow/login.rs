@@ -3,6 +3,7 @@
 use super::{ASK_TIMEOUT, Complaint, Follower, run_blocking};
 use crate::backend::OpenError;
 use crate::diagnostic;
+use crate::error::ErrorChain;
 use crate::lock::{LockRequest, open_locks};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -31,17 +32,17 @@ impl Follower {
     }
 
     /// Certificates are read for each connection.
-    async fn try_new_login(&self, request: &LockRequest) -> Result<Target, String> {
+    async fn try_new_login(&self, request: &LockRequest) -> Result<Target, ErrorChain> {
         let read_login = self.read_login.clone();
-        let auth = run_blocking(move || read_login()).await.flatten().map_err(|failure| failure.message)?;
+        let auth = run_blocking(move || read_login()).await.flatten()?;
         let target = Target { auth, ..self.target.clone() };
         let locks = match open_locks(&target) {
             // A token exists on the servers before it is in a file.
             Err(OpenError::Unsupported(_)) => return Ok(target),
-            opened => opened.map_err(|error| error.to_string())?,
+            opened => opened?,
         };
         let deadline = Deadline::after(target.extend_timeout(ASK_TIMEOUT));
-        locks.list_queue(&request.name, deadline).await.map_err(|error| error.to_string())?;
+        locks.list_queue(&request.name, deadline).await?;
         Ok(target)
     }
 }

@@ -19,6 +19,7 @@ use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segmen
 use super::{Recipients, Repository};
 use crate::backend::{ObserveOptions, open_backend};
 use crate::diagnostic;
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
@@ -245,19 +246,20 @@ impl Follower {
     }
 
     /// Fails without a quorum: a member may then have what the cluster will drop. Fails in a split brain too.
-    async fn observe(&self) -> Result<Facts, String> {
+    async fn observe(&self) -> Result<Facts, ErrorChain> {
         let options = ObserveOptions::for_one_look(self.target.extend_timeout(ASK_TIMEOUT), (self.clock)());
-        let mut facts =
-            open_backend(&self.target).map_err(|error| error.to_string())?.observe(&options).await;
+        let mut facts = open_backend(&self.target)?.observe(&options).await;
         if facts.common.shows_several_clusters() {
             let check = crate::suggest::suggest_command("check", &self.target, &[]);
-            return Err(format!(
-                "split brain: nothing is saved while several clusters answer; see `{check}`"
-            ));
+            bail!("split brain: nothing is saved while several clusters answer; see `{check}`");
         }
         quorum::mark_vouched_members(&mut facts);
         let quorum = quorum::assess_quorum(&facts.common);
-        if quorum.state.is_serving() { Ok(facts) } else { Err(format!("no quorum is seen: {}", quorum.why)) }
+        if quorum.state.is_serving() {
+            Ok(facts)
+        } else {
+            Err(format_err!("no quorum is seen: {}", quorum.why))
+        }
     }
 
     /// Where the last shipper of this cluster has stopped.
@@ -270,7 +272,7 @@ impl Follower {
                     let written = outbox.last_history.borrow().clone();
                     run_blocking(move || own.read_cursor(&cluster, written.as_deref()))
                         .await?
-                        .map_err(|failure| failure.message)
+                        .map_err(ErrorChain::from)
                 }
                 Err(why) => Err(why),
             };
@@ -279,7 +281,7 @@ impl Follower {
                     progress.saved.replace(saved);
                     return Ok(cursor);
                 }
-                Err(why) => complaint.raise(self, why),
+                Err(why) => complaint.raise(self, why.to_string()),
             }
             diagnostic::pause(RETRY_PAUSE).await;
         }

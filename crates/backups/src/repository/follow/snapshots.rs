@@ -5,6 +5,7 @@ use crate::backend::etcd::Etcd;
 use crate::backend::etcd::fingerprint::Fingerprint;
 use crate::backend::open_backend;
 use crate::diagnostic;
+use crate::error::ErrorChain;
 use crate::failure::Failure;
 use crate::files::FileSource;
 
@@ -145,13 +146,13 @@ impl Follower {
     }
 
     /// `None` for other systems than etcd.
-    pub(super) async fn fetch_fingerprint(&self, endpoint: &str) -> Result<Option<Fingerprint>, String> {
+    pub(super) async fn fetch_fingerprint(&self, endpoint: &str) -> Result<Option<Fingerprint>, ErrorChain> {
         if self.target.backend.profile().backups.feed != ChangeFeed::Watch {
             return Ok(None);
         }
-        let etcd = Etcd::open(self.target.clone()).map_err(|error| error.to_string())?;
+        let etcd = Etcd::open(self.target.clone())?;
         let fingerprint = etcd.fetch_fingerprint(endpoint, Deadline::after(ASK_TIMEOUT)).await;
-        fingerprint.map(Some).map_err(|trouble| trouble.to_string())
+        fingerprint.map(Some).map_err(ErrorChain::from)
     }
 
     /// Returns the fingerprint as a manifest has it: `MEMBERS-AUTH`.

@@ -60,7 +60,7 @@ pub(super) async fn open_source(
             .fetch_applied_zxid(&member.endpoint, Deadline::after(ASK_TIMEOUT))
             .await
             .map(Zxid)
-            .map_err(lost)
+            .map_err(|error| lost(error.to_string()))
     };
     let mut applied = fetch_applied().await?;
     // A snapshot of an epoch without a transaction ends in the epoch before, and would not fit this history. A session is one.

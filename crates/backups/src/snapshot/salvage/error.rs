@@ -1,6 +1,7 @@
 //! Why no snapshot was salvaged.
 
 use super::super::error::SaveError;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::format::bbolt::MAX_DATABASE_BYTES;
@@ -16,7 +17,7 @@ pub enum SalvageError {
     Nothing(String),
     /// What the files give does not pass as a snapshot.
     #[error("nothing can be rescued, because no server could use what is left: {0}")]
-    Unusable(String),
+    Unusable(#[source] ErrorChain),
     #[error("no snapshot is sound, and no entry of the log is known to have had a majority")]
     NothingConfirmed,
     #[error("the database of {} has more than {}, which no server writes", .0.display(), format_bytes(MAX_DATABASE_BYTES))]

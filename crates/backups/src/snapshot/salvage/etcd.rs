@@ -4,6 +4,7 @@ use super::super::error::file_error;
 use super::super::placement::UnnamedSnapshot;
 use super::super::temporary::TemporaryFile;
 use super::{Rescued, SalvageError, SalvageRequest, SalvageStep};
+use crate::error::format_err;
 use crate::format::bbolt::{AppendError, MAX_DATABASE_BYTES};
 use crate::format::etcd::salvage::{EtcdRemains, EtcdSalvage, EtcdSalvageError, RemainingDatabase, Stranger};
 use crate::format::etcd::{SnapshotDigest, UNKNOWN_TTL_S, has_digest, read_digest};
@@ -147,7 +148,7 @@ fn write_snapshot(
         meter.begin(SalvageStep::Verifying);
         seal_database(file, length, &|bytes| meter.add(bytes))
             .map_err(failed)?
-            .map_err(|damage| SalvageError::Unusable(format!("{}: {}", damage.place, damage.what)))
+            .map_err(|damage| SalvageError::Unusable(format_err!("{}: {}", damage.place, damage.what)))
     })
     .map_err(failed)??;
     let content = SnapshotContent::from_etcd(&database);

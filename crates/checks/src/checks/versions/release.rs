@@ -1,5 +1,6 @@
 //! Release numbers, and which members run which release.
 
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{CommonFacts, EtcdFacts, Observed, VaultFacts, ZookeeperFacts};
 use crate::finding::{Severity, Subject, Tally, each_member};
 use serde::Deserialize;
@@ -41,10 +42,10 @@ impl Release {
 }
 
 impl TryFrom<String> for Release {
-    type Error = String;
+    type Error = ErrorChain;
 
-    fn try_from(text: String) -> Result<Release, String> {
-        Release::parse(&text).ok_or_else(|| format!("`{text}` is not a version number"))
+    fn try_from(text: String) -> Result<Release, ErrorChain> {
+        Release::parse(&text).with_context(|| format!("`{text}` is not a version number"))
     }
 }
 

@@ -3,6 +3,7 @@
 
 use super::kinds::{KEY_VALUE, TRANSACTION};
 use super::landmarks::read_field;
+use crate::error::{ErrorChain, format_err};
 use crate::format::changes::MAX_BODY_BYTES;
 use crate::format::keys::{KeyContent, KeyState, KeyTable, Lifetime, Stamp, name_key};
 use crate::format::raft::log_entries::StoredEntry;
@@ -126,7 +127,7 @@ impl<'t> KeyReplay<'t> {
     }
 
     /// Returns the selected keys of locks whose value is in doubt. The error is a clause.
-    pub fn replay_log(mut self, store: &LogStore<'_>) -> Result<BTreeSet<Vec<u8>>, String> {
+    pub fn replay_log(mut self, store: &LogStore<'_>) -> Result<BTreeSet<Vec<u8>>, ErrorChain> {
         let mut next = self.table.first.position.cast_unsigned() + 1;
         let mut unread = None;
         read_sound_log(store, next - 1, &mut |entry| {
@@ -141,8 +142,10 @@ impl<'t> KeyReplay<'t> {
             .iter()
             .filter(|(key, standing)| **standing == Standing::InDoubt && self.table.wants(key));
         match (unread, doubts.next()) {
-            (Some(index), _) => Err(format!("the entry {index} of its log is missing, or cannot be decoded")),
-            (_, Some((key, _))) => Err(format!(
+            (Some(index), _) => {
+                Err(format_err!("the entry {index} of its log is missing, or cannot be decoded"))
+            }
+            (_, Some((key, _))) => Err(format_err!(
                 "its log does not show whether a conditional write of {} has succeeded",
                 name_key(key)
             )),

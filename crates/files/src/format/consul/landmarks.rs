@@ -3,6 +3,7 @@
 
 use super::kinds::{CA_ROOT, DEREGISTER, KEY_VALUE, REGISTER};
 use super::log_queries::{ConsulWrite, parse_write};
+use crate::error::ErrorChain;
 use crate::facts::{ApplicationKeys, KeyWrites, Landmark, Landmarks, LogTrail, TrailContent};
 use crate::format::applications::{ValueShape, forget_tree, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler};
@@ -83,7 +84,7 @@ pub fn read_log_keys(store: &LogStore<'_>, state: &mut Landmarks) -> Result<KeyW
 #[derive(Debug, thiserror::Error)]
 pub enum UnreadLog {
     #[error("{0}")]
-    Damaged(String),
+    Damaged(#[source] ErrorChain),
     /// As after a snapshot that was taken while the files were read.
     #[error("its log does not have all entries after index {after}")]
     Incomplete { after: u64 },

@@ -4,6 +4,7 @@ use super::kinds::{
     CA_ROOT, DEREGISTER, FEATURE_GATE, INTENTION, KEY_VALUE, REGISTER, TRANSACTION, is_housekeeping,
     kind_label,
 };
+use crate::error::ErrorChain;
 use crate::facts::{ConsulLog, ConsulStoredServer};
 use crate::format::raft::configuration::read_last_configuration;
 use crate::format::raft::log_entries::{StoredEntry, parse_change};
@@ -33,7 +34,7 @@ pub fn read_log_writes(
     store: &LogStore<'_>,
     after: u64,
     each: &mut dyn FnMut(u64, ConsulWrite),
-) -> Result<ConsulLog, String> {
+) -> Result<ConsulLog, ErrorChain> {
     read_sound_log(store, after, &mut |entry| {
         if let Some(write) = parse_write(entry) {
             each(entry.term.unwrap_or(u64::MAX), write);
@@ -46,7 +47,7 @@ pub fn read_log_servers(
     store: &LogStore<'_>,
     snapshot_index: u64,
     servers: Vec<ConsulStoredServer>,
-) -> Result<Vec<ConsulStoredServer>, String> {
+) -> Result<Vec<ConsulStoredServer>, ErrorChain> {
     let mut servers = read_last_configuration(store, snapshot_index, servers)?;
     let mut by_id: BTreeMap<_, _> = servers.iter_mut().map(|server| (server.id.clone(), server)).collect();
     read_log_writes(store, 0, &mut |_, write| {

@@ -1,6 +1,7 @@
 //! Files that a recovery gives to a stopped server. They contain one more key, which is there before any client can ask.
 
 use super::kinds::KEY_VALUE;
+use crate::error::ErrorChain;
 use crate::format::base64::encode_base64;
 use crate::format::raft::STATE_FILE;
 use crate::format::raft::log_store::{LogCopy, LogStore};
@@ -80,7 +81,7 @@ pub fn append_key_write<'s>(
     term: Option<u64>,
     key: &str,
     value: &str,
-) -> Result<LogCopy<'s>, String> {
+) -> Result<LogCopy<'s>, ErrorChain> {
     let request = encode_map(&[("Op", encode_bytes(b"set")), ("DirEnt", encode_stored_key(key, value, 0))]);
     store.copy_with_command(snapshot_index, term, [vec![KEY_VALUE], request].concat())
 }

@@ -2,6 +2,7 @@
 
 use super::proto;
 use super::revision::Revision;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -161,13 +162,13 @@ impl SystemRecords {
     ///
     /// # Errors
     /// What is wrong with it, as a sentence fragment.
-    pub(super) fn add_record(&mut self, bucket: &[u8], key: &[u8], value: &[u8]) -> Result<(), String> {
+    pub(super) fn add_record(&mut self, bucket: &[u8], key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
         match bucket {
             b"meta" => self.add_meta(key, value),
             b"members" => self.add_member(key, value),
             b"members_removed" => {
                 if value != b"removed" {
-                    return Err("a removed member with a value other than \"removed\"".to_owned());
+                    bail!("a removed member with a value other than \"removed\"");
                 }
                 insert_bounded_in_set(&mut self.removed, parse_member_id(key)?)
             }
@@ -181,7 +182,7 @@ impl SystemRecords {
         }
     }
 
-    fn add_meta(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+    fn add_meta(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
         match key {
             b"consistent_index" => self.meta.consistent_index = Some(parse_u64(value)?),
             b"term" => self.meta.term = Some(parse_u64(value)?),
@@ -194,29 +195,29 @@ impl SystemRecords {
         Ok(())
     }
 
-    fn add_member(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+    fn add_member(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
         let id = parse_member_id(key)?;
         let member: MemberRecord = parse_json(value)?;
         if member.id != id {
-            return Err(format!("the member with key {id:x} has ID {:x} in its value", member.id));
+            bail!("the member with key {id:x} has ID {:x} in its value", member.id);
         }
         insert_bounded(&mut self.members, id, member)
     }
 
-    fn add_alarm(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
-        let alarm = proto::AlarmMember::decode(key).map_err(|error| error.to_string())?;
+    fn add_alarm(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
+        let alarm = proto::AlarmMember::decode(key)?;
         if !value.is_empty() {
-            return Err("an alarm with a value".to_owned());
+            bail!("an alarm with a value");
         }
         let kind = alarm_name(alarm.alarm);
         insert_bounded_in_set(&mut self.alarms, AlarmRecord { member: alarm.member_id, kind })
     }
 
-    fn add_lease(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+    fn add_lease(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
         let id = parse_u64(key)? as i64;
-        let lease = proto::Lease::decode(value).map_err(|error| error.to_string())?;
+        let lease = proto::Lease::decode(value)?;
         if lease.id != id {
-            return Err(format!("the lease with key {id:x} has ID {:x} in its value", lease.id));
+            bail!("the lease with key {id:x} has ID {:x} in its value", lease.id);
         }
         insert_bounded(
             &mut self.leases,
@@ -225,7 +226,7 @@ impl SystemRecords {
         )
     }
 
-    fn add_cluster_setting(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+    fn add_cluster_setting(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
         match key {
             b"clusterVersion" => {
                 self.cluster_version =
@@ -237,30 +238,30 @@ impl SystemRecords {
         Ok(())
     }
 
-    fn add_auth_setting(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+    fn add_auth_setting(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
         match (key, value) {
             (b"authEnabled", [0]) => self.auth.enabled = Some(false),
             (b"authEnabled", [1]) => self.auth.enabled = Some(true),
-            (b"authEnabled", _) => return Err("auth is neither on nor off".to_owned()),
+            (b"authEnabled", _) => bail!("auth is neither on nor off"),
             (b"authRevision", value) => self.auth.revision = Some(parse_u64(value)?),
             _ => {}
         }
         Ok(())
     }
 
-    fn add_user(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
-        let user = proto::User::decode(value).map_err(|error| error.to_string())?;
+    fn add_user(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
+        let user = proto::User::decode(value)?;
         if user.name != key {
-            return Err("the user has another name than its key".to_owned());
+            bail!("the user has another name than its key");
         }
         let no_password = user.options.is_some_and(|options| options.no_password);
         insert_bounded(&mut self.auth.users, lossy_text(key), UserRecord { roles: user.roles, no_password })
     }
 
-    fn add_role(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
-        let role = proto::Role::decode(value).map_err(|error| error.to_string())?;
+    fn add_role(&mut self, key: &[u8], value: &[u8]) -> Result<(), ErrorChain> {
+        let role = proto::Role::decode(value)?;
         if role.name != key {
-            return Err("the role has another name than its key".to_owned());
+            bail!("the role has another name than its key");
         }
         let permissions = role.permissions.into_iter().map(convert_permission).collect::<Result<_, _>>()?;
         insert_bounded(&mut self.auth.roles, lossy_text(key), permissions)
@@ -276,63 +277,63 @@ pub(super) fn alarm_name(kind: i32) -> String {
     }
 }
 
-fn convert_permission(wire: proto::Permission) -> Result<RolePermission, String> {
+fn convert_permission(wire: proto::Permission) -> Result<RolePermission, ErrorChain> {
     let kind = match wire.kind {
         0 => "read",
         1 => "write",
         2 => "readwrite",
-        other => return Err(format!("a permission of kind {other}")),
+        other => bail!("a permission of kind {other}"),
     };
     Ok(RolePermission { kind, key: wire.key, range_end: wire.range_end })
 }
 
-fn insert_bounded<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V) -> Result<(), String> {
+fn insert_bounded<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V) -> Result<(), ErrorChain> {
     if map.len() >= MAX_RECORDS {
-        return Err(format!("more than {MAX_RECORDS} records of this kind: not kept"));
+        bail!("more than {MAX_RECORDS} records of this kind: not kept");
     }
     map.insert(key, value);
     Ok(())
 }
 
-fn insert_bounded_in_set<K: Ord>(set: &mut BTreeSet<K>, key: K) -> Result<(), String> {
+fn insert_bounded_in_set<K: Ord>(set: &mut BTreeSet<K>, key: K) -> Result<(), ErrorChain> {
     if set.len() >= MAX_RECORDS {
-        return Err(format!("more than {MAX_RECORDS} records of this kind: not kept"));
+        bail!("more than {MAX_RECORDS} records of this kind: not kept");
     }
     set.insert(key);
     Ok(())
 }
 
-fn parse_u64(bytes: &[u8]) -> Result<u64, String> {
-    let bytes = bytes.try_into().map_err(|_| format!("{} bytes, but a number has 8", bytes.len()))?;
+fn parse_u64(bytes: &[u8]) -> Result<u64, ErrorChain> {
+    let bytes = bytes.try_into().map_err(|_| format_err!("{} bytes, but a number has 8", bytes.len()))?;
     Ok(u64::from_be_bytes(bytes))
 }
 
-fn parse_revision(bytes: &[u8]) -> Result<i64, String> {
-    Revision::parse(bytes).map(|revision| revision.main).ok_or_else(|| "not a revision".to_owned())
+fn parse_revision(bytes: &[u8]) -> Result<i64, ErrorChain> {
+    Revision::parse(bytes).map(|revision| revision.main).context("not a revision")
 }
 
 /// Member ids are keys in lower-case hex without leading zeros.
-fn parse_member_id(key: &[u8]) -> Result<u64, String> {
-    let text = std::str::from_utf8(key).map_err(|_| "the key is not a member ID".to_owned())?;
-    let id = u64::from_str_radix(text, 16).map_err(|_| "the key is not a member ID".to_owned())?;
+fn parse_member_id(key: &[u8]) -> Result<u64, ErrorChain> {
+    let text = std::str::from_utf8(key).map_err(|_| format_err!("the key is not a member ID"))?;
+    let id = u64::from_str_radix(text, 16).map_err(|_| format_err!("the key is not a member ID"))?;
     if format!("{id:x}") != text {
-        return Err("the key is not a member ID as etcd writes it".to_owned());
+        bail!("the key is not a member ID as etcd writes it");
     }
     Ok(id)
 }
 
-fn parse_version(bytes: &[u8]) -> Result<String, String> {
-    let text = std::str::from_utf8(bytes).map_err(|_| "the version is not text".to_owned())?;
+fn parse_version(bytes: &[u8]) -> Result<String, ErrorChain> {
+    let text = std::str::from_utf8(bytes).map_err(|_| format_err!("the version is not text"))?;
     let digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let mut parts = text.splitn(3, '.');
     match (parts.next(), parts.next(), parts.next()) {
         (Some(major), Some(minor), Some(_)) if digits(major) && digits(minor) => Ok(text.to_owned()),
-        _ => Err("the version is not of the form 3.6.0".to_owned()),
+        _ => Err(format_err!("the version is not of the form 3.6.0")),
     }
 }
 
-fn parse_json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    serde_json::from_slice(bytes).map_err(|error| format!("not valid JSON: {error}"))
+fn parse_json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ErrorChain> {
+    serde_json::from_slice(bytes).context("not valid JSON")
 }
 
 /// Go writes `null` for a list that was never made.
@@ -349,7 +350,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn decode_record(bucket: &str, key: &[u8], value: &[u8]) -> Result<SystemRecords, String> {
+    fn decode_record(bucket: &str, key: &[u8], value: &[u8]) -> Result<SystemRecords, ErrorChain> {
         let mut records = SystemRecords::default();
         records.add_record(bucket.as_bytes(), key, value).map(|()| records)
     }

@@ -2,6 +2,7 @@
 
 use super::buckets::{ConfState, MemberRecord};
 use super::proto::{self, Fields};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::format::source::{Damage, Location, Source, read_exact};
 use prost::Message;
 use serde::Serialize;
@@ -60,7 +61,7 @@ pub fn read_snap_file(source: &dyn Source) -> Result<SnapFile, Damage> {
     if data.is_empty() || u64::from(sum) != crc {
         return Err(at(format!("the snapshot's checksum is {crc:08x}, but its content gives {sum:08x}")));
     }
-    decode_snapshot(data).map_err(at)
+    decode_snapshot(data).map_err(|why| at(why.to_string()))
 }
 
 /// raftpb.Snapshot
@@ -83,9 +84,9 @@ struct MetadataMessage {
     term: u64,
 }
 
-fn decode_snapshot(data: &[u8]) -> Result<SnapFile, String> {
-    let wire = SnapshotMessage::decode(data).map_err(|error| error.to_string())?;
-    let metadata = wire.metadata.ok_or("a snapshot without index and term")?;
+fn decode_snapshot(data: &[u8]) -> Result<SnapFile, ErrorChain> {
+    let wire = SnapshotMessage::decode(data)?;
+    let metadata = wire.metadata.context("a snapshot without index and term")?;
     let mut snap = SnapFile {
         index: metadata.index,
         term: metadata.term,
@@ -98,12 +99,12 @@ fn decode_snapshot(data: &[u8]) -> Result<SnapFile, String> {
     if wire.store.is_empty() {
         return Ok(snap);
     }
-    let store: Value =
-        serde_json::from_slice(&wire.store).map_err(|error| format!("the v2 store is not JSON: {error}"))?;
+    let store: Value = serde_json::from_slice(&wire.store).context("the v2 store is not JSON")?;
     let cluster = find_child(&store["Root"], "0");
     if let Some(members) = cluster.and_then(|node| find_child(node, "members")).and_then(child_nodes) {
         for (id, node) in members {
-            let id = u64::from_str_radix(id, 16).map_err(|_| format!("the v2 store has a member {id}"))?;
+            let id =
+                u64::from_str_radix(id, 16).map_err(|_| format_err!("the v2 store has a member {id}"))?;
             snap.members.insert(id, parse_member(id, node)?);
         }
     }
@@ -118,12 +119,12 @@ fn decode_snapshot(data: &[u8]) -> Result<SnapFile, String> {
     Ok(snap)
 }
 
-fn parse_member(id: u64, node: &Value) -> Result<MemberRecord, String> {
-    let part = |name: &str| -> Result<MemberRecord, String> {
+fn parse_member(id: u64, node: &Value) -> Result<MemberRecord, ErrorChain> {
+    let part = |name: &str| -> Result<MemberRecord, ErrorChain> {
         match find_child(node, name).and_then(|node| node["Value"].as_str()) {
             Some(text) => serde_json::from_str::<MemberPart>(text)
                 .map(|part| part.0)
-                .map_err(|error| format!("member {id:x} of the v2 store: {error}")),
+                .with_context(|| format!("member {id:x} of the v2 store")),
             None => Ok(MemberRecord::default()),
         }
     };

@@ -312,7 +312,7 @@ impl BucketVisitor for Summarizer<'_> {
             return self.add_row(item);
         }
         if let Err(what) = self.survey.records.add_record(bucket, item.key, item.value) {
-            self.report_damage(&printable_key(bucket), &printable_key(item.key), what);
+            self.report_damage(&printable_key(bucket), &printable_key(item.key), what.to_string());
         }
     }
 }

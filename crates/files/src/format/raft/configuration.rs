@@ -3,6 +3,7 @@
 use super::log_store::{LogStore, read_sound_log};
 use super::msgpack::{MsgpackError, MsgpackReader};
 use super::rescue::RescuedRaftLog;
+use crate::error::ErrorChain;
 use crate::facts::ConsulStoredServer;
 use crate::format::source::Damage;
 
@@ -18,7 +19,7 @@ pub fn read_last_configuration(
     store: &LogStore<'_>,
     snapshot_index: u64,
     mut servers: Vec<ConsulStoredServer>,
-) -> Result<Vec<ConsulStoredServer>, String> {
+) -> Result<Vec<ConsulStoredServer>, ErrorChain> {
     read_sound_log(store, snapshot_index, &mut |entry| {
         if entry.kind == CONFIGURATION {
             servers = parse_configuration(&entry.command).unwrap_or_default();

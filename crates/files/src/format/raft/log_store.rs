@@ -3,6 +3,7 @@
 use super::log_entries::{LogCollector, NewEntry, StoredEntry};
 use super::raft_db;
 use super::wal::{Wal, build_empty_wal};
+use crate::error::ErrorChain;
 use crate::facts::{ConsulLog, ConsulLogStore};
 use crate::format::bbolt::{Database, EditedDatabase};
 use crate::format::source::{Damage, Damages, SourceReader};
@@ -62,7 +63,7 @@ impl<'s> LogStore<'s> {
         applied: u64,
         term: Option<u64>,
         command: Vec<u8>,
-    ) -> Result<LogCopy<'s>, String> {
+    ) -> Result<LogCopy<'s>, ErrorChain> {
         let log = read_sound_log(self, u64::MAX, &mut |_| {})?;
         let index = log.last.unwrap_or_default().max(applied).saturating_add(1);
         let own = log.current_term.max(log.last_term).unwrap_or_default();
@@ -72,7 +73,7 @@ impl<'s> LogStore<'s> {
             LogStore::BoltDb(database) => raft_db::copy_with_entry(database, &entry),
             LogStore::Wal(wal) => wal.copy_with_entry(log.last, &entry),
         };
-        copy.map_err(|damage| damage.to_string())
+        copy.map_err(ErrorChain::from)
     }
 }
 
@@ -123,7 +124,9 @@ pub(in crate::format) fn read_sound_log(
     store: &LogStore<'_>,
     after: u64,
     each: &mut dyn FnMut(&StoredEntry),
-) -> Result<ConsulLog, String> {
+) -> Result<ConsulLog, ErrorChain> {
     let (log, damages) = read_log_entries(store, after, each);
-    damages.first.first().map_or(Ok(log), |damage| Err(format!("{}: {damage}", store.kind().entry_name())))
+    damages.first.first().map_or(Ok(log), |damage| {
+        Err(ErrorChain::from(damage).context(format!("{}", store.kind().entry_name())))
+    })
 }

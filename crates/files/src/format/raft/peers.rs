@@ -1,24 +1,25 @@
 //! `raft/peers.json`, read as a server reads it at its next start (hashicorp/raft ReadConfigJSON, checkConfiguration).
 
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::ConsulStoredServer;
 use serde_json::{Map, Value};
 
 /// Reads the member list. The error is the reason why a server does not start, as a phrase.
-pub fn parse_peers(bytes: &[u8]) -> Result<Vec<ConsulStoredServer>, String> {
+pub fn parse_peers(bytes: &[u8]) -> Result<Vec<ConsulStoredServer>, ErrorChain> {
     // A server ignores everything after the first value.
     let first = serde_json::Deserializer::from_slice(bytes).into_iter::<Value>().next();
     let servers = match first {
-        None => return Err("it is empty".to_owned()),
-        Some(Err(error)) => return Err(format!("it is not JSON: {error}")),
+        None => bail!("it is empty"),
+        Some(Err(error)) => return Err(ErrorChain::from(error).context("it is not JSON")),
         Some(Ok(Value::Null)) => Vec::new(),
         Some(Ok(Value::Array(entries))) => entries.iter().map(parse_server).collect::<Result<_, _>>()?,
-        Some(Ok(_)) => return Err("it is not a list".to_owned()),
+        Some(Ok(_)) => bail!("it is not a list"),
     };
     check_servers(&servers)?;
     Ok(servers)
 }
 
-fn parse_server(entry: &Value) -> Result<ConsulStoredServer, String> {
+fn parse_server(entry: &Value) -> Result<ConsulStoredServer, ErrorChain> {
     match entry {
         Value::Object(fields) => Ok(ConsulStoredServer {
             id: text_field(fields, "id")?,
@@ -27,15 +28,14 @@ fn parse_server(entry: &Value) -> Result<ConsulStoredServer, String> {
             voter: match find_field(fields, "non_voter") {
                 None | Some(Value::Null) => true,
                 Some(Value::Bool(non_voter)) => !non_voter,
-                Some(_) => return Err("non_voter is not true or false".to_owned()),
+                Some(_) => bail!("non_voter is not true or false"),
             },
         }),
-        Value::String(_) => {
-            Err("it is a list of addresses, as for raft protocol 2; protocol 3 needs objects with id and \
+        Value::String(_) => Err(format_err!(
+            "it is a list of addresses, as for raft protocol 2; protocol 3 needs objects with id and \
                                  address"
-                .to_owned())
-        }
-        _ => Err("an entry is not an object with id and address".to_owned()),
+        )),
+        _ => Err(format_err!("an entry is not an object with id and address")),
     }
 }
 
@@ -44,32 +44,32 @@ fn find_field<'v>(fields: &'v Map<String, Value>, name: &str) -> Option<&'v Valu
     fields.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
 }
 
-fn text_field(fields: &Map<String, Value>, name: &str) -> Result<String, String> {
+fn text_field(fields: &Map<String, Value>, name: &str) -> Result<String, ErrorChain> {
     match find_field(fields, name) {
         None | Some(Value::Null) => Ok(String::new()),
         Some(Value::String(text)) => Ok(text.clone()),
-        Some(_) => Err(format!("{name} is not text")),
+        Some(_) => Err(format_err!("{name} is not text")),
     }
 }
 
-fn check_servers(servers: &[ConsulStoredServer]) -> Result<(), String> {
+fn check_servers(servers: &[ConsulStoredServer]) -> Result<(), ErrorChain> {
     for (at, server) in servers.iter().enumerate() {
         if server.id.is_empty() {
-            return Err("an entry has no id".to_owned());
+            bail!("an entry has no id");
         }
         if server.address.is_empty() {
-            return Err(format!("the entry of {} has no address", server.id));
+            bail!("the entry of {} has no address", server.id);
         }
         if servers[..at].iter().any(|other| other.id == server.id) {
-            return Err(format!("the id {} is listed twice", server.id));
+            bail!("the id {} is listed twice", server.id);
         }
         if servers[..at].iter().any(|other| other.address == server.address) {
-            return Err(format!("the address {} is listed twice", server.address));
+            bail!("the address {} is listed twice", server.address);
         }
     }
     match servers.iter().any(|server| server.voter) {
         true => Ok(()),
-        false => Err("it lists no voter".to_owned()),
+        false => Err(format_err!("it lists no voter")),
     }
 }
 
@@ -106,7 +106,7 @@ mod tests {
             (r#"[{"id":"a","address":"h:1"},{"id":"b","address":"h:1"}]"#, "address h:1 is listed twice"),
         ] {
             let error = parse_peers(refused.as_bytes()).expect_err(refused);
-            assert!(error.contains(why), "{refused}: {error}");
+            assert!(error.to_string().contains(why), "{refused}: {error}");
         }
     }
 }

@@ -6,6 +6,7 @@ use super::log_entries::{
 };
 use super::log_store::{LogCopy, NewFile};
 use super::msgpack::{MsgpackError, MsgpackReader, encode_bytes, encode_map, encode_number};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::ConsulLogStore;
 use crate::format::bbolt::{BucketVisitor, Cursor, Database, EditedDatabase, TreeItem, build_database_file};
 use crate::format::source::{Damage, Location};
@@ -34,7 +35,7 @@ pub(super) fn scan_entries(database: &Database<'_>, after: u64, each: &mut dyn F
 pub(super) fn find_last_entry(database: &Database<'_>) -> Result<Option<(u64, u64)>, Damage> {
     let Some(mut entries) = Cursor::open_bucket(database, b"logs")? else { return Ok(None) };
     let Some(item) = entries.seek_last()? else { return Ok(None) };
-    let entry = read_entry(item.value, false).map_err(|what| damage_at(&item, what))?;
+    let entry = read_entry(item.value, false).map_err(|what| damage_at(&item, what.to_string()))?;
     entry.term.zip(entry.index).map(Some).ok_or_else(|| damage_at(&item, "an entry has no term or no index"))
 }
 
@@ -94,7 +95,7 @@ fn damage_at(item: &TreeItem<'_>, what: impl Into<String>) -> Damage {
     Damage::new(Location::Element { page: item.page, element: item.element }, what)
 }
 
-pub(super) fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredEntry, String> {
+pub(super) fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredEntry, ErrorChain> {
     let mut entry = StoredEntry::default();
     let read = MsgpackReader::new(&mut value).read_map(&mut |reader, name| {
         match name {
@@ -114,9 +115,9 @@ pub(super) fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredE
     });
     match read {
         Ok(Some(_)) => Ok(entry),
-        Ok(None) => Err("it is not a map".to_owned()),
-        Err(MsgpackError::Form(damage)) => Err(damage.to_string()),
-        Err(MsgpackError::Input(error)) => Err(error.to_string()),
+        Ok(None) => Err(format_err!("it is not a map")),
+        Err(MsgpackError::Form(damage)) => Err(damage.into()),
+        Err(MsgpackError::Input(error)) => Err(error.into()),
     }
 }
 

@@ -1,5 +1,6 @@
 //! `raft/snapshots/TERM-INDEX-MILLISECONDS/{meta.json,state.bin}` (hashicorp/raft file_snapshot.go).
 
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::ConsulStoredServer;
 use crate::format::base64::decode_base64;
 use serde::Deserialize;
@@ -49,7 +50,7 @@ pub struct SnapshotMeta {
 }
 
 /// Reads `meta.json`. The reason is a phrase.
-pub fn parse_meta(bytes: &[u8]) -> Result<SnapshotMeta, String> {
+pub fn parse_meta(bytes: &[u8]) -> Result<SnapshotMeta, ErrorChain> {
     #[derive(Deserialize)]
     #[serde(rename_all = "PascalCase")]
     struct File {
@@ -83,11 +84,11 @@ pub fn parse_meta(bytes: &[u8]) -> Result<SnapshotMeta, String> {
         id: String,
         address: String,
     }
-    let file: File = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
+    let file: File = serde_json::from_slice(bytes)?;
     let crc = match file.crc {
         Some(text) => {
             let bytes = decode_base64(&text).and_then(|bytes| <[u8; 8]>::try_from(bytes).ok());
-            Some(bytes.ok_or("the CRC is not eight bytes in base64")?)
+            Some(bytes.context("the CRC is not eight bytes in base64")?)
         }
         None => None,
     };

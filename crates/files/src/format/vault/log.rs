@@ -1,6 +1,7 @@
 //! The commands in Raft's log: puts and deletes of stored entries.
 
 use super::entries::{RESEALED, is_housekeeping, shorten_path};
+use crate::error::ErrorChain;
 use crate::facts::{ConsulLog, KeyWrites, Landmarks, LogTrail, TrailContent};
 use crate::format::consul::{COMMAND_PART, ConsulChange, ConsulEntry};
 use crate::format::raft::log_entries::StoredEntry;
@@ -49,7 +50,7 @@ pub fn read_log_writes(
     store: &LogStore<'_>,
     after: u64,
     each: &mut dyn FnMut(u64, &str),
-) -> Result<ConsulLog, String> {
+) -> Result<ConsulLog, ErrorChain> {
     read_sound_log(store, after, &mut |entry| {
         let term = entry.term.unwrap_or(u64::MAX);
         let Some(operations) = list_operations(entry) else { return each(term, "a large value") };
@@ -128,6 +129,6 @@ pub fn append_empty_command<'s>(
     store: &LogStore<'s>,
     applied_index: u64,
     term: Option<u64>,
-) -> Result<LogCopy<'s>, String> {
+) -> Result<LogCopy<'s>, ErrorChain> {
     store.copy_with_command(applied_index, term, Vec::new())
 }

@@ -1,6 +1,7 @@
 //! Chosen keys of an archive, or of the newest snapshot and the log in a data directory.
 
 use super::read_consul_files;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, ConsulFiles, ConsulFilesKind};
 use crate::files::{ConsulLogFiles, FileSource};
 use crate::format::consul::{KeyReplay, STATE_FILE, load_archive};
@@ -25,9 +26,9 @@ pub(in crate::offline) fn read_keys(
     match files.kind {
         ConsulFilesKind::Archive => loaded.map(|()| table.begin_at(index.cast_signed()))?,
         ConsulFilesKind::LogStore | ConsulFilesKind::State => {
-            return Err(KeysError::Insufficient(
-                "it is only one part of a snapshot or a data directory".to_owned(),
-            ));
+            return Err(KeysError::Insufficient(format_err!(
+                "it is only one part of a snapshot or a data directory"
+            )));
         }
         ConsulFilesKind::SnapshotDirectory | ConsulFilesKind::DataDirectory => {
             let mut replay = KeyReplay::new(&mut table);
@@ -52,7 +53,7 @@ fn describe_unsure_locks(locks: &BTreeSet<Vec<u8>>, query: &KeyQuery) -> Result<
         format!("its log does not show whether the last write to the lock {} has succeeded", name_key(key))
     };
     if let Some(key) = locks.iter().find(|key| query.selectors.contains(&Selector::Key(key.to_vec()))) {
-        return Err(KeysError::Insufficient(describe(key)));
+        return Err(KeysError::Insufficient(ErrorChain::msg(describe(key))));
     }
     let others = if locks.len() > 1 { format!(", nor for {} more", locks.len() - 1) } else { String::new() };
     Ok(locks.first().map(|key| describe(key) + &others))
@@ -62,12 +63,12 @@ fn verify_files(path: &Path, now: Timestamp) -> Result<ConsulFiles, KeysError> {
     let mut files = read_consul_files(path, now)?;
     compare_consul_archive(path, &mut files);
     if let Some(damage) = files.damages.first() {
-        return Err(KeysError::Damaged(format!("{}: {}", damage.at, damage.what)));
+        return Err(KeysError::Damaged(format_err!("{}: {}", damage.at, damage.what)));
     }
     if files.snapshot.as_ref().is_some_and(|snapshot| !snapshot.enterprise.is_empty()) {
         return Err(KeysError::Unsupported(
             "it is of Consul Enterprise, whose namespaces quorate does not tell apart",
         ));
     }
-    files.unread.first().cloned().map_or(Ok(files), |why| Err(KeysError::Insufficient(why)))
+    files.unread.first().cloned().map_or(Ok(files), |why| Err(KeysError::Insufficient(ErrorChain::msg(why))))
 }

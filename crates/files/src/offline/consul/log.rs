@@ -77,7 +77,8 @@ pub(in crate::offline) fn is_unlocked(file: &Path) -> bool {
 }
 
 pub(in crate::offline) fn name_lock_holder(file: &Path, facts: &mut ConsulFiles) -> Option<String> {
-    let holder = lock_holder::find_lock_holder(&[file]).map_err(|why| facts.unread.push(why)).ok()??;
+    let holder =
+        lock_holder::find_lock_holder(&[file]).map_err(|why| facts.unread.push(why.to_string())).ok()??;
     let name = holder.command.unwrap_or_else(|| "a process".to_owned());
     Some(holder.pid.map_or_else(|| name.clone(), |pid| format!("{name} (pid {pid})")))
 }

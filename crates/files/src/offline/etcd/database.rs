@@ -5,6 +5,7 @@ use super::MAX_ATTEMPTS;
 use super::current_secrets::CurrentSecrets;
 use super::layout::open_regular_file;
 use super::startable::find_startable_versions;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{
     DATABASE, EtcdAlarm, EtcdAuth, EtcdDatabase, EtcdFiles, EtcdFilesKind, EtcdPrefix, FileDamage, FileNote,
     Landmarks, ListedMember, NoteSeverity, Reason, ResourceStorage, StoredDigest, StoredPages,
@@ -333,17 +334,17 @@ fn describe_database(summary: &DatabaseSummary, kind: EtcdFilesKind) -> EtcdData
 ///
 /// # Errors
 /// Why it could not be read, as a phrase.
-pub fn read_applied_index(path: &Path) -> Result<Option<u64>, String> {
-    let mut problem = String::new();
+pub fn read_applied_index(path: &Path) -> Result<Option<u64>, ErrorChain> {
+    let mut damaged = None;
     for _ in 0..MAX_ATTEMPTS {
-        let source = open_regular_file(path).map_err(|error| error.to_string())?;
+        let source = open_regular_file(path)?;
         match read_consistent_index(&source) {
             Ok((index, true)) => return Ok(index),
-            Ok((_, false)) => problem = "a server is writing to it".to_owned(),
-            Err(damage) => problem = damage.to_string(),
+            Ok((_, false)) => damaged = None,
+            Err(damage) => damaged = Some(damage),
         }
     }
-    Err(problem)
+    Err(damaged.map_or_else(|| format_err!("a server is writing to it"), ErrorChain::from))
 }
 
 /// The members in a database by their hex ids, without reading more than that. `None` if it is damaged or changes meanwhile.

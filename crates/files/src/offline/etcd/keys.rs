@@ -1,6 +1,7 @@
 //! Chosen keys of a snapshot, or of the database in a data directory.
 
 use super::{MAX_ATTEMPTS, read_etcd_files};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::BackendKind;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
@@ -24,14 +25,14 @@ pub(in crate::offline) fn read_keys(
     let mut files = read_etcd_files(path, log_dir)?;
     compare_etcd_file(path, &mut files);
     if let Some(damage) = files.damage.first() {
-        return Err(KeysError::Damaged(damage.what.clone()));
+        return Err(KeysError::Damaged(ErrorChain::msg(&damage.what)));
     }
     let mut warnings: Vec<String> =
         files.gaps.iter().map(|gap| format!("{} was not read: {}", gap.what, gap.why)).collect();
     let Some(database) = &files.database else {
-        return Err(KeysError::Insufficient(
+        return Err(KeysError::Insufficient(ErrorChain::msg(
             warnings.into_iter().next().unwrap_or_else(|| "it has no database".to_owned()),
-        ));
+        )));
     };
     let has_keys = |log: &&crate::facts::EtcdLog| {
         log.tail.more > 0 || log.tail.entries.iter().any(|entry| !entry.keys.is_empty())
@@ -46,12 +47,15 @@ pub(in crate::offline) fn read_keys(
 fn verify_digest(path: &Path) -> Result<(), KeysError> {
     let (digest, sha256) = read_digest(&FileSource::open(path)?)?;
     if !matches!(digest, SnapshotDigest::Matches { .. }) {
-        return Err(KeysError::Damaged("its SHA-256 is not that of its content".to_owned()));
+        return Err(KeysError::Damaged(format_err!("its SHA-256 is not that of its content")));
     }
-    let manifest = read_manifest(path)
-        .map_err(|error| KeysError::Insufficient(format!("its manifest cannot be used: {error}")))?;
+    let manifest = read_manifest(path).map_err(|error| {
+        KeysError::Insufficient(ErrorChain::from(error).context("its manifest cannot be used"))
+    })?;
     match manifest.map(|manifest| manifest.content).filter(|saved| saved.sha256 != sha256) {
-        Some(saved) => Err(KeysError::Damaged(describe_other_file(saved.size_bytes, &saved.sha256))),
+        Some(saved) => {
+            Err(KeysError::Damaged(ErrorChain::msg(describe_other_file(saved.size_bytes, &saved.sha256))))
+        }
         None => Ok(()),
     }
 }
@@ -66,5 +70,5 @@ fn read_database(path: &Path, query: &KeyQuery) -> Result<KeyTable, KeysError> {
             return Ok(replayed.map(|()| table)?);
         }
     }
-    Err(KeysError::Insufficient("a server keeps changing the database".to_owned()))
+    Err(KeysError::Insufficient(format_err!("a server keeps changing the database")))
 }

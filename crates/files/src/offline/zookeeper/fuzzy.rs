@@ -4,6 +4,7 @@ use super::FileReader;
 use super::layout::ZookeeperLayout;
 use super::replay::first_opened_log;
 use super::snapshots::{LoadedSnapshot, detect_compression};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::ZookeeperReplayRisks;
 use crate::files::FileSource;
 use crate::format::zookeeper::{FuzzySnapshot, Zxid};
@@ -14,14 +15,14 @@ pub fn find_replay_risks(
     snapshot: &Path,
     zxid: Zxid,
     logs: &[PathBuf],
-) -> Result<(FuzzySnapshot, ZookeeperReplayRisks), String> {
-    let open = |path: &Path| FileSource::open(path).map_err(|error| format!("{}: {error}", path.display()));
+) -> Result<(FuzzySnapshot, ZookeeperReplayRisks), ErrorChain> {
+    let open = |path: &Path| FileSource::open(path).with_context(|| format!("{}", path.display()));
     let read = FuzzySnapshot::read(&open(snapshot)?, detect_compression(snapshot), zxid);
-    let mut fuzzy = read.map_err(|damage| damage.to_string())?;
+    let mut fuzzy = read?;
     for log in logs {
-        fuzzy.search_log(&open(log)?).map_err(|damage| format!("{}: {damage}", log.display()))?;
+        fuzzy.search_log(&open(log)?).with_context(|| format!("{}", log.display()))?;
     }
-    let risks = fuzzy.count_risks().map_err(|damage| damage.to_string())?;
+    let risks = fuzzy.count_risks()?;
     Ok((fuzzy, risks))
 }
 
@@ -35,7 +36,9 @@ pub(super) fn report_replay_risks(
     let logs: Vec<PathBuf> = replayed.iter().map(|(_, path)| path.clone()).collect();
     start.risks = match find_replay_risks(&loaded.path, loaded.zxid, &logs) {
         Ok((_, risks)) => risks,
-        Err(why) => ZookeeperReplayRisks { unknown: Some(why), ..ZookeeperReplayRisks::default() },
+        Err(why) => {
+            ZookeeperReplayRisks { unknown: Some(why.to_string()), ..ZookeeperReplayRisks::default() }
+        }
     };
     reading.facts.notes.extend(start.risks.describe());
     if reading.facts.is_repairable() {

@@ -4,6 +4,7 @@ use super::layout::ZookeeperLayout;
 use super::snapshots::detect_compression;
 use super::start_files::ServerConfig;
 use super::{parse_file_name, read_zookeeper_files};
+use crate::error::format_err;
 use crate::facts::{BackendKind, ZookeeperFilesKind};
 use crate::files::FileSource;
 use crate::format::keys::{KeyQuery, KeyTable};
@@ -25,10 +26,10 @@ pub(in crate::offline) fn read_keys(
     let (files, table) = verify_beside(verify, || replay_files(&locate_files(path, log_dir)?, query))?;
     let files = files?;
     if let Some(damage) = files.find_harmful_damage().filter(|_| !files.has_only_wrong_settings()) {
-        return Err(KeysError::Damaged(format!("{}: {}", damage.at, damage.what)));
+        return Err(KeysError::Damaged(format_err!("{}: {}", damage.at, damage.what)));
     }
     if matches!(files.kind, ZookeeperFilesKind::Log | ZookeeperFilesKind::LogDirectory) {
-        return Err(KeysError::Insufficient("it has no snapshot".to_owned()));
+        return Err(KeysError::Insufficient(format_err!("it has no snapshot")));
     }
     let lacks_log = files.start.as_ref().is_some_and(|start| !start.log_seen);
     let warning = "it has no transaction log, so only its snapshot is read; give a dataLogDir with --wal-dir";
@@ -51,7 +52,7 @@ fn locate_files(path: &Path, log_dir: Option<&Path>) -> Result<ZookeeperLayout, 
 
 /// Like a server, it passes over snapshots that it cannot load.
 fn replay_files(layout: &ZookeeperLayout, query: &KeyQuery) -> Result<KeyTable, KeysError> {
-    let mut failure = KeysError::Insufficient("it has no snapshot".to_owned());
+    let mut failure = KeysError::Insufficient(format_err!("it has no snapshot"));
     for (zxid, path) in &layout.snapshots {
         let mut table = KeyTable::new(BackendKind::Zookeeper, query);
         if let Err(damage) =

@@ -20,7 +20,7 @@ impl Condition for ChangesAllowed {
         "the change is still safe".to_owned()
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let supervisor = driver.supervisor()?;
         let look = async || {
             let facts = driver.observe_same_cluster().await?;

@@ -15,7 +15,7 @@ impl Condition for ContainerReplaced {
         format!("{} has been restarted", self.container.name)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let now = self.container.read_instance(driver).await?;
         Ok(met_or(self.container.is_replaced_by(&now), || "no new one has followed it".into()))
     }

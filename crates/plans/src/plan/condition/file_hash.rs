@@ -27,12 +27,12 @@ impl Condition for FileHash {
         function_call("has_hash", &[&path_text(&self.path), &self.sha256])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         match host.sha256(&self.path, Deadline::after(TRANSFER_TIMEOUT)).await {
             Ok(found) => Ok(met_or(found == self.sha256, || format!("it is {found}"))),
             Err(HostError::NotFound(_)) => Ok(CheckResult::No("the file does not exist".into())),
-            Err(error) => Err(error_text(error)),
+            Err(error) => Err(ErrorChain::from(error)),
         }
     }
 

@@ -33,7 +33,7 @@ impl Condition for FreeSpace {
         false
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let free = free_space_near(host, &self.path, Deadline::after(QUERY_TIMEOUT)).await?;
         Ok(met_or(free >= self.bytes, || format!("only {} are", format_bytes(free))))

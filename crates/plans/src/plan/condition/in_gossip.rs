@@ -20,10 +20,10 @@ impl Condition for InGossip {
         Scope::AnyHost
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let status = driver.consul()?.fetch_gossip_status(&self.through, &self.address, deadline).await;
-        let status = status.map_err(error_text)?;
+        let status = status?;
         Ok(met_or(status == "alive", || format!("it is {status} there")))
     }
 

@@ -25,14 +25,14 @@ impl Condition for InUse {
         function_call("in_use", &[&path_text(&self.path)])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         match host.is_locked(&self.path, Deadline::after(driver.limits.host)).await {
             Ok(locked) => Ok(met_or(locked, || format!("no server uses {}", self.path.display()))),
             Err(HostError::NotFound(_)) => {
                 Ok(CheckResult::No(format!("{} does not exist", self.path.display())))
             }
-            Err(error) => Err(error_text(error)),
+            Err(error) => Err(ErrorChain::from(error)),
         }
     }
 

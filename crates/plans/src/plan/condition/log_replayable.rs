@@ -28,7 +28,7 @@ impl Condition for LogReplayable {
         matches!(resource, Resource::Member(_))
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let covered = find_consul_snapshot(host, &self.raft_dir).await?.map_or(0, |(index, _)| index);
         let log = read_consul_log(host, &self.raft_dir, covered, &mut |_, _| {}).await?;

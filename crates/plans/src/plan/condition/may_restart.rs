@@ -19,7 +19,7 @@ impl Condition for MayRestart {
         format!("a restart of {} is safe", self.member.name)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let supervisor = driver.supervisor()?;
         let look = async || {
             let facts = driver.observe_same_cluster().await?;

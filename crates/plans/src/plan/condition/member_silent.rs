@@ -15,7 +15,7 @@ impl Condition for MemberSilent {
         format!("{} does not answer", self.member.name)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         // A look at all members waits for the election that the stop may have caused.
         if find_open_port(&driver.target.dialer, std::slice::from_ref(&self.member.endpoint)).await.is_none()
         {

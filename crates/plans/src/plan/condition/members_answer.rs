@@ -20,7 +20,7 @@ impl Condition for MembersAnswer {
     }
 
     /// One that has just been started reads its snapshot first.
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let limit = Deadline::after(driver.limits.service);
         loop {
             let members = driver.observe_members().await.common.members;

@@ -20,17 +20,18 @@ impl Condition for MembersChanged {
         format!("the member list is {}", if self.is_made { "changed" } else { "unchanged" })
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         // The member that was removed may have been the only one that this machine can ask.
         let was_seen =
             driver.changes.borrow().iter().any(|asked| asked.change == self.change && asked.end.is_ok());
         let is_made = was_seen || {
-            let facts = driver.observe_same_cluster().await.map_err(Delay::into_reason)?;
+            let facts =
+                driver.observe_same_cluster().await.map_err(|delay| ErrorChain::msg(delay.into_reason()))?;
             let quorum = quorum::assess_quorum(&facts.common);
             // A rollback that starts a server may be what brings the quorum back. If its removal is committed later, it exits.
             let has_list = facts.common.unconfirmed_membership_reason().is_none();
             if !(quorum.state.is_serving() || !self.is_made && has_list) {
-                return Err(quorum.why);
+                return Err(ErrorChain::msg(quorum.why));
             }
             match &self.change {
                 MembershipChange::MoveLeader { id } => {

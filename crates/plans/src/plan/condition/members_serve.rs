@@ -16,7 +16,7 @@ impl Condition for MembersServe {
         format!("the cluster serves with {}", names.join(", "))
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let look = async || check_members_serve(&driver.observe_same_cluster().await?.common, &self.members);
         met_unless(driver.wait_until(look).await)
     }

@@ -141,7 +141,7 @@ pub trait Condition {
     }
 
     /// The error says why it cannot be seen.
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String>;
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain>;
 
     /// Whether it is so on the model of the tests, which has only recoveries.
     #[cfg(test)]

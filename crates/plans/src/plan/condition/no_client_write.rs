@@ -40,7 +40,7 @@ impl Condition for NoClientWrite {
         Scope::AnyHost
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         for one in &self.kept {
             let host = driver.find_host(&one.host)?;
             // The rollback is past the last check.
@@ -86,7 +86,7 @@ impl NoClientWrite {
         }
     }
 
-    async fn is_seeded_data_unused(&self, driver: &LiveDriver) -> Result<bool, String> {
+    async fn is_seeded_data_unused(&self, driver: &LiveDriver) -> Result<bool, ErrorChain> {
         let Some(start) = self.start else { return Ok(false) };
         for at in &self.seeded {
             if driver.read_position(at).await?.is_none_or(|end| end > self.find_seeded_end(start)) {
@@ -97,7 +97,7 @@ impl NoClientWrite {
     }
 
     /// Why a rollback ends with the quorum.
-    async fn find_obstacle(&self, driver: &LiveDriver) -> Result<Option<String>, String> {
+    async fn find_obstacle(&self, driver: &LiveDriver) -> Result<Option<String>, ErrorChain> {
         for one in &self.kept {
             if !is_present(driver.find_host(&one.host)?, &one.kept).await? {
                 return Ok(Some(format!(
@@ -110,7 +110,7 @@ impl NoClientWrite {
         Ok(None)
     }
 
-    async fn search_logs(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn search_logs(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let start = match self.start {
             Some(start) => start,
             None => self.read_start(driver).await?,
@@ -120,7 +120,7 @@ impl NoClientWrite {
     }
 
     /// For a plan that does not record it.
-    async fn read_start(&self, driver: &LiveDriver) -> Result<RecoveryStart, String> {
+    async fn read_start(&self, driver: &LiveDriver) -> Result<RecoveryStart, ErrorChain> {
         let planned = match driver.backend().kind().profile().consensus {
             Consensus::Raft => Position { term: 0, index: self.after },
             Consensus::Zab => Position::from_zxid(self.after),
@@ -131,7 +131,7 @@ impl NoClientWrite {
         let wal_dir = server.wal_dir.as_ref().and(self.kept.get(1)).map(|log| log.kept.clone());
         let at = MemberDirs { host: kept.host.clone(), dir: kept.kept.clone(), wal_dir };
         let source = driver.read_position(&at).await?;
-        let source = source.ok_or_else(|| format!("the log in {} cannot be read", at.dir.display()))?;
+        let source = source.with_context(|| format!("the log in {} cannot be read", at.dir.display()))?;
         Ok(RecoveryStart { source, term: planned.term })
     }
 }

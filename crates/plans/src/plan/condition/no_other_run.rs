@@ -53,13 +53,13 @@ impl Condition for NoOtherRun {
         false
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         // Together, because each may have to start a helper first.
         let looks = self.at.iter().map(async |at| {
             let deadline = Deadline::after(QUERY_TIMEOUT);
             find_runs_beside(driver.find_host(&at.host)?, &at.dir, at.wal_dir.as_deref(), deadline)
                 .await
-                .map_err(error_text)
+                .map_err(ErrorChain::from)
         });
         for (at, found) in self.at.iter().zip(futures_util::future::join_all(looks).await) {
             for (other, left) in found? {

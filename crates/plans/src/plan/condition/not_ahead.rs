@@ -17,12 +17,12 @@ impl Condition for NotAhead {
         format!("{} has no entry that {} lacks", self.at.dir.display(), self.of.dir.display())
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let read = async |at: &MemberDirs| {
             driver
                 .read_position(at)
                 .await?
-                .ok_or_else(|| format!("the log of {} cannot be read", at.dir.display()))
+                .with_context(|| format!("the log of {} cannot be read", at.dir.display()))
         };
         // In this order, because both can grow meanwhile.
         let own = read(&self.at).await?;

@@ -20,7 +20,7 @@ impl Condition for NotServing {
         Scope::AnyHost
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(self.judge(&driver.observe_members().await.common))
     }
 

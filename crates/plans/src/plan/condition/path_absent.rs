@@ -24,9 +24,9 @@ impl Condition for PathAbsent {
         function_call("path_absent", &[&path_text(&self.path)])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
-        let found = host.stat(&self.path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+        let found = host.stat(&self.path, Deadline::after(QUERY_TIMEOUT)).await?;
         Ok(met_or(found.is_none(), || format!("{} exists", self.path.display())))
     }
 

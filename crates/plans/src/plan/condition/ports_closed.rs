@@ -29,7 +29,7 @@ impl Condition for PortsClosed {
         Scope::AnyHost
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(match find_open_port(&driver.target.dialer, &self.addresses).await {
             Some(open) => CheckResult::No(format!("{open} accepts connections")),
             None => CheckResult::Yes,

@@ -26,9 +26,9 @@ impl Condition for ProcessGone {
         function_call("process_gone", &[&self.pid.to_string(), &self.started_ticks.to_string()])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
-        let all = host.list_processes(&[], Deadline::after(driver.limits.host)).await.map_err(error_text)?;
+        let all = host.list_processes(&[], Deadline::after(driver.limits.host)).await?;
         let runs = all.iter().any(|p| p.id.pid == self.pid && p.id.start_ticks == self.started_ticks);
         Ok(met_or(!runs, || "it still runs".into()))
     }

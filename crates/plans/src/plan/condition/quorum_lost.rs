@@ -16,7 +16,7 @@ impl Condition for QuorumLost {
         Scope::AnyHost
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let quorum = driver.assess_quorum().await;
         Ok(match quorum.state {
             QuorumState::Lost => CheckResult::Yes,

@@ -28,7 +28,7 @@ impl Condition for QuorumServes {
         true
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let facts = driver.observe_starting_members().await;
         let quorum = quorum::assess_quorum(&facts.common);
         let counts = |voter: &&Member| !self.except.contains(&voter.id);

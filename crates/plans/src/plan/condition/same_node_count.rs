@@ -24,7 +24,7 @@ impl Condition for SameNodeCount {
         Scope::AnyHost
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let facts = driver.observe_starting_members().await;
         let serving = facts.native.zookeeper().into_iter().flat_map(|native| native.serving_members());
         let counts = serving.filter_map(|(member, srvr)| {

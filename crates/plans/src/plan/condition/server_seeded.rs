@@ -33,17 +33,17 @@ impl Condition for ServerSeeded {
         Scope::Path(&self.host, &self.dir)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
         if self.files == SeededFiles::Logs {
-            let names = driver.local_host()?.list_dir(&self.from, deadline).await.map_err(error_text)?;
+            let names = driver.local_host()?.list_dir(&self.from, deadline).await?;
             let Some(newest) = find_newest_log(&names) else {
-                let found = host.stat(&self.dir, deadline).await.map_err(error_text)?;
+                let found = host.stat(&self.dir, deadline).await?;
                 return Ok(met_or(found.is_some(), || format!("{} does not exist", self.dir.display())));
             };
             let log = self.dir.join(newest);
-            let found = host.stat(&log, deadline).await.map_err(error_text)?;
+            let found = host.stat(&log, deadline).await?;
             return Ok(met_or(found.is_some(), || format!("{} does not exist", log.display())));
         }
         let file = self.dir.join("acceptedEpoch");
@@ -52,7 +52,7 @@ impl Condition for ServerSeeded {
             Err(HostError::NotFound(_)) => {
                 return Ok(CheckResult::No(format!("{} does not exist", file.display())));
             }
-            Err(error) => return Err(error_text(error)),
+            Err(error) => return Err(ErrorChain::from(error)),
         };
         let is_ours = text.parse::<u64>().is_ok_and(|epoch| epoch >= self.accepted_epoch);
         Ok(met_or(is_ours, || format!("{} contains {text}: a server made other data there", file.display())))

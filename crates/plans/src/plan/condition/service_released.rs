@@ -29,9 +29,9 @@ impl Condition for ServiceReleased {
         }
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
-        let now = service.read_state(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
+        let now = service.read_state(Deadline::after(driver.limits.host)).await?;
         let as_before = now.is_held() == self.service.standing.is_held();
         Ok(met_or(as_before, || "its start is disabled".into()))
     }

@@ -31,7 +31,7 @@ impl Condition for ServiceRunning {
         self.service.shell_check("running")
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(match read_status(driver, &self.host, &self.service, true).await? {
             RunStatus::Running => CheckResult::Yes,
             not_yet @ (RunStatus::Starting | RunStatus::Stopped) => CheckResult::No(not_yet.to_string()),

@@ -27,7 +27,7 @@ impl Condition for ServiceStopped {
         self.service.shell_check("stopped")
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(match read_status(driver, &self.host, &self.service, false).await? {
             RunStatus::Stopped => CheckResult::Yes,
             RunStatus::Running => CheckResult::No("it runs".into()),

@@ -31,9 +31,9 @@ impl Condition for StartsAtBoot {
         function_call("starts_at_boot", &[unit, if self.starts { "yes" } else { "no" }])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
-        Ok(match service.read_boot(Deadline::after(driver.limits.host)).await.map_err(error_text)? {
+        Ok(match service.read_boot(Deadline::after(driver.limits.host)).await? {
             BootStart::Automatic => met_or(self.starts, || "it is enabled".into()),
             BootStart::Manual(manual) => met_or(!self.starts, || manual.why),
             // The operator has given it to something else since the plan, which leaves nothing to set or to put back.

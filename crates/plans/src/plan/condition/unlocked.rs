@@ -24,11 +24,11 @@ impl Condition for Unlocked {
         function_call("unlocked", &[&path_text(&self.path)])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let deadline = Deadline::after(driver.limits.host);
-        let exists = host.stat(&self.path, deadline).await.map_err(error_text)?.is_some();
-        let locked = exists && host.is_locked(&self.path, deadline).await.map_err(error_text)?;
+        let exists = host.stat(&self.path, deadline).await?.is_some();
+        let locked = exists && host.is_locked(&self.path, deadline).await?;
         Ok(met_or(!locked, || "a process has locked it: a server is using it".into()))
     }
 

@@ -32,7 +32,7 @@ impl Condition for Unmoved {
         true
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let results = try_join_all(self.copies.iter().map(|copy| self.check_copy(copy, driver))).await?;
         Ok(results.into_iter().find(|result| *result != CheckResult::Yes).unwrap_or(CheckResult::Yes))
     }
@@ -46,7 +46,7 @@ impl Condition for Unmoved {
 }
 
 impl Unmoved {
-    async fn check_copy(&self, copy: &SeenCopy, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check_copy(&self, copy: &SeenCopy, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let backend = driver.backend().kind();
         let reader = CopyReader { host: driver.find_host(&copy.at.host)?, backend, at: &copy.at };
         if reader.read_stamp().await? == copy.stamp || is_still_without_entries(copy, &reader).await {

@@ -22,7 +22,7 @@ impl Condition for WalOpened {
         Scope::Path(&self.host, &self.raft_dir)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         if find_log_store(host, &self.raft_dir).await? == Some(ConsulLogStore::BoltDb) {
             return Ok(CheckResult::No(

@@ -1,5 +1,6 @@
 //! The limits that the operator can raise, and which of them has ended a step.
 
+use crate::error::ErrorChain;
 use crate::host::HOST_TIMEOUT;
 use crate::plan::{AnyOperation, EtcdOperation, Resource};
 use std::time::Duration;
@@ -50,13 +51,18 @@ impl Timeouts {
     }
 
     /// Names the option, if the action has failed after its whole time.
-    pub(super) fn explain_failure(&self, action: &AnyOperation, why: String, took: Duration) -> String {
+    pub(super) fn explain_failure(
+        &self,
+        action: &AnyOperation,
+        why: ErrorChain,
+        took: Duration,
+    ) -> ErrorChain {
         match self
             .find_limit(action)
-            .filter(|(limit, option)| took >= limit.mul_f32(0.9) && !why.contains(option))
+            .filter(|(limit, _)| took >= limit.mul_f32(0.9) && why.split_advice().1.is_none())
         {
             Some((limit, option)) => {
-                format!("{why} ({option} raises the limit of {})", humantime::format_duration(limit))
+                why.advise(format!("{option} raises the limit of {}", humantime::format_duration(limit)))
             }
             None => why,
         }

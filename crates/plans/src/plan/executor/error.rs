@@ -1,6 +1,7 @@
 //! How a run ends before its end.
 
 use super::GateError;
+use crate::error::ErrorChain;
 use crate::plan::journal::JournalError;
 
 /// Why a run ended before its end. All of it can be resumed, unless it says otherwise.
@@ -31,7 +32,11 @@ pub enum ExecutionError {
         why: String,
     },
     #[error("step {step} failed: {why}")]
-    Failed { step: String, why: String },
+    Failed {
+        step: String,
+        #[source]
+        why: ErrorChain,
+    },
     #[error("stopped before step {step}")]
     Cancelled {
         /// Id of the next step.

@@ -1,6 +1,7 @@
 //! What may stop a run before its next change: another operator has taken it over, or holds the lock.
 
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::plan::journal::{JournalLine, JournalRecord};
 use async_trait::async_trait;
 
@@ -24,7 +25,7 @@ pub enum GateError {
     #[error("{0} on this cluster")]
     LockHeld(String),
     #[error("this run has lost its lock: {0}")]
-    LockLost(String),
+    LockLost(#[source] ErrorChain),
     #[error("the lock that keeps other operators out cannot be taken: {0}")]
-    NoLock(String),
+    NoLock(#[source] ErrorChain),
 }

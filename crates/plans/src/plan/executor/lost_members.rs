@@ -95,7 +95,7 @@ impl Executor<'_> {
         removed.map_err(|why| ExecutionError::NotAsPlanned {
             step: next.id.clone(),
             what: "the lost members are removed".to_owned(),
-            why,
+            why: why.to_string(),
         })
     }
 

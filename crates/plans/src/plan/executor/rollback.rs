@@ -54,7 +54,9 @@ impl<'a> Executor<'a> {
             } else {
                 let watch = StepWatch::Upkeep { holds_unchanged_member: false };
                 let ended = run_watched(driver, &watch, undo).await;
-                ended.unwrap_or_else(|why| Err(ExecutionError::UndoFailed { step: step.id.clone(), why }))?;
+                ended.unwrap_or_else(|why| {
+                    Err(ExecutionError::UndoFailed { step: step.id.clone(), why: why.to_string() })
+                })?;
             }
             activity.end("ok");
         }
@@ -132,7 +134,9 @@ impl<'a> Executor<'a> {
         let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
         while let Some(not) = self.find_unmet(step, effect).await? {
             if answer.is_err() || step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
-                return Err(self.record_undo_failure(step, answer.err().unwrap_or(not.why))?);
+                return Err(
+                    self.record_undo_failure(step, answer.err().map_or(not.why, |why| why.to_string()))?
+                );
             }
         }
         self.append_record(JournalRecord::Undone { step: id() })?;

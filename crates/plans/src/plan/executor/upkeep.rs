@@ -93,7 +93,7 @@ impl<'a> Executor<'a> {
             self.append_record(record)?;
             let started = match self.check_start(stop, action).await {
                 Ok(()) => self.driver.apply(action, consent).await,
-                Err(harm) => Err(harm.to_string()),
+                Err(harm) => Err(harm.into()),
             };
             rescue = match started {
                 Ok(()) => {

@@ -64,7 +64,7 @@ impl<'a> Connection<'a> {
     pub(super) async fn call<T>(
         &self,
         request: impl AsyncFn(&dyn KeyStore, Deadline) -> Result<T, Trouble>,
-    ) -> Result<T, String> {
+    ) -> Result<T, ErrorChain> {
         let attempt = async || {
             let kept = self.store.take();
             let is_new = kept.is_none();
@@ -83,7 +83,7 @@ impl<'a> Connection<'a> {
             };
             match answer.await {
                 // An older login may only have expired.
-                Err(trouble) if is_new && is_refused(&trouble) => Ok(Err(trouble.to_string())),
+                Err(trouble) if is_new && is_refused(&trouble) => Ok(Err(trouble.into())),
                 answer => answer.map(Ok).map_err(|trouble| Delay::Expected(trouble.to_string())),
             }
         };
@@ -98,7 +98,7 @@ impl<'a> Connection<'a> {
         Ok(store)
     }
 
-    pub(super) async fn read(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, String> {
+    pub(super) async fn read(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, ErrorChain> {
         let keys: Vec<&[u8]> = writes.iter().map(|write| write.key).collect();
         self.call(async |store, deadline| store.read(&keys, deadline).await).await
     }
@@ -108,7 +108,7 @@ impl<'a> Connection<'a> {
         &self,
         writes: &[KeyWrite<'_>],
         requests: &Cell<u32>,
-    ) -> Result<WriteOutcome, String> {
+    ) -> Result<WriteOutcome, ErrorChain> {
         let (bytes, lost) = (writes.iter().map(KeyWrite::count_bytes).sum::<usize>(), Cell::new(0));
         let send = async |store: &dyn KeyStore, deadline| {
             if lost.get() >= MOST_LOST_CONNECTIONS && bytes > SMALL_REQUEST_BYTES {
@@ -138,7 +138,7 @@ impl<'a> Connection<'a> {
     pub(super) async fn take_turn_to_write(
         &self,
         writes: impl Iterator<Item = KeyWrite<'_>>,
-    ) -> Result<usize, String> {
+    ) -> Result<usize, ErrorChain> {
         let target = &self.driver.target;
         let find = |key| {
             find_resource(key, target.kubernetes_prefix.as_deref())
@@ -151,7 +151,7 @@ impl<'a> Connection<'a> {
     }
 
     /// How many of these, from the first on, go into one request. It waits for the turn of that request.
-    pub(super) async fn take_turn(&self, sizes: impl Iterator<Item = usize>) -> Result<usize, String> {
+    pub(super) async fn take_turn(&self, sizes: impl Iterator<Item = usize>) -> Result<usize, ErrorChain> {
         let most = self.call(async |store, _| Ok(store.max_keys())).await?;
 
         let most = if self.rate == 0 { most } else { most.min(self.rate as usize / 10).max(1) };
@@ -165,7 +165,7 @@ impl<'a> Connection<'a> {
         loop {
             let left = self.next_request.get().remaining();
             if self.driver.supervisor()?.is_interrupted() {
-                return Err("interrupted".to_owned());
+                bail!("interrupted");
             } else if left.is_zero() {
                 break;
             }
@@ -186,7 +186,7 @@ impl<'a> Connection<'a> {
         }
     }
 
-    pub(super) async fn change_acls(&self, mut changes: &[AclChange<'_>]) -> Result<(), String> {
+    pub(super) async fn change_acls(&self, mut changes: &[AclChange<'_>]) -> Result<(), ErrorChain> {
         let mut left = Vec::new();
         while !changes.is_empty() {
             let (batch, rest) = changes.split_at(self.take_turn(changes.iter().map(|_| 0)).await?);
@@ -211,15 +211,18 @@ impl<'a> Connection<'a> {
     }
 
     /// Returns the keys whose condition no longer holds, or that have children.
-    pub(super) async fn send_undos<'k>(&self, writes: Vec<KeyWrite<'k>>) -> Result<Vec<&'k [u8]>, String> {
+    pub(super) async fn send_undos<'k>(
+        &self,
+        writes: Vec<KeyWrite<'k>>,
+    ) -> Result<Vec<&'k [u8]>, ErrorChain> {
         let mut left = Vec::new();
         let mut batches = vec![writes];
         while let Some(mut batch) = batches.pop().filter(|batch| !batch.is_empty()) {
             match self.write(&batch, &Cell::default()).await? {
                 WriteOutcome::Written(_) => {}
-                WriteOutcome::Refused(why) => return Err(why),
+                WriteOutcome::Refused(why) => return Err(ErrorChain::msg(why)),
                 _ if batch.len() > 1 => batches.extend([batch.split_off(batch.len() / 2), batch]),
-                WriteOutcome::TooLarge => return Err(describe_too_large([batch[0].key])),
+                WriteOutcome::TooLarge => return Err(ErrorChain::msg(describe_too_large([batch[0].key]))),
                 WriteOutcome::Conflict(_) => left.push(batch[0].key),
             }
         }

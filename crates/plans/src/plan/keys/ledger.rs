@@ -2,6 +2,7 @@
 //! rollback touches only what still has the position of its write.
 
 use super::LEDGER_FILE;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::{private, trust};
 use serde::{Deserialize, Serialize};
 use std::fs::File;
@@ -62,7 +63,7 @@ impl Ledger {
     }
 
     /// Only `Sent` is synced: if a later line is lost, the keys are in doubt again.
-    pub(super) fn record(&mut self, keys: &[usize], fate: KeyFate) -> Result<(), String> {
+    pub(super) fn record(&mut self, keys: &[usize], fate: KeyFate) -> Result<(), ErrorChain> {
         let entry = Entry { fate, keys: keys.to_vec() };
         let mut append = || {
             let mut line = serde_json::to_vec(&entry)?;
@@ -73,11 +74,11 @@ impl Ledger {
             }
             self.apply(&entry)
         };
-        append().map_err(|error| format!("cannot write {LEDGER_FILE} of the run: {error}"))
+        append().with_context(|| format!("cannot write {LEDGER_FILE} of the run"))
     }
 
     /// Whether another run of this machine has written at this position. A second restore writes the same values.
-    pub(super) fn is_of_other_run(&self, position: i64) -> Result<bool, String> {
+    pub(super) fn is_of_other_run(&self, position: i64) -> Result<bool, ErrorChain> {
         let search = || {
             for run in std::fs::read_dir(self.run_dir.parent().unwrap_or(&self.run_dir))? {
                 let ledger = run?.path().join(LEDGER_FILE);
@@ -94,7 +95,9 @@ impl Ledger {
             }
             Ok(false)
         };
-        search().map_err(|error: io::Error| format!("cannot read what other runs have written: {error}"))
+        search().map_err(|error: io::Error| {
+            ErrorChain::from(error).context("cannot read what other runs have written")
+        })
     }
 
     pub(super) fn list(&self, fate: KeyFate) -> Vec<usize> {

@@ -7,6 +7,7 @@
 use super::writer::KeyWriter;
 use crate::backend::key_store::{KeyWrite, WriteOutcome};
 use crate::diagnostic;
+use crate::error::{ErrorChain, format_err};
 use crate::format::keys::{KeyContent, name_key};
 use crate::format::kubernetes_objects::{AnyObject, decode_object};
 use crate::format::kubernetes_owners::replace_owners;
@@ -20,7 +21,7 @@ const MOST_CONFLICTS: usize = 50;
 
 impl KeyWriter<'_> {
     /// It can be repeated. Dependents go before their owners, as they were written.
-    pub(in crate::plan) async fn set_owners(&self) -> Result<(), String> {
+    pub(in crate::plan) async fn set_owners(&self) -> Result<(), ErrorChain> {
         diagnostic::pause(COLLECTOR_PAUSE).await;
         let owned = self.list_places(|key| !key.owners.is_empty())?;
         for (done, at) in owned.iter().enumerate() {
@@ -31,7 +32,11 @@ impl KeyWriter<'_> {
         Ok(())
     }
 
-    async fn set_owners_of(&self, write: KeyWrite<'_>, (bare, owners): (&[u8], &[u8])) -> Result<(), String> {
+    async fn set_owners_of(
+        &self,
+        write: KeyWrite<'_>,
+        (bare, owners): (&[u8], &[u8]),
+    ) -> Result<(), ErrorChain> {
         for _ in 0..MOST_CONFLICTS {
             self.member.take_turn([write.count_bytes()].into_iter()).await?;
             let live = self.member.read(&[write]).await?;
@@ -42,11 +47,13 @@ impl KeyWriter<'_> {
             match self.member.write(&[write], &Cell::default()).await? {
                 WriteOutcome::Written(_) => return Ok(()),
                 WriteOutcome::Conflict(_) => {}
-                WriteOutcome::TooLarge => return Err(super::connection::describe_too_large([write.key])),
-                WriteOutcome::Refused(why) => return Err(why),
+                WriteOutcome::TooLarge => {
+                    return Err(ErrorChain::msg(super::connection::describe_too_large([write.key])));
+                }
+                WriteOutcome::Refused(why) => return Err(ErrorChain::msg(why)),
             }
         }
-        Err(format!("{} changes all the time, so its owners could not be set", name_key(write.key)))
+        Err(format_err!("{} changes all the time, so its owners could not be set", name_key(write.key)))
     }
 }
 

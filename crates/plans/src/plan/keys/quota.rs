@@ -1,6 +1,7 @@
 //! A write beyond the quota of etcd raises the alarm NOSPACE, which stops the writes of all clients.
 
 use crate::backend::key_store::KeyWrite;
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::{Facts, Observed, Quota};
 use crate::value::format_bytes;
 
@@ -35,7 +36,7 @@ impl QuotaNeed {
     }
 
     /// The error is a clause. Free pages do not count, because a large value may not fit into them.
-    pub fn check(&self, facts: &Facts) -> Result<(), String> {
+    pub fn check(&self, facts: &Facts) -> Result<(), ErrorChain> {
         let growth = self.all_rows + COPIED_ROWS * self.largest_row;
         let Some(etcd) = facts.native.etcd().filter(|_| growth > 0) else { return Ok(()) };
         let mut is_known = false;
@@ -46,18 +47,18 @@ impl QuotaNeed {
             if let Quota::Bytes(quota) = quota
                 && status.db_size.saturating_add(growth) > quota - quota / RESERVE_DIVISOR
             {
-                return Err(format!(
+                bail!(
                     "the keys would fill the quota: they take about {}, the database has {}, and the limit is 95% of {}",
                     format_bytes(growth),
                     format_bytes(status.db_size),
                     format_bytes(quota)
-                ));
+                );
             }
         }
         if is_known {
             Ok(())
         } else {
-            Err(format!("the keys take about {}, and no member reports its quota", format_bytes(growth)))
+            Err(format_err!("the keys take about {}, and no member reports its quota", format_bytes(growth)))
         }
     }
 }

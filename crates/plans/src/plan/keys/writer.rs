@@ -56,9 +56,10 @@ impl<'a> KeyWriter<'a> {
         step: &RestoreKeys,
         driver: &'a LiveDriver,
         consent: &'a Consent,
-    ) -> Result<KeyWriter<'a>, String> {
-        let explain =
-            |name: &str, error: std::io::Error| format!("{}: {error}", step.run_dir.join(name).display());
+    ) -> Result<KeyWriter<'a>, ErrorChain> {
+        let explain = |name: &str, error: std::io::Error| {
+            ErrorChain::from(error).context(format!("{}", step.run_dir.join(name).display()))
+        };
         let KeyFile { password, keys, counters, .. } =
             KeyFile::load(&step.run_dir, &step.sha256).map_err(|error| explain(KEY_FILE, error))?;
         let ledger = Ledger::open(&step.run_dir, keys.len()).map_err(|error| explain(LEDGER_FILE, error))?;
@@ -84,7 +85,7 @@ impl<'a> KeyWriter<'a> {
     }
 
     /// The plan may be days old, and a rollback writes values too.
-    pub(in crate::plan) async fn check_quota(&self, work: KeyWork) -> Result<(), String> {
+    pub(in crate::plan) async fn check_quota(&self, work: KeyWork) -> Result<(), ErrorChain> {
         let mut need = QuotaNeed::default();
         for (key, fate) in self.keys.iter().zip(&self.ledger.fates) {
             match (work, fate) {
@@ -105,7 +106,7 @@ impl<'a> KeyWriter<'a> {
         driver.wait_until(look).await?
     }
 
-    pub(in crate::plan) async fn write_keys(&mut self) -> Result<(), String> {
+    pub(in crate::plan) async fn write_keys(&mut self) -> Result<(), ErrorChain> {
         let is_resumed = self.ledger.fates.iter().any(|fate| *fate != KeyFate::Pending);
         self.write_batch(self.ledger.list(KeyFate::Sent), true).await?;
         let pending = self.ledger.list(KeyFate::Pending);
@@ -135,7 +136,7 @@ impl<'a> KeyWriter<'a> {
         match self.list_names(KeyFate::Pending)? {
             refused if refused.is_empty() => Ok(()),
             // The run may be abandoned now.
-            refused => self.set_acls().await.and(Err(format!(
+            refused => self.set_acls().await.and(Err(format_err!(
                 "{}; all other keys are written",
                 describe_too_large(refused.iter().map(Vec::as_slice))
             ))),
@@ -143,7 +144,7 @@ impl<'a> KeyWriter<'a> {
     }
 
     /// `is_in_doubt`: whether an earlier request with exactly these keys may have succeeded. Keys that are too large stay pending.
-    async fn write_batch(&mut self, batch: Vec<usize>, is_in_doubt: bool) -> Result<(), String> {
+    async fn write_batch(&mut self, batch: Vec<usize>, is_in_doubt: bool) -> Result<(), ErrorChain> {
         let keys: BTreeMap<usize, PlannedKey> =
             batch.iter().map(|at| Ok((*at, self.load(*at)?))).collect::<Result<_, SpoolError>>()?;
         let KeyWriter { member, ledger, .. } = self;
@@ -158,8 +159,10 @@ impl<'a> KeyWriter<'a> {
             let outcome = member.write(&writes, &requests).await?;
             let is_repeated = requests.take() > 1;
             let live = match outcome {
-                WriteOutcome::Refused(why) if is_repeated => return Err(why),
-                WriteOutcome::Refused(why) => return ledger.record(&batch, KeyFate::Pending).and(Err(why)),
+                WriteOutcome::Refused(why) if is_repeated => return Err(ErrorChain::msg(why)),
+                WriteOutcome::Refused(why) => {
+                    return ledger.record(&batch, KeyFate::Pending).and(Err(ErrorChain::msg(why)));
+                }
                 WriteOutcome::Written(Some(position)) => {
                     ledger.record(&batch, KeyFate::Written(position))?;
                     continue;
@@ -199,7 +202,7 @@ impl<'a> KeyWriter<'a> {
         Ok(())
     }
 
-    async fn raise_counters(&self) -> Result<(), String> {
+    async fn raise_counters(&self) -> Result<(), ErrorChain> {
         let member = &self.member;
         let mut counters: BTreeMap<Vec<u8>, i64> =
             self.counters.iter().map(|(parent, count)| (parent.clone().into(), *count)).collect();
@@ -238,14 +241,14 @@ impl<'a> KeyWriter<'a> {
         Ok(keys)
     }
 
-    pub(in crate::plan) async fn set_acls(&self) -> Result<(), String> {
+    pub(in crate::plan) async fn set_acls(&self) -> Result<(), ErrorChain> {
         let keys = self.list_acl_keys()?;
         let changes = keys.iter().filter_map(|(key, position)| key.to_acl_change(*position));
         self.member.change_acls(&changes.collect::<Vec<_>>()).await
     }
 
     /// Children go before their parents.
-    pub(in crate::plan) async fn undo(&mut self) -> Result<(), String> {
+    pub(in crate::plan) async fn undo(&mut self) -> Result<(), ErrorChain> {
         let sent = self.ledger.list(KeyFate::Sent);
         let keys: Vec<PlannedKey> = sent.iter().map(|at| self.load(*at)).collect::<Result<_, _>>()?;
         let writes: Vec<KeyWrite<'_>> = keys.iter().map(PlannedKey::to_write).collect();
@@ -281,10 +284,10 @@ impl<'a> KeyWriter<'a> {
         Ok(())
     }
 
-    async fn read_visible(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, String> {
+    async fn read_visible(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, ErrorChain> {
         let live = self.member.read(writes).await?;
         match live.iter().position(|live| *live == LiveKey::Hidden) {
-            Some(at) => Err(format!(
+            Some(at) => Err(format_err!(
                 "this login may not read {}: give one that its ACL names",
                 list_some_keys([writes[at].key])
             )),
@@ -297,7 +300,7 @@ impl<'a> KeyWriter<'a> {
         &self,
         planned: &[&'k PlannedKey],
         undos: &[KeyWrite<'k>],
-    ) -> Result<Vec<&'k [u8]>, String> {
+    ) -> Result<Vec<&'k [u8]>, ErrorChain> {
         let (mut writes, mut acls, mut left) = (Vec::new(), Vec::new(), Vec::new());
         for ((key, undo), live) in planned.iter().zip(undos).zip(self.read_visible(undos).await?) {
             match &live {

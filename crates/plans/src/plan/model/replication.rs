@@ -1,6 +1,7 @@
 //! Logs and elections on the model. Servers that run and answer reach each other, and a quorum of them elects at once.
 
 use super::{ModelState, OLD_CLUSTER, OTHER_CLUSTER};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::BackendKind;
 use crate::plan::Position;
 use crate::plan::part::join_part;
@@ -58,7 +59,7 @@ impl ModelState {
         entries.any(|entry| entry.write.is_some() && entry.term > end.term)
     }
 
-    pub(crate) fn copy_path(&mut self, from: &Path, to: &Path) -> Result<(), String> {
+    pub(crate) fn copy_path(&mut self, from: &Path, to: &Path) -> Result<(), ErrorChain> {
         let content = self.paths.get(from).cloned().unwrap_or_default();
         self.create_path(to, &content)?;
         if let Some(replica) = self.replicas.get(from).cloned() {
@@ -72,7 +73,7 @@ impl ModelState {
         path: &Path,
         cluster: &str,
         term: u64,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         self.create_path(path, cluster)?;
         if !self.replicas.is_empty() {
             self.replicas.insert(path.to_owned(), Replica { term, ..Replica::default() });
@@ -115,17 +116,17 @@ impl ModelState {
     }
 
     /// An empty server joins the cluster of those URLs, and has a vote at once.
-    pub(crate) fn unseal(&mut self, url: &str, through: &[String]) -> Result<(), String> {
+    pub(crate) fn unseal(&mut self, url: &str, through: &[String]) -> Result<(), ErrorChain> {
         let path = self.find_data_path(url);
-        self.served_cluster(url).ok_or("it does not answer")?;
+        self.served_cluster(url).context("it does not answer")?;
         if !through.is_empty() && self.replicas[&path].is_sealed {
-            let active = through.iter().find(|url| self.has_leader(url)).ok_or("no server is active")?;
+            let active = through.iter().find(|url| self.has_leader(url)).context("no server is active")?;
             self.replicas.insert(path.clone(), self.replicas[&self.find_data_path(active)].clone());
             self.listed.insert(url.to_owned(), true);
         }
         self.change_replica(&path, |replica| replica.is_sealed = false);
         self.settle();
-        self.has_leader(url).then_some(()).ok_or("it has no leader".to_owned())
+        self.has_leader(url).then_some(()).context("it has no leader")
     }
 
     /// Elects leaders, and gives their logs to their followers.

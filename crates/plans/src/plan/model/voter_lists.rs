@@ -2,6 +2,7 @@
 //! A voter is named by any URL of its server.
 
 use super::{ModelState, OLD_CLUSTER, find_data_dir};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::BackendKind;
 use crate::plan::part::join_part;
 use crate::plan::{AnyOperation, EtcdOperation};
@@ -78,10 +79,10 @@ impl ModelState {
         &mut self,
         through: &str,
         change: impl Fn(&mut Vec<String>),
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let path = self.find_data_path(through);
         let quorum = self.list_quorums().into_iter().find(|quorum| quorum.contains(&path));
-        for path in quorum.ok_or("there is no leader")? {
+        for path in quorum.context("there is no leader")? {
             self.change_replica(&path, |replica| {
                 replica.append(replica.term, None);
                 change(replica.voters.get_or_insert_default());
@@ -90,7 +91,7 @@ impl ModelState {
         Ok(())
     }
 
-    fn add_voter(&mut self, through: &str, url: &str) -> Result<(), String> {
+    fn add_voter(&mut self, through: &str, url: &str) -> Result<(), ErrorChain> {
         self.change_voters(through, |voters| {
             if voters.iter().all(|voter| find_data_dir(voter) != find_data_dir(url)) {
                 voters.push(url.to_owned());
@@ -103,21 +104,21 @@ impl ModelState {
     }
 
     /// `from` can be a file of the replica, or the directory that contains it.
-    fn carry_replica(&mut self, from: &Path, to: &Path) -> Result<(), String> {
+    fn carry_replica(&mut self, from: &Path, to: &Path) -> Result<(), ErrorChain> {
         let inside = join_part(from, &self.part);
         let found = from.ancestors().chain([inside.as_path()]).find(|path| self.replicas.contains_key(*path));
-        let found = found.ok_or_else(|| format!("{} has no data", from.display()))?.to_owned();
+        let found = found.with_context(|| format!("{} has no data", from.display()))?.to_owned();
         self.paths.remove(to);
         self.copy_path(&found, to)
     }
 
     /// What an action needs of a cluster, the action, and what it does to data and lists.
-    pub(super) fn simulate_with_lists(&mut self, action: &AnyOperation) -> Result<(), String> {
+    pub(super) fn simulate_with_lists(&mut self, action: &AnyOperation) -> Result<(), ErrorChain> {
         match action {
             AnyOperation::Etcd(EtcdOperation::AddLearner(add)) => self.change_voters(&add.through, |_| {})?,
             AnyOperation::AwaitUnseal(wait) if !wait.through.is_empty() => {
                 let active = wait.through.iter().find(|url| self.has_leader(url));
-                self.add_voter(active.ok_or("no server is active")?, &wait.endpoint)?;
+                self.add_voter(active.context("no server is active")?, &wait.endpoint)?;
             }
             _ => {}
         }

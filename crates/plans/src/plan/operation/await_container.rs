@@ -18,10 +18,11 @@ impl Operation for AwaitContainer {
         vec![Resource::Member(&self.member.endpoint)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), ErrorChain> {
         let mut catch_up = CatchUp::default();
         let look = async || {
-            let now = self.container.read_instance(driver).await.map_err(Delay::Expected)?;
+            let now =
+                self.container.read_instance(driver).await.map_err(|why| Delay::Expected(why.to_string()))?;
             let state = format!("{} is {}", self.container.name, now.state);
             match self.container.is_replaced_by(&now) {
                 // Until then, an entry script may run a server of its own, which it stops again.
@@ -37,6 +38,6 @@ impl Operation for AwaitContainer {
                 _ => Err(Delay::Expected(state)),
             }
         };
-        driver.wait_until(look).await.map_err(|why| format!("{} has not come back: {why}", self.member.name))
+        driver.wait_until(look).await.with_context(|| format!("{} has not come back", self.member.name))
     }
 }

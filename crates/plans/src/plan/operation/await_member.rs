@@ -20,7 +20,7 @@ impl Operation for AwaitMember {
         self.started.resources()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         // After a repair, its service manager may have given up on it.
         self.started.apply(driver, consent).await?;
         let mut catch_up = CatchUp::default();
@@ -30,13 +30,16 @@ impl Operation for AwaitMember {
             };
             self.started.check_runs(driver).await.and(Err(delay))
         };
-        driver.wait_until(look).await.map_err(|why| format!("{} has not come back: {why}", self.member.name))
+        driver.wait_until(look).await.with_context(|| format!("{} has not come back", self.member.name))
     }
 }
 
 impl StartService {
     pub(super) async fn check_runs(&self, driver: &LiveDriver) -> Result<(), Delay> {
-        match read_status(driver, &self.host, &self.service, true).await.map_err(Delay::Surprise)? {
+        match read_status(driver, &self.host, &self.service, true)
+            .await
+            .map_err(|why| Delay::Surprise(why.to_string()))?
+        {
             RunStatus::Running => Ok(()),
             other => {
                 let service = self.service.manager.kind().describe();

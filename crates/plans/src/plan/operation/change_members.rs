@@ -19,12 +19,12 @@ impl Operation for ChangeMembers {
         vec![Resource::Member("")]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let began = Deadline::after(std::time::Duration::ZERO);
         let execution = ChangeExecution {
             target: &driver.target,
             backend: driver.backend(),
-            api: driver.backend().membership().ok_or("its members cannot be changed")?,
+            api: driver.backend().membership().context("its members cannot be changed")?,
             supervisor: driver.supervisor()?,
             look: &driver.observe_options(),
             cluster_id: driver.cluster_id.as_deref(),
@@ -33,7 +33,7 @@ impl Operation for ChangeMembers {
             settle: CONFIRM_TIMEOUT,
         };
         let end = execution.make_change(&self.change, &self.later).await;
-        let answer = end.as_ref().map(drop).map_err(|stop| stop.failure.message.clone());
+        let answer = end.as_ref().map(drop).map_err(|stop| ErrorChain::msg(&stop.failure.message));
         let result = ChangeResult { change: self.change.clone(), took_ms: began.elapsed_ms(), end };
         driver.changes.borrow_mut().push(result);
         answer

@@ -32,25 +32,25 @@ impl Operation for CopyRaftDir {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let work = Deadline::after(TRANSFER_TIMEOUT);
         let store = require_log_store(host, &self.from).await?;
         let part = new_part_path(&self.to)?;
-        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        host.make_dir(consent, &part, 0o700, work).await?;
         let (copied, written) = tokio::join!(
             self.copy_other_files(host, consent, &part),
             self.write_log(host, consent, store, &part)
         );
         copied.and(written)?;
         // The server can write its log, also if the directory belongs to root.
-        let old = host.stat(&self.from.join(store.database_path()), work).await.map_err(error_text)?;
+        let old = host.stat(&self.from.join(store.database_path()), work).await?;
         let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
         publish_dir(host, consent, &part, &self.to, owner).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&self.from, &self.to)?;
         model.change_replica(&self.to, |replica| replica.append(self.term.unwrap_or(replica.term), None));
         model.create_path(&self.to.join("peers.info"), "")
@@ -58,12 +58,17 @@ impl Operation for CopyRaftDir {
 }
 
 impl CopyRaftDir {
-    async fn copy_other_files(&self, host: &dyn Host, consent: &Consent, to: &Path) -> Result<(), String> {
+    async fn copy_other_files(
+        &self,
+        host: &dyn Host,
+        consent: &Consent,
+        to: &Path,
+    ) -> Result<(), ErrorChain> {
         for name in ["snapshots", "peers.info"] {
             let from = self.from.join(name);
             if is_present(host, &from).await? {
                 let work = Deadline::after(TRANSFER_TIMEOUT);
-                host.copy_tree(consent, &from, &to.join(name), work).await.map_err(error_text)?;
+                host.copy_tree(consent, &from, &to.join(name), work).await?;
             }
         }
         Ok(())
@@ -75,7 +80,7 @@ impl CopyRaftDir {
         consent: &Consent,
         store: ConsulLogStore,
         to: &Path,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         // The recovered cluster has served already. One more entry would win against writes that only other servers have.
         let last = read_last_entry(host, &self.from).await?;
         if last.zip(self.term).is_some_and(|((last_term, _), term)| last_term >= term) {
@@ -83,7 +88,7 @@ impl CopyRaftDir {
         }
         let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
         let files = open_consul_log(host, &self.from).await?;
-        let log = files.open_store().map_err(error_text)?;
+        let log = files.open_store()?;
         let epoch = self.lock_epoch.to_string();
         let copy = append_key_write(&log, snapshot_index, self.term, LOCK_EPOCH_KEY, &epoch)?;
         write_log_copy(host, consent, (store, copy), (&self.from, to), &self.work_dir).await
@@ -97,18 +102,18 @@ pub(super) async fn write_log_copy(
     (store, copy): (ConsulLogStore, LogCopy<'_>),
     (from, to): (&Path, &Path),
     work_dir: &Path,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let work = Deadline::after(TRANSFER_TIMEOUT);
     if store == ConsulLogStore::Wal {
-        host.make_dir(consent, &to.join(store.entry_name()), 0o700, work).await.map_err(error_text)?;
+        host.make_dir(consent, &to.join(store.entry_name()), 0o700, work).await?;
     }
     for path in &copy.unchanged {
         copy_unchanged(host, consent, (from, to), path).await?;
     }
     for mut new in copy.new {
-        let file = build_file(&mut new, work_dir).map_err(error_text)?;
+        let file = build_file(&mut new, work_dir)?;
         let content = FileContent::File(file.path());
-        host.write_new_file(consent, &to.join(&new.path), content, 0o600, work).await.map_err(error_text)?;
+        host.write_new_file(consent, &to.join(&new.path), content, 0o600, work).await?;
     }
     Ok(())
 }
@@ -118,10 +123,10 @@ async fn copy_unchanged(
     consent: &Consent,
     (from, to): (&Path, &Path),
     path: &str,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     host.copy_tree(consent, &from.join(path), &to.join(path), Deadline::after(TRANSFER_TIMEOUT))
         .await
-        .map_err(error_text)
+        .map_err(ErrorChain::from)
 }
 
 fn build_file(new: &mut NewFile<'_>, work_dir: &Path) -> std::io::Result<NamedTempFile> {

@@ -36,7 +36,7 @@ impl Operation for CopyTree {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let part = new_part_path(&self.to)?;
         // From the copy's own directory up to the one that gets the name.
@@ -44,16 +44,16 @@ impl Operation for CopyTree {
         for dir in above.iter().rev() {
             let dir = join_part(&part, dir);
             let made = host.make_dir(consent, &dir, 0o700, Deadline::after(QUERY_TIMEOUT)).await;
-            made.map_err(error_text)?;
+            made?;
         }
         let copy = join_part(&part, &self.below);
         let copied = host.copy_tree(consent, &self.from, &copy, Deadline::after(TRANSFER_TIMEOUT)).await;
-        copied.map_err(error_text)?;
-        host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
+        copied?;
+        host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(ErrorChain::from)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&self.from, &self.to)
     }
 }

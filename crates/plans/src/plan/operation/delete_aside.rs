@@ -25,27 +25,25 @@ impl Operation for DeleteAside {
         vec![Resource::Path(&self.host, &self.path)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         if !is_old_data(&self.path, &self.run) {
-            return Err(format!("run {} has not set {} aside", self.run, self.path.display()));
+            bail!("run {} has not set {} aside", self.run, self.path.display());
         }
         let host = driver.find_host(&self.host)?;
         let deleting = deleting_path(&self.path);
         // An earlier attempt may have been killed after the rename.
         for path in [&deleting, &self.path] {
             let deadline = Deadline::after(SERVER_TIMEOUT);
-            if host.stat(path, deadline).await.map_err(error_text)?.is_none() {
+            if host.stat(path, deadline).await?.is_none() {
                 continue;
             }
-            if let Some(used) = find_tree_use(host, path, deadline).await.map_err(error_text)? {
-                return Err(format!("{} is in use: {used}", path.display()));
+            if let Some(used) = find_tree_use(host, path, deadline).await? {
+                bail!("{} is in use: {used}", path.display());
             }
             if *path != deleting {
-                host.rename(consent, path, &deleting, deadline).await.map_err(error_text)?;
+                host.rename(consent, path, &deleting, deadline).await?;
             }
-            delete_tree(host, consent, &deleting, Deadline::after(TRANSFER_TIMEOUT))
-                .await
-                .map_err(error_text)?;
+            delete_tree(host, consent, &deleting, Deadline::after(TRANSFER_TIMEOUT)).await?;
         }
         Ok(())
     }

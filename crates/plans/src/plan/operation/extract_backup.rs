@@ -18,21 +18,25 @@ impl Operation for ExtractBackup {
         vec![Resource::Path(LOCAL_HOST, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let ExtractBackup { from, to } = self.clone();
         let unpacked = tokio::task::spawn_blocking(move || {
             let dir = to.parent().unwrap_or(&to);
-            private::create_private_dir(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
-            let opened = OpenedBackup::open_in(&from, dir).map_err(error_text)?;
+            private::create_private_dir(dir).with_context(|| format!("{}", dir.display()))?;
+            let opened = OpenedBackup::open_in(&from, dir)?;
             // The rename would take the user's own file away.
             if opened.unpacked_bytes().is_none() {
-                return Err(format!("{} is no longer a packed backup", from.display()));
+                bail!("{} is no longer a packed backup", from.display());
             }
-            opened.sync_files().map_err(error_text)?;
+            opened.sync_files()?;
             Ok(opened)
         });
-        let opened = unpacked.await.map_err(error_text)??;
+        let opened = unpacked.await??;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        driver.local_host()?.rename(consent, opened.path(), &self.to, deadline).await.map_err(error_text)
+        driver
+            .local_host()?
+            .rename(consent, opened.path(), &self.to, deadline)
+            .await
+            .map_err(ErrorChain::from)
     }
 }

@@ -25,27 +25,21 @@ impl Operation for FetchFile {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let (here, host) = (driver.local_host()?, driver.find_host(&self.host)?);
         let (part, work) = (new_part_path(&self.to)?, Deadline::after(TRANSFER_TIMEOUT));
-        let file = std::fs::File::options()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&part)
-            .map_err(error_text)?;
-        host.fetch_file(&self.from, &file, work).await.map_err(error_text)?;
-        file.sync_all().map_err(error_text)?;
-        let (own, theirs) =
-            tokio::try_join!(here.sha256(&part, work), host.sha256(&self.from, work)).map_err(error_text)?;
+        let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(&part)?;
+        host.fetch_file(&self.from, &file, work).await?;
+        file.sync_all()?;
+        let (own, theirs) = tokio::try_join!(here.sha256(&part, work), host.sha256(&self.from, work))?;
         if own != theirs {
-            return Err(format!("the copy of {} has another hash than the file", self.from.display()));
+            bail!("the copy of {} has another hash than the file", self.from.display());
         }
-        here.rename(consent, &part, &self.to, work).await.map_err(error_text)
+        here.rename(consent, &part, &self.to, work).await.map_err(ErrorChain::from)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&self.from, &self.to)
     }
 }

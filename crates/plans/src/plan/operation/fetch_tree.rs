@@ -48,7 +48,7 @@ impl Operation for FetchTree {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         // The same name again: what a killed attempt has fetched is hashed, and not fetched once more.
         let mut part = self.to.clone().into_os_string();
         part.push(".part");
@@ -56,7 +56,7 @@ impl Operation for FetchTree {
         let host = driver.find_host(&self.host)?;
         fetch_files(host, &self.from, &part, 0, Deadline::after(TRANSFER_TIMEOUT)).await?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        driver.local_host()?.rename(consent, &part, &self.to, deadline).await.map_err(error_text)
+        driver.local_host()?.rename(consent, &part, &self.to, deadline).await.map_err(ErrorChain::from)
     }
 }
 
@@ -72,8 +72,8 @@ pub(crate) async fn fetch_files(
     to: &Path,
     room: u64,
     deadline: Deadline,
-) -> Result<(), String> {
-    make_dirs(to).map_err(|error| format!("{}: {error}", to.display()))?;
+) -> Result<(), ErrorChain> {
+    make_dirs(to).with_context(|| format!("{}", to.display()))?;
     for _ in 0..MAX_ROUNDS {
         let listing = list_files(host, from, deadline).await?;
         let mut missing = FileSizes::new();
@@ -82,33 +82,33 @@ pub(crate) async fn fetch_files(
                 missing.insert(path.clone(), *size);
             }
         }
-        remove_stale_copies(to, &listing).map_err(|error| format!("{}: {error}", to.display()))?;
+        remove_stale_copies(to, &listing).with_context(|| format!("{}", to.display()))?;
         if missing.is_empty() {
-            return sync_tree(to).map_err(|error| format!("{}: {error}", to.display()));
+            return sync_tree(to).with_context(|| format!("{}", to.display()));
         }
         check_free_space(to, &missing, room)?;
         for path in missing.keys() {
             fetch_file(host, &from.join(path), &to.join(path), deadline).await?;
         }
     }
-    Err(format!("the files in {} changed during the copy: a server is using them", from.display()))
+    Err(format_err!("the files in {} changed during the copy: a server is using them", from.display()))
 }
 
 /// Everything below a directory that is a file, or that a link says is one.
-async fn list_files(host: &dyn Host, from: &Path, deadline: Deadline) -> Result<FileSizes, String> {
+async fn list_files(host: &dyn Host, from: &Path, deadline: Deadline) -> Result<FileSizes, ErrorChain> {
     let mut files = FileSizes::new();
     let mut dirs = vec![(PathBuf::new(), 0)];
     while let Some((below, depth)) = dirs.pop() {
-        let mut names = host.list_dir(&from.join(&below), deadline).await.map_err(error_text)?;
+        let mut names = host.list_dir(&from.join(&below), deadline).await?;
         if names.iter().any(|name| Path::new(name).extension().is_some_and(|end| end == "wal")) {
             names.retain(|name| SPARE_SEGMENTS.iter().all(|spare| name != spare));
         }
         for name in names {
             let below = below.join(name);
-            let mut found = host.stat(&from.join(&below), deadline).await.map_err(error_text)?;
+            let mut found = host.stat(&from.join(&below), deadline).await?;
             if found.is_some_and(|found| found.kind == FileKind::Link) {
-                let target = host.real_path(&from.join(&below), deadline).await.map_err(error_text)?;
-                found = host.stat(&target, deadline).await.map_err(error_text)?;
+                let target = host.real_path(&from.join(&below), deadline).await?;
+                found = host.stat(&target, deadline).await?;
             }
             match found.map(|found| (found.kind, found.size)) {
                 Some((FileKind::File, size)) => drop(files.insert(below, size)),
@@ -117,10 +117,7 @@ async fn list_files(host: &dyn Host, from: &Path, deadline: Deadline) -> Result<
                 _ => {}
             }
             if files.len() > MAX_FILES {
-                return Err(format!(
-                    "{} has more than {MAX_FILES} files: it is not a data directory",
-                    from.display()
-                ));
+                bail!("{} has more than {MAX_FILES} files: it is not a data directory", from.display());
             }
         }
     }
@@ -134,24 +131,24 @@ async fn is_copied(
     to: &Path,
     path: &Path,
     deadline: Deadline,
-) -> Result<bool, String> {
+) -> Result<bool, ErrorChain> {
     let copy = to.join(path);
     if !copy.is_file() {
         return Ok(false);
     }
     let there = from.join(path);
     let both = tokio::join!(host.sha256(&there, deadline), LocalHost.sha256(&copy, deadline));
-    Ok(both.0.map_err(error_text)? == both.1.map_err(error_text)?)
+    Ok(both.0? == both.1?)
 }
 
 /// The copy belongs to this run alone: an unfinished or old one is replaced.
-async fn fetch_file(host: &dyn Host, from: &Path, to: &Path, deadline: Deadline) -> Result<(), String> {
-    let failed = |error: io::Error| format!("{}: {error}", to.display());
+async fn fetch_file(host: &dyn Host, from: &Path, to: &Path, deadline: Deadline) -> Result<(), ErrorChain> {
+    let failed = |error: io::Error| ErrorChain::from(error).context(format!("{}", to.display()));
     make_dirs(to.parent().unwrap_or(to)).map_err(failed)?;
     remove_if_exists(to).map_err(failed)?;
     let file = File::options().write(true).create_new(true).mode(0o600).open(to).map_err(failed)?;
-    host.fetch_file(from, &file, deadline).await.map_err(error_text)?;
-    tokio::task::spawn_blocking(move || file.sync_all()).await.map_err(error_text)?.map_err(failed)
+    host.fetch_file(from, &file, deadline).await?;
+    tokio::task::spawn_blocking(move || file.sync_all()).await?.map_err(failed)
 }
 
 /// Copies of files that are not there any more: a server removes old ones.
@@ -178,16 +175,16 @@ fn remove_if_exists(path: &Path) -> io::Result<()> {
     }
 }
 
-fn check_free_space(to: &Path, missing: &FileSizes, room: u64) -> Result<(), String> {
+fn check_free_space(to: &Path, missing: &FileSizes, room: u64) -> Result<(), ErrorChain> {
     let needed = missing.values().sum::<u64>().saturating_add(room);
-    let space = rustix::fs::statvfs(to).map_err(error_text)?;
+    let space = rustix::fs::statvfs(to)?;
     let free = space.f_bavail.saturating_mul(space.f_frsize);
     if free >= needed {
         return Ok(());
     }
     let needed = format_bytes(needed);
     let free = format_bytes(free);
-    Err(format!("{needed} are required for a copy at {}, but {free} are free", to.display()))
+    Err(format_err!("{needed} are required for a copy at {}, but {free} are free", to.display()))
 }
 
 fn make_dirs(path: &Path) -> io::Result<()> {
@@ -243,7 +240,7 @@ mod tests {
         assert!(!to.join("gone").exists() && !to.join("wal/1.tmp").exists());
         assert_eq!(read(from.join("snap/db")).expect("there"), b"a database");
         let full = fetch_files(&LocalHost, &from, &dir.path().join("more"), u64::MAX, test_deadline()).await;
-        assert!(full.is_err_and(|why| why.contains("are free")));
+        assert!(full.is_err_and(|why| why.to_string().contains("are free")));
     }
 
     #[tokio::test(flavor = "multi_thread")]

@@ -31,9 +31,9 @@ impl Operation for HoldContainers {
         servers.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let runtime =
-            &driver.target.containers.as_ref().ok_or("the cluster has no containers")?.volumes.runtime;
+            &driver.target.containers.as_ref().context("the cluster has no containers")?.volumes.runtime;
         let deadline = Deadline::after(driver.limits.service);
         let end = match self.is_recovered {
             true => HoldEnd::Filled { cluster_id: driver.cluster_id.as_deref() },
@@ -64,8 +64,8 @@ impl Plan {
 }
 
 /// Clients come through a Service, which has only pods that are ready.
-async fn wait_for_ready_container(driver: &LiveDriver, names: &[String]) -> Result<(), String> {
-    let platform = &driver.target.containers.as_ref().ok_or("the cluster has no containers")?.platform;
+async fn wait_for_ready_container(driver: &LiveDriver, names: &[String]) -> Result<(), ErrorChain> {
+    let platform = &driver.target.containers.as_ref().context("the cluster has no containers")?.platform;
     let limit = Deadline::after(driver.limits.ready);
     let mut notice = Some(Deadline::after(QUERY_TIMEOUT));
     loop {
@@ -79,10 +79,7 @@ async fn wait_for_ready_container(driver: &LiveDriver, names: &[String]) -> Resu
             }
         }
         if limit.remaining().is_zero() {
-            return Err(
-                "the members serve, but no pod is ready, so no client reaches them: see `quorate check`"
-                    .to_owned(),
-            );
+            bail!("the members serve, but no pod is ready, so no client reaches them: see `quorate check`");
         }
         if notice.take_if(|at| at.remaining().is_zero()).is_some() {
             driver.notify("waiting: no pod is ready yet");

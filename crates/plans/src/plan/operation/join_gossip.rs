@@ -27,7 +27,7 @@ impl Operation for JoinGossip {
 
     /// The other one may have found the cluster by its own settings, and this server may refuse a token that it cannot
     /// check without a leader: what counts is the effect of the step.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let consul = driver.consul()?;
         let limit = Deadline::after(JOIN_TIMEOUT);
         while consul

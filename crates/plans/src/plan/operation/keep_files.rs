@@ -53,24 +53,24 @@ impl Operation for KeepFiles {
         kept.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let mut errors = Vec::new();
         for dir in &self.dirs {
             errors.extend(dir.keep_files(driver.find_host(&dir.host)?, consent).await.err());
         }
-        let result = serde_json::json!({ "kept": errors.is_empty(), "errors": errors });
+        let result = serde_json::json!({ "kept": errors.is_empty(), "errors": errors.iter().map(ErrorChain::to_string).collect::<Vec<_>>() });
         driver.write_record(&self.record, &result, consent).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         self.dirs.iter().try_for_each(|one| model.copy_path(&one.dir, &one.kept))?;
         model.create_path(&self.record, "")
     }
 }
 
 impl KeptDir {
-    async fn keep_files(&self, host: &dyn Host, consent: &Consent) -> Result<(), String> {
+    async fn keep_files(&self, host: &dyn Host, consent: &Consent) -> Result<(), ErrorChain> {
         if is_present(host, &self.kept).await? {
             return Ok(());
         }
@@ -87,11 +87,11 @@ impl KeptDir {
             names.iter().partition(|name| is_finished(name, &names));
         self.check_sizes(host, &open, work).await?;
         let part = new_part_path(&self.kept)?;
-        let found = host.stat(&self.dir, work).await.map_err(error_text)?;
+        let found = host.stat(&self.dir, work).await?;
         let owner = found.map(|found| Ownership { uid: found.uid, gid: found.gid, mode: found.mode });
         make_owned_dir(host, consent, &part, owner).await?;
         let finished: Vec<PathBuf> = finished.iter().map(|name| self.dir.join(name)).collect();
-        host.link_trees(consent, &finished, &part, work).await.map_err(error_text)?;
+        host.link_trees(consent, &finished, &part, work).await?;
         for name in open {
             let to = part.join(name);
             let copied = match store.filter(|store| store.entry_name() == name) {
@@ -101,21 +101,26 @@ impl KeptDir {
                 }
                 None => host.copy_tree(consent, &self.dir.join(name), &to, work).await,
             };
-            copied.map_err(error_text)?;
+            copied?;
         }
-        host.rename(consent, &part, &self.kept, work).await.map_err(error_text)
+        host.rename(consent, &part, &self.kept, work).await.map_err(ErrorChain::from)
     }
 
-    async fn check_sizes(&self, host: &dyn Host, names: &[&String], work: Deadline) -> Result<(), String> {
+    async fn check_sizes(
+        &self,
+        host: &dyn Host,
+        names: &[&String],
+        work: Deadline,
+    ) -> Result<(), ErrorChain> {
         let mut needed = FREE_MARGIN;
         let segments = list_segments(host, &self.dir).await?;
         for path in names.iter().map(|name| self.dir.join(name)).chain(segments) {
-            let found = host.stat(&path, work).await.map_err(error_text)?;
+            let found = host.stat(&path, work).await?;
             let size = found.map_or(0, |found| found.size);
             needed = needed.saturating_add(size.saturating_mul(COPY_ATTEMPTS as u64));
         }
-        let free = host.free_space(&self.dir, work).await.map_err(error_text)?;
-        if free < needed { Err("not enough disk space".to_owned()) } else { Ok(()) }
+        let free = host.free_space(&self.dir, work).await?;
+        if free < needed { Err(format_err!("not enough disk space")) } else { Ok(()) }
     }
 
     /// Returns the path of a copy that has the content of one moment.
@@ -125,7 +130,7 @@ impl KeptDir {
         consent: &Consent,
         store: ConsulLogStore,
         work: Deadline,
-    ) -> Result<PathBuf, String> {
+    ) -> Result<PathBuf, ErrorChain> {
         let from = self.dir.join(store.entry_name());
         for _ in 0..COPY_ATTEMPTS {
             let copy = new_part_path(&self.kept)?;
@@ -137,7 +142,7 @@ impl KeptDir {
                 return Ok(copy);
             }
         }
-        Err(format!("the server changed the entries of {} during each copy", store.entry_name()))
+        Err(format_err!("the server changed the entries of {} during each copy", store.entry_name()))
     }
 }
 
@@ -148,9 +153,9 @@ async fn copy_raft_db(
     from: &Path,
     to: &Path,
     work: Deadline,
-) -> Result<bool, String> {
+) -> Result<bool, ErrorChain> {
     let head = RaftDbHead::read(host, from).await?;
-    host.copy_tree(consent, from, to, work).await.map_err(error_text)?;
+    host.copy_tree(consent, from, to, work).await?;
     if !head.has_same_entries(host, from).await? {
         return Ok(false);
     }
@@ -164,14 +169,14 @@ async fn copy_wal(
     from: &Path,
     to: &Path,
     work: Deadline,
-) -> Result<bool, String> {
+) -> Result<bool, ErrorChain> {
     let read_end = async |dir: &Path| WalEnd::read(host, &dir.join(WAL_META_FILE)).await;
     let before = read_end(from).await?;
     let copied = host.copy_tree(consent, from, to, work).await;
     if read_end(from).await? != before {
         return Ok(false);
     }
-    copied.map_err(error_text)?;
+    copied?;
     Ok(read_end(to).await.is_ok_and(|end| end == before))
 }
 

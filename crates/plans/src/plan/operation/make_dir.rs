@@ -26,9 +26,9 @@ impl Operation for MakeDir {
         vec![Resource::Path(&self.host, &self.path)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        host.make_dir(consent, &self.path, self.mode, deadline).await.map_err(error_text)
+        host.make_dir(consent, &self.path, self.mode, deadline).await.map_err(ErrorChain::from)
     }
 }

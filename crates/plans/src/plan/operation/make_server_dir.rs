@@ -32,25 +32,25 @@ impl Operation for MakeServerDir {
         vec![Resource::BuiltPath(&self.host, &self.path)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         make_parent(host, consent, &self.path, self.owner).await?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let part = new_part_path(&self.path)?;
-        host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
+        host.make_dir(consent, &part, 0o700, deadline).await?;
         if let Some(snapshot) = &self.snapshot {
             let name = SnapshotName::parse(&snapshot.file_name().unwrap_or_default().to_string_lossy());
-            let term = name.ok_or("the snapshot has no term in its name")?.term;
-            send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
-            self.write_log(host, consent, term, &marker_path(&part, snapshot)).await.map_err(error_text)?;
+            let term = name.context("the snapshot has no term in its name")?.term;
+            send_snapshot(host, consent, snapshot, &part).await?;
+            self.write_log(host, consent, term, &marker_path(&part, snapshot)).await?;
         } else if let Some(term) = self.term {
-            self.write_log(host, consent, term, &term_marker_path(&part, term)).await.map_err(error_text)?;
+            self.write_log(host, consent, term, &term_marker_path(&part, term)).await?;
         }
         publish_dir(host, consent, &part, &self.path, choose_owner(host, &self.path, self.owner).await?).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.create_empty_replica(
             &self.path,
             crate::plan::model::OLD_CLUSTER,

@@ -169,7 +169,7 @@ pub trait Operation {
     fn resources(&self) -> Vec<Resource<'_>>;
 
     /// Carries it out. An error says only that it is not known to be done.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String>;
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain>;
 
     /// Whether it is done wholly or not at all. As an undo whose effect is there, it then has nothing to go back over.
     fn is_atomic(&self) -> bool {
@@ -187,13 +187,13 @@ pub trait Operation {
     }
 
     /// Whether nothing that an earlier process began for it is still at work. Only commands of services outlive quorate.
-    async fn is_idle(&self, _: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, _: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(CheckResult::Yes)
     }
 
     /// Carries it out on the model of the tests. What only writes files needs nothing of its own.
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         self.resources().iter().try_for_each(|resource| match resource {
             Resource::Path(_, path) | Resource::BuiltPath(_, path) => model.create_path(path, ""),
             Resource::Servers(_) | Resource::Member(_) => Ok(()),

@@ -41,27 +41,27 @@ impl Operation for MoveLog {
 
     /// While files are on their way, the directory has another name: an attempt that was killed is seen by it, and can be
     /// completed, or undone.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let deadline = Deadline::after(SERVER_TIMEOUT);
         if self.moves_out() {
             let moving = moving_path(&self.to);
-            if host.stat(&moving, deadline).await.map_err(error_text)?.is_none() {
-                host.make_dir(consent, &moving, 0o700, deadline).await.map_err(error_text)?;
+            if host.stat(&moving, deadline).await?.is_none() {
+                host.make_dir(consent, &moving, 0o700, deadline).await?;
             }
             move_files(host, consent, &self.from, &moving, deadline).await?;
-            return host.rename(consent, &moving, &self.to, deadline).await.map_err(error_text);
+            return host.rename(consent, &moving, &self.to, deadline).await.map_err(ErrorChain::from);
         }
         let moving = moving_path(&self.from);
-        if host.stat(&moving, deadline).await.map_err(error_text)?.is_none() {
-            host.rename(consent, &self.from, &moving, deadline).await.map_err(error_text)?;
+        if host.stat(&moving, deadline).await?.is_none() {
+            host.rename(consent, &self.from, &moving, deadline).await?;
         }
         move_files(host, consent, &moving, &self.to, deadline).await?;
-        host.remove_empty_dir(consent, &moving, deadline).await.map_err(error_text)
+        host.remove_empty_dir(consent, &moving, deadline).await.map_err(ErrorChain::from)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.rename_path(&self.from, &self.to)
     }
 }
@@ -99,12 +99,12 @@ async fn move_files(
     from: &Path,
     to: &Path,
     deadline: Deadline,
-) -> Result<(), String> {
-    for name in host.list_dir(from, deadline).await.map_err(error_text)? {
+) -> Result<(), ErrorChain> {
+    for name in host.list_dir(from, deadline).await? {
         let file = from.join(&name);
-        let found = host.stat(&file, deadline).await.map_err(error_text)?;
+        let found = host.stat(&file, deadline).await?;
         if found.is_some_and(|found| found.kind == FileKind::File) {
-            host.rename(consent, &file, &to.join(&name), deadline).await.map_err(error_text)?;
+            host.rename(consent, &file, &to.join(&name), deadline).await?;
         }
     }
     Ok(())

@@ -9,8 +9,8 @@ const PART_INFIX: &str = ".part-";
 
 /// A new name beside the path, which no attempt had before: `PATH.part-0123456789abcdef`. Of a run that was
 /// killed, what it had started may still be at work on the name it was given. Nothing is deleted, so that stays too.
-pub(super) fn new_part_path(path: &Path) -> Result<PathBuf, String> {
-    let random = random_hex::<8>().map_err(|error| error.to_string())?;
+pub(super) fn new_part_path(path: &Path) -> Result<PathBuf, ErrorChain> {
+    let random = random_hex::<8>()?;
     let mut name = path.as_os_str().to_owned();
     name.push(format!("{PART_INFIX}{random}"));
     Ok(PathBuf::from(name))
@@ -29,14 +29,14 @@ pub(super) async fn publish_dir(
     part: &Path,
     to: &Path,
     owner: Option<Ownership>,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let deadline = Deadline::after(SERVER_TIMEOUT);
     if let Some(Ownership { uid, gid, mode }) = owner {
-        let now = host.stat(part, deadline).await.map_err(error_text)?;
+        let now = host.stat(part, deadline).await?;
         if now.is_none_or(|now| (now.uid, now.gid) != (uid, gid)) {
-            host.chown_tree(consent, part, Owner { uid, gid }, deadline).await.map_err(error_text)?;
+            host.chown_tree(consent, part, Owner { uid, gid }, deadline).await?;
         }
-        host.chmod(consent, part, mode, deadline).await.map_err(error_text)?;
+        host.chmod(consent, part, mode, deadline).await?;
     }
-    host.rename(consent, part, to, deadline).await.map_err(error_text)
+    host.rename(consent, part, to, deadline).await.map_err(ErrorChain::from)
 }

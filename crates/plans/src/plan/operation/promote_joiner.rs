@@ -22,7 +22,7 @@ impl Operation for PromoteJoiner {
         self.started.resources()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         self.started.apply(driver, consent).await?;
         // Its URL may have been corrected since; it has no name until it has connected.
         let is_joiner = |member: &&Member| {
@@ -56,8 +56,7 @@ impl Operation for PromoteJoiner {
             }
             found
         };
-        let id =
-            driver.wait_until(look).await.map_err(|why| format!("{} has not joined: {why}", self.name))?;
+        let id = driver.wait_until(look).await.with_context(|| format!("{} has not joined", self.name))?;
         ChangeMembers { change: MembershipChange::Promote { id }, later: Vec::new() }
             .apply(driver, consent)
             .await

@@ -47,7 +47,7 @@ impl Operation for PutFilesBack {
         dirs.chain([Resource::Servers(&self.host), Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let (is_needed, is_put_back) = if self.has_begun(driver).await? {
             (true, true)
         } else if self.has_newer_data(driver).await? {
@@ -71,9 +71,9 @@ impl Operation for PutFilesBack {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         let (Some(data), Some(start)) = (self.dirs.first(), self.start) else {
-            return Err("it has no start".into());
+            bail!("it has no start");
         };
         let end = model.find_position(&data.dir);
         let has_newer_data =
@@ -85,7 +85,7 @@ impl Operation for PutFilesBack {
         model.create_path(&self.record, "")
     }
 
-    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         self.start_server().is_idle(driver).await
     }
 }
@@ -117,18 +117,18 @@ impl PutFilesBack {
     }
 
     /// Whether an attempt that was killed has renamed the data.
-    async fn has_begun(&self, driver: &LiveDriver) -> Result<bool, String> {
+    async fn has_begun(&self, driver: &LiveDriver) -> Result<bool, ErrorChain> {
         let Some(data) = self.dirs.first() else { return Ok(false) };
         is_present(driver.find_host(&self.host)?, &data.given_up).await
     }
 
     /// Whether it has entries of the old cluster, or writes of clients, that the kept files lack.
-    async fn has_newer_data(&self, driver: &LiveDriver) -> Result<bool, String> {
+    async fn has_newer_data(&self, driver: &LiveDriver) -> Result<bool, ErrorChain> {
         let (Some(start), Some(at)) = (self.start, self.select_dirs(|one| &one.dir)) else {
             return Ok(false);
         };
         let end = driver.read_position(&at).await?;
-        let end = end.ok_or_else(|| format!("the log in {} cannot be read", at.dir.display()))?;
+        let end = end.with_context(|| format!("the log in {} cannot be read", at.dir.display()))?;
         if end <= start.source || end.term < start.term {
             return Ok(end > start.source);
         }
@@ -136,7 +136,7 @@ impl PutFilesBack {
         Ok(search.find_write(&[at]).await?.is_some())
     }
 
-    async fn has_changed(&self, driver: &LiveDriver) -> Result<bool, String> {
+    async fn has_changed(&self, driver: &LiveDriver) -> Result<bool, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let (Some(data), Some(kept)) = (self.select_dirs(|one| &one.dir), self.select_dirs(|one| &one.kept))
         else {
@@ -150,16 +150,18 @@ impl PutFilesBack {
         if driver.backend().kind().profile().files.log == LogFormat::RaftStore {
             let ends = driver.read_position(&data).await?.zip(driver.read_position(&kept).await?);
             let (now, then) =
-                ends.ok_or_else(|| format!("a log in {} cannot be read", data.dir.display()))?;
+                ends.with_context(|| format!("a log in {} cannot be read", data.dir.display()))?;
             return Ok(now != then);
         }
         let hash_epoch = async |dir: &Path| {
-            host.sha256(&dir.join(ACCEPTED_EPOCH), Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
+            host.sha256(&dir.join(ACCEPTED_EPOCH), Deadline::after(QUERY_TIMEOUT))
+                .await
+                .map_err(ErrorChain::from)
         };
         Ok(hash_epoch(&data.dir).await? != hash_epoch(&kept.dir).await?)
     }
 
-    async fn exchange_files(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn exchange_files(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         for one in &self.dirs {
             if !is_present(host, &one.kept).await? {
@@ -168,9 +170,9 @@ impl PutFilesBack {
             self.stop_server().apply(driver, consent).await?;
             let deadline = Deadline::after(SERVER_TIMEOUT);
             if is_present(host, &one.dir).await? {
-                host.rename(consent, &one.dir, &one.given_up, deadline).await.map_err(error_text)?;
+                host.rename(consent, &one.dir, &one.given_up, deadline).await?;
             }
-            host.rename(consent, &one.kept, &one.dir, deadline).await.map_err(error_text)?;
+            host.rename(consent, &one.kept, &one.dir, deadline).await?;
         }
         Ok(())
     }

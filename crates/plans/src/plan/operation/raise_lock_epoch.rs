@@ -37,7 +37,7 @@ impl Operation for RaiseLockEpoch {
         members.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let write = async |endpoint: &str| self.write_epoch(endpoint, driver, consent).await;
         let (endpoint, written) = try_endpoints(driver, &self.endpoints, write).await?;
         let done = serde_json::json!({ "endpoint": endpoint, "epoch": self.epoch, "written": written });
@@ -56,9 +56,9 @@ impl RaiseLockEpoch {
         let failed = |trouble| RequestError::new(&trouble, self.backend);
         let deadline = Deadline::after(QUERY_TIMEOUT);
         match self.backend {
-            BackendKind::Vault => Err("Vault has no fencing tokens".to_owned().into()),
+            BackendKind::Vault => Err(format_err!("Vault has no fencing tokens").into()),
             BackendKind::Etcd => {
-                Err("etcd gets its epoch of fencing tokens in the restore".to_owned().into())
+                Err(format_err!("etcd gets its epoch of fencing tokens in the restore").into())
             }
             BackendKind::Consul => {
                 let raise = driver.consul()?.raise_lock_epoch(

@@ -32,14 +32,14 @@ impl Operation for ReleaseService {
         vec![Resource::Servers(&self.host)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
         let deadline = Deadline::after(driver.limits.service);
         service.enable(consent, &self.service.standing, deadline).await.map_err(add_advice)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.held.remove(&self.service.trace.path);
         Ok(())
     }

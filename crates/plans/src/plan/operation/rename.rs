@@ -30,14 +30,14 @@ impl Operation for Rename {
         true
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        host.rename(consent, &self.from, &self.to, deadline).await.map_err(error_text)
+        host.rename(consent, &self.from, &self.to, deadline).await.map_err(ErrorChain::from)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.rename_path(&self.from, &self.to)
     }
 }

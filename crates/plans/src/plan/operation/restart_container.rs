@@ -19,7 +19,7 @@ impl Operation for RestartContainer {
         vec![Resource::Member(&self.member.endpoint)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let ContainerRef { name, instance, .. } = &self.container;
         let platform = self.container.find_platform(driver)?;
         platform.check_restart(name, Deadline::after(driver.limits.host)).await?;

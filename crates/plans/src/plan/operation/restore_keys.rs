@@ -59,7 +59,7 @@ impl Operation for RestoreKeys {
         matches!(self.work, KeyWork::SetAcls | KeyWork::SetOwners)
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let mut writer = KeyWriter::open(self, driver, consent)?;
         if self.checks_quota {
             writer.check_quota(self.work).await?;

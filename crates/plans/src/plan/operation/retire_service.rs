@@ -25,7 +25,7 @@ impl Operation for RetireService {
         vec![Resource::Servers(&self.host)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
         service.retire(consent, Deadline::after(driver.limits.service)).await.map_err(add_advice)
     }

@@ -39,9 +39,9 @@ impl Operation for RunCommand {
         vec![Resource::Servers(&self.host)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let line = Some(&self.line).filter(|line| !line.is_empty()).or(driver.given_command.as_ref());
-        let line = line.ok_or("this run does not have its command: give it with --command")?;
+        let line = line.context("this run does not have its command: give it with --command")?;
         let argv: Vec<OsString> = self.set_variables().map(Into::into).chain(detached_argv(line)).collect();
         let limit = Duration::from_secs(self.timeout_s);
         let output =
@@ -49,12 +49,9 @@ impl Operation for RunCommand {
                 Ok(output) => output,
                 Err(HostError::TimedOut { .. }) => {
                     let limit = humantime::format_duration(limit);
-                    return Err(format!(
-                        "the command has not ended on {} after {limit} (--command-timeout)",
-                        self.host
-                    ));
+                    bail!("the command has not ended on {} after {limit} (--command-timeout)", self.host);
                 }
-                Err(error) => return Err(error_text(error)),
+                Err(error) => return Err(ErrorChain::from(error)),
             };
         let text = output.messages();
         let lines: Vec<&str> = text.lines().collect();
@@ -63,11 +60,11 @@ impl Operation for RunCommand {
         }
         match output.code {
             0 => Ok(()),
-            code => Err(format!("the command exited with {code} on {}", self.host)),
+            code => Err(format_err!("the command exited with {code} on {}", self.host)),
         }
     }
 
-    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let deadline = Deadline::after(driver.limits.host);
         let host = driver.find_host(&self.host)?;
         // A run that was taken over does not know the command of its first operator.
@@ -76,6 +73,6 @@ impl Operation for RunCommand {
             Some((name, dir)) => find_detached_process_with(host, (name, dir), deadline).await,
             None => find_detached_process(host, &[&self.line], deadline).await,
         };
-        Ok(found.map_err(error_text)?.map_or(CheckResult::Yes, CheckResult::No))
+        Ok(found?.map_or(CheckResult::Yes, CheckResult::No))
     }
 }

@@ -40,7 +40,7 @@ impl Operation for SaveBackup {
         std::iter::once(Resource::Member(&self.endpoint)).chain(built).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         // An attempt was killed before it wrote its record.
         if self.record.is_some() && is_present(driver.local_host()?, &self.to).await? {
             return self.write_outcome(None, driver, consent).await;
@@ -60,7 +60,7 @@ impl Operation for SaveBackup {
                     let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
                     try_endpoints(driver, std::slice::from_ref(&self.endpoint), write).await?;
                 }
-                let api = driver.backend().snapshots().ok_or("it has no snapshots")?;
+                let api = driver.backend().snapshots().context("it has no snapshots")?;
                 let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };
                 let idle = driver.limits.idle;
                 let stream = api.open_stream(&self.endpoint, source, work.limited_to(idle), idle).await;
@@ -69,21 +69,15 @@ impl Operation for SaveBackup {
                 {
                     return self.write_outcome(Some(refusal.to_string()), driver, consent).await;
                 }
-                receive_archive(
-                    driver.target.backend,
-                    stream.map_err(error_text)?.as_mut(),
-                    dir,
-                    &mut |_, _| {},
-                )
-                .await
+                receive_archive(driver.target.backend, stream?.as_mut(), dir, &mut |_, _| {}).await
             }
         };
-        saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)?;
+        saved.and_then(|saved| saved.save_at(&self.to))?;
         self.write_outcome(None, driver, consent).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&model.find_data_path(&self.endpoint), &self.to)?;
         model.paths.extend(self.record.clone().map(|record| (record, String::new())));
         Ok(())
@@ -96,7 +90,7 @@ impl SaveBackup {
         refusal: Option<String>,
         driver: &LiveDriver,
         consent: &Consent,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let Some(record) = &self.record else { return Ok(()) };
         let outcome = serde_json::json!({ "saved": refusal.is_none(), "refusal": refusal });
         driver.write_record(record, &outcome, consent).await

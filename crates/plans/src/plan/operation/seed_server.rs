@@ -80,32 +80,28 @@ impl Operation for SeedServer {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let work = Deadline::after(TRANSFER_TIMEOUT);
-        let names = driver.local_host()?.list_dir(&self.from, work).await.map_err(error_text)?;
+        let names = driver.local_host()?.list_dir(&self.from, work).await?;
         make_parent(host, consent, &self.to, self.owner).await?;
         let part = new_part_path(&self.to)?;
-        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        host.make_dir(consent, &part, 0o700, work).await?;
         self.copy_files(driver, consent, &names, &part).await?;
         if let Some(time) = self.epoch_begins_ms.filter(|_| self.files != SeededFiles::AllButLogs) {
             let (name, log) = build_epoch_log(self.accepted_epoch, time);
-            host.write_new_file(consent, &part.join(name), FileContent::Bytes(&log), 0o600, work)
-                .await
-                .map_err(error_text)?;
+            host.write_new_file(consent, &part.join(name), FileContent::Bytes(&log), 0o600, work).await?;
         }
         if self.files != SeededFiles::Logs {
             let epoch = self.accepted_epoch.to_string();
             let content = FileContent::Bytes(epoch.as_bytes());
-            host.write_new_file(consent, &part.join(ACCEPTED_EPOCH), content, 0o600, work)
-                .await
-                .map_err(error_text)?;
+            host.write_new_file(consent, &part.join(ACCEPTED_EPOCH), content, 0o600, work).await?;
         }
         publish_dir(host, consent, &part, &self.to, self.owner).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(self.from.parent().unwrap_or(&self.from), &self.to)?;
         model.change_replica(&self.to, |replica| replica.term = self.accepted_epoch);
         Ok(())
@@ -119,7 +115,7 @@ impl SeedServer {
         consent: &Consent,
         names: &[OsString],
         to: &Path,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let (host, work) = (driver.find_host(&self.host)?, Deadline::after(TRANSFER_TIMEOUT));
         let names = names.iter().filter_map(|name| name.to_str());
         // With a `currentEpoch` below its last zxid, the server could never become a part of an ensemble.
@@ -133,7 +129,7 @@ impl SeedServer {
                 None => (name, from.as_path()),
             };
             let content = FileContent::File(from);
-            host.write_new_file(consent, &to.join(name), content, 0o600, work).await.map_err(error_text)
+            host.write_new_file(consent, &to.join(name), content, 0o600, work).await.map_err(ErrorChain::from)
         });
         stream::iter(copies).buffer_unordered(PARALLEL_COPIES).try_collect().await
     }
@@ -144,13 +140,13 @@ pub(super) async fn choose_owner(
     host: &dyn Host,
     path: &Path,
     given: Option<Ownership>,
-) -> Result<Option<Ownership>, String> {
+) -> Result<Option<Ownership>, ErrorChain> {
     if given.is_some() {
         return Ok(given);
     }
     let deadline = Deadline::after(QUERY_TIMEOUT);
-    let above = host.real_path(path.parent().unwrap_or(path), deadline).await.map_err(error_text)?;
-    let above = host.stat(&above, deadline).await.map_err(error_text)?;
+    let above = host.real_path(path.parent().unwrap_or(path), deadline).await?;
+    let above = host.stat(&above, deadline).await?;
     Ok(above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 }))
 }
 
@@ -160,10 +156,10 @@ pub(super) async fn make_parent(
     consent: &Consent,
     path: &Path,
     owner: Option<Ownership>,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let dir = path.parent().unwrap_or(path);
     let deadline = Deadline::after(QUERY_TIMEOUT);
-    if host.stat(dir, deadline).await.map_err(error_text)?.is_some() {
+    if host.stat(dir, deadline).await?.is_some() {
         return Ok(());
     }
     make_owned_dir(host, consent, dir, owner).await
@@ -174,8 +170,8 @@ pub(super) async fn make_owned_dir(
     consent: &Consent,
     dir: &Path,
     owner: Option<Ownership>,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let part = new_part_path(dir)?;
-    host.make_dir(consent, &part, 0o700, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+    host.make_dir(consent, &part, 0o700, Deadline::after(QUERY_TIMEOUT)).await?;
     publish_dir(host, consent, &part, dir, owner).await
 }

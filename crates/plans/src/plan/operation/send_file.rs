@@ -35,10 +35,10 @@ impl Operation for SendFile {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let content = FileContent::File(&self.from);
         let deadline = Deadline::after(TRANSFER_TIMEOUT);
-        host.write_new_file(consent, &self.to, content, self.mode, deadline).await.map_err(error_text)
+        host.write_new_file(consent, &self.to, content, self.mode, deadline).await.map_err(ErrorChain::from)
     }
 }

@@ -54,42 +54,40 @@ impl Operation for SendTree {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let (here, host) = (driver.local_host()?, driver.find_host(&self.host)?);
         let work = Deadline::after(TRANSFER_TIMEOUT);
         make_parent(host, consent, &self.to, self.owner).await?;
         let (part, new_files) = (new_part_path(&self.to)?, self.list_new_files());
         let (mut open, mut mode) = (vec![(self.from.clone(), part.clone())], 0o600);
         while let Some((from, to)) = open.pop() {
-            let found = here.stat(&from, work).await.map_err(error_text)?;
-            match found.ok_or_else(|| format!("{} does not exist", from.display()))?.kind {
+            let found = here.stat(&from, work).await?;
+            match found.with_context(|| format!("{} does not exist", from.display()))?.kind {
                 FileKind::Directory => {
                     mode = 0o700;
-                    host.make_dir(consent, &to, mode, work).await.map_err(error_text)?;
-                    let mut names = here.list_dir(&from, work).await.map_err(error_text)?;
+                    host.make_dir(consent, &to, mode, work).await?;
+                    let mut names = here.list_dir(&from, work).await?;
                     names.retain(|name| new_files.iter().all(|(own, _)| name != own));
                     open.extend(names.iter().map(|name| (from.join(name), to.join(name))));
                 }
                 FileKind::File => {
-                    host.write_new_file(consent, &to, FileContent::File(&from), 0o600, work)
-                        .await
-                        .map_err(error_text)?;
+                    host.write_new_file(consent, &to, FileContent::File(&from), 0o600, work).await?;
                 }
                 FileKind::Link | FileKind::Other => {
-                    return Err(format!("{} is not a plain file", from.display()));
+                    bail!("{} is not a plain file", from.display());
                 }
             }
         }
         for (name, text) in new_files {
             let content = FileContent::Bytes(text.as_bytes());
-            host.write_new_file(consent, &part.join(name), content, 0o600, work).await.map_err(error_text)?;
+            host.write_new_file(consent, &part.join(name), content, 0o600, work).await?;
         }
         let owner = choose_owner(host, &self.to, self.owner).await?.map(|owner| Ownership { mode, ..owner });
         publish_dir(host, consent, &part, &self.to, owner).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&self.from, &self.to)?;
         if !self.voters.is_empty() {
             model.change_replica(&self.to, |replica| {

@@ -31,7 +31,7 @@ impl Operation for SetBootStart {
         vec![Resource::Servers(&self.host)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
         service
             .set_boot(consent, &self.setting, Deadline::after(driver.limits.service))
@@ -40,7 +40,7 @@ impl Operation for SetBootStart {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         let mark = self.service.locate_boot_mark();
         match self.setting == BootSetting::Enabled {
             true => model.paths.insert(mark, String::new()),

@@ -45,11 +45,11 @@ impl Operation for StartAlone {
         vec![Resource::Path(&self.host, &self.raft_dir), Resource::Servers(&self.host)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let (host, (path, text)) = (driver.find_host(&self.host)?, self.peers_file());
         let deadline = Deadline::after(QUERY_TIMEOUT);
         // An attempt that was killed may have written it.
-        if host.stat(&path, deadline).await.map_err(error_text)?.is_none() {
+        if host.stat(&path, deadline).await?.is_none() {
             let write =
                 super::WriteFile { host: self.host.clone(), path, text, mode: 0o600, owner: self.owner };
             write.apply(driver, consent).await?;
@@ -57,12 +57,12 @@ impl Operation for StartAlone {
         self.start().apply(driver, consent).await
     }
 
-    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         self.start().is_idle(driver).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.change_replica(&self.raft_dir, |replica| replica.is_alone = true);
         self.start().simulate(model)
     }

@@ -43,7 +43,7 @@ impl Operation for StartService {
         true
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let processes = self.service.trace.to_matcher();
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));
         let deadline = Deadline::after(driver.limits.service);
@@ -58,12 +58,12 @@ impl Operation for StartService {
         service.start(consent, deadline).await.map_err(add_advice)
     }
 
-    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         check_idle(driver, &self.host, &self.service).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.running.insert(self.service.trace.path.clone());
         match self.until_reboot {
             true => model.held.insert(self.service.trace.path.clone()),

@@ -35,7 +35,7 @@ impl Operation for StopMember {
         self.stop.resources()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         driver.hand_over_before_stop(&self.member, &self.finished, consent).await?;
         let before = driver.observe_members().await.common;
         let own = self.member.find(&before).map(Member::label);
@@ -68,24 +68,24 @@ impl Operation for StopMember {
             Ok(()) => "so that service was started again".to_owned(),
             Err(why) => format!("and that service could not be started again ({why})"),
         };
-        Err(format!(
+        Err(format_err!(
             "{lost} went down when the service of {name} was stopped, {end}. Check `host` and `service` of {name} in the \
              config file"
         ))
     }
 
-    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         self.stop.is_idle(driver).await
     }
 }
 
 impl StopMember {
     /// Without a look for the member's process: that may still run, though the service does not.
-    async fn start_again(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn start_again(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let service = Service::new(driver.find_host(&self.stop.host)?, &self.stop.service.manager, None);
         let deadline = Deadline::after(driver.limits.service);
-        service.allow_start(consent, deadline).await.map_err(error_text)?;
-        service.start(consent, deadline).await.map_err(error_text)
+        service.allow_start(consent, deadline).await?;
+        service.start(consent, deadline).await.map_err(ErrorChain::from)
     }
 }
 

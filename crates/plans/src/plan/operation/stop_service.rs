@@ -39,7 +39,7 @@ impl Operation for StopService {
         record.chain([Resource::Servers(&self.host)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let limit = Deadline::after(driver.limits.service);
         let processes = self.service.trace.to_matcher();
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));
@@ -53,12 +53,12 @@ impl Operation for StopService {
         driver.write_record(record, &found, consent).await
     }
 
-    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         check_idle(driver, &self.host, &self.service).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.running.remove(&self.service.trace.path);
         model.held.insert(self.service.trace.path.clone());
         self.record.iter().try_for_each(|record| model.create_path(record, ""))

@@ -20,15 +20,15 @@ impl Operation for SwitchContainers {
         self.hosts.iter().map(|host| Resource::Servers(host)).chain(record).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let runtime =
-            &driver.target.containers.as_ref().ok_or("the cluster has no containers")?.volumes.runtime;
+            &driver.target.containers.as_ref().context("the cluster has no containers")?.volumes.runtime;
         let deadline = Deadline::after(driver.limits.service);
         let orders = self.hosts.iter().map(|name| match self.runs {
             true => runtime.start(consent, name, deadline),
             false => runtime.stop(consent, name, deadline),
         });
-        join_all(orders).await.into_iter().collect::<Result<(), String>>()?;
+        join_all(orders).await.into_iter().collect::<Result<(), ErrorChain>>()?;
         let Some(record) = &self.record else { return Ok(()) };
         driver
             .write_record(record, &serde_json::json!({ "hosts": self.hosts, "runs": self.runs }), consent)

@@ -36,16 +36,15 @@ impl Operation for UnpackBackup {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.local_host()?;
         let work = Deadline::after(TRANSFER_TIMEOUT);
         let part = new_part_path(&self.to)?;
-        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        host.make_dir(consent, &part, 0o700, work).await?;
         let meta = self.write_state(&part.join(STATE_FILE));
-        let meta = meta.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?;
+        let meta = meta.with_context(|| format!("{} was not unpacked", self.from.display()))?;
         host.write_new_file(consent, &part.join(META_FILE), FileContent::Bytes(meta.as_bytes()), 0o600, work)
-            .await
-            .map_err(error_text)?;
+            .await?;
         publish_dir(host, consent, &part, &self.to, None).await
     }
 }

@@ -23,13 +23,13 @@ impl Operation for VerifyQuorum {
         members.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
         let written = try_endpoints(driver, &self.endpoints, write).await;
-        let (endpoint, key) = written.map_err(|why| format!("no write succeeds: {why}"))?;
+        let (endpoint, key) = written.context("no write succeeds")?;
         // An earlier attempt has written it if only the other effects of the step were missing.
         let earlier = driver.local_host()?.stat(&self.record, Deadline::after(QUERY_TIMEOUT)).await;
-        if earlier.map_err(error_text)?.is_some() {
+        if earlier?.is_some() {
             return Ok(());
         }
         let found = serde_json::json!({ "endpoint": endpoint, "key": key });
@@ -37,9 +37,9 @@ impl Operation for VerifyQuorum {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         if !self.endpoints.iter().any(|url| model.has_leader(url)) {
-            return Err("there is no leader".into());
+            bail!("there is no leader");
         }
         model.paths.insert(self.record.clone(), String::new());
         Ok(())
@@ -59,13 +59,13 @@ pub(super) async fn write_once(
     driver: &LiveDriver,
     consent: &Consent,
 ) -> Result<String, RequestError> {
-    let probe = driver.backend().commit_probe().ok_or("it has no key for such a write".to_owned())?;
+    let probe = driver.backend().commit_probe().context("it has no key for such a write")?;
     let failed = |trouble: Trouble| RequestError::new(&trouble, driver.backend().kind());
     let deadline = Deadline::after(WRITE_TIMEOUT);
     if let Ok(zookeeper) = driver.zookeeper()
         && zookeeper.reports_no_service(endpoint, deadline).await
     {
-        return Err("it is not currently serving requests".to_owned().into());
+        return Err(format_err!("it is not currently serving requests").into());
     }
     let mut key = match probe.create_scratch_key(consent, endpoint, deadline).await {
         Ok(key) => key,

@@ -40,12 +40,12 @@ impl Operation for WriteFile {
         vec![Resource::Path(&self.host, &self.path)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let content = FileContent::Bytes(self.text.as_bytes());
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let write = |path: PathBuf| async move {
-            host.write_new_file(consent, &path, content, self.mode, deadline).await.map_err(error_text)
+            host.write_new_file(consent, &path, content, self.mode, deadline).await.map_err(ErrorChain::from)
         };
         make_parent(host, consent, &self.path, self.owner).await?;
         let Some(owner) = self.owner else { return write(self.path.clone()).await };

@@ -4,6 +4,7 @@
 use super::entry::{Entry, PLAN_LIMIT, StoredRun};
 use super::{RunStore, WriteError};
 use crate::consent::Consent;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::format::base64::{decode_base64, encode_base64};
 use crate::host::HOST_TIMEOUT;
 use crate::host::volumes::JournalNote;
@@ -24,12 +25,10 @@ pub(super) struct AnnotationStore {
 }
 
 /// Two lines of JSON, packed with gzip, in base64. All annotations of an object have 256 KiB together.
-fn pack(entry: &Entry, plan: &[u8]) -> Result<String, String> {
+fn pack(entry: &Entry, plan: &[u8]) -> Result<String, ErrorChain> {
     let lines = [&entry.to_bytes(), b"\n".as_slice(), plan].concat();
     let mut packed = Vec::new();
-    GzEncoder::new(lines.as_slice(), Compression::default())
-        .read_to_end(&mut packed)
-        .map_err(|error| error.to_string())?;
+    GzEncoder::new(lines.as_slice(), Compression::default()).read_to_end(&mut packed)?;
     Ok(encode_base64(&packed))
 }
 
@@ -98,9 +97,9 @@ impl RunStore for AnnotationStore {
         found.map(|(entry, _)| StoredRun { entry, unread: Vec::new(), is_marked_over: false }).collect()
     }
 
-    async fn read_plan(&self, _: &StoredRun) -> Result<Vec<u8>, String> {
+    async fn read_plan(&self, _: &StoredRun) -> Result<Vec<u8>, ErrorChain> {
         let found = self.read(Deadline::after(HOST_TIMEOUT)).await;
-        found.map(|(_, plan)| plan).ok_or_else(|| format!("{PLACE} no longer has its plan"))
+        found.map(|(_, plan)| plan).with_context(|| format!("{PLACE} no longer has its plan"))
     }
 
     fn list_places(&self) -> Vec<String> {

@@ -3,6 +3,7 @@
 use super::entry::{ENTRY_LIMIT, Entry, PLAN_LIMIT, StoredRun};
 use super::{RunStore, WriteError};
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::host::{FileContent, FileKind, Host, HostError, Hosts};
 use crate::plan::Purpose;
@@ -204,7 +205,7 @@ impl RunStore for BesideData {
         newest.into_iter().map(describe).collect()
     }
 
-    async fn read_plan(&self, run: &StoredRun) -> Result<Vec<u8>, String> {
+    async fn read_plan(&self, run: &StoredRun) -> Result<Vec<u8>, ErrorChain> {
         let mut why = "no member has its plan".to_owned();
         for place in self.places.iter().filter(|place| !run.unread.contains(&place.member)) {
             if !run.entry.places.contains(&place.member) {
@@ -229,7 +230,7 @@ impl RunStore for BesideData {
                 Err(error) => why = error.to_string(),
             }
         }
-        Err(why)
+        Err(ErrorChain::msg(why))
     }
 
     fn list_places(&self) -> Vec<String> {
@@ -259,7 +260,7 @@ impl RunStore for BesideData {
             place.give_up(consent, error).await;
             why = error.to_string();
         }
-        if results.iter().any(Result::is_ok) { Ok(()) } else { Err(WriteError::Failed(why)) }
+        if results.iter().any(Result::is_ok) { Ok(()) } else { Err(WriteError::Failed(ErrorChain::msg(why))) }
     }
 
     /// Other runs leave old data there anyway, and a recovery can still be rolled back. A host that has missed the end may still have an

@@ -1,6 +1,7 @@
 //! One entry of a shared journal. It has all that has happened, so a reader needs only the last one.
 
 use crate::backend::upkeep_mark::MarkHolder;
+use crate::error::{ErrorChain, bail, format_err};
 use crate::facts::OpenRun;
 use crate::format::sha256::Sha256;
 use crate::plan::journal::{self, JournalLine, JournalRecord, STARTED_AGAIN};
@@ -132,15 +133,17 @@ impl StoredRun {
     }
 
     /// The plan has no commands, and is not verified: it can be shown, but not carried out.
-    pub fn parse_plan(&self, stored: &[u8]) -> Result<Plan, String> {
+    pub fn parse_plan(&self, stored: &[u8]) -> Result<Plan, ErrorChain> {
         if name_plan(stored) != self.entry.plan {
-            return Err("its plan is damaged".to_owned());
+            bail!("its plan is damaged");
         }
         match PLAN_FORMAT.parse::<Plan>(stored) {
             Ok(plan) if plan.run_id == self.entry.run => Ok(plan),
-            Ok(_) => Err("its plan is of another run".to_owned()),
-            Err(ParseError::Newer(newer)) => Err(newer.to_string()),
-            Err(ParseError::Invalid(error)) => Err(format!("its plan cannot be read: {error}")),
+            Ok(_) => Err(format_err!("its plan is of another run")),
+            Err(ParseError::Newer(newer)) => Err(newer.into()),
+            Err(ParseError::Invalid(error)) => {
+                Err(ErrorChain::from(error).context("its plan cannot be read"))
+            }
         }
     }
 

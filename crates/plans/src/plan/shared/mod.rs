@@ -8,6 +8,7 @@ mod beside_data;
 mod entry;
 mod redact;
 
+use crate::error::ErrorChain;
 use crate::trust::random_hex;
 pub(crate) use beside_data::{JOURNAL_SUFFIX, RunAtMember, find_runs_at};
 pub(crate) use entry::is_record;
@@ -39,7 +40,7 @@ pub trait RunStore {
     async fn read_runs(&self, deadline: Deadline) -> Vec<StoredRun>;
 
     /// The plan that an entry names.
-    async fn read_plan(&self, run: &StoredRun) -> Result<Vec<u8>, String>;
+    async fn read_plan(&self, run: &StoredRun) -> Result<Vec<u8>, ErrorChain>;
 
     /// The names of the places to which the next entry goes.
     fn list_places(&self) -> Vec<String>;
@@ -54,7 +55,7 @@ pub enum WriteError {
     /// Another holder has written an entry with this number.
     Taken,
     /// No place has taken it; why.
-    Failed(String),
+    Failed(ErrorChain),
 }
 
 /// With a plan, only the hosts on which that works are used: the others may be gone.

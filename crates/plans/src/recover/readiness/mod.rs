@@ -15,6 +15,7 @@ use super::planning::{QUERY_TIMEOUT, Surroundings, check_credentials};
 use super::situation::Situation;
 use super::trial::Trial;
 use crate::consent::Consent;
+use crate::error::format_err;
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardRecord};
@@ -285,8 +286,8 @@ impl Survey {
                 Some(Ok(opened)) => {
                     free_space_near(opened.as_ref(), path, Deadline::after(QUERY_TIMEOUT)).await
                 }
-                Some(Err(error)) => Err(error.to_string()),
-                None => Err("the plan does not have this host".to_owned()),
+                Some(Err(error)) => Err(error.into()),
+                None => Err(format_err!("the plan does not have this host")),
             };
             let place = format!("{} on {host}", path.display());
             let why = match free {

@@ -160,7 +160,7 @@ async fn check_platform(containers: &Containers, notes: &mut Vec<String>) -> Res
     let what = "quorate can keep the containers stopped".to_owned();
     let check = match runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await {
         Ok(check) => check,
-        Err(why) => return Ok(Precondition::unknown(what, why)),
+        Err(why) => return Ok(Precondition::unknown(what, why.to_string())),
     };
     // The drill would take the helpers of that run, and remove them.
     if let Some(other) = check.obstacles.iter().find(|one| one.kind == ObstacleKind::OtherRun) {
@@ -251,7 +251,7 @@ async fn survey_member(
     let unread = match (site.disk.reason(), log_files) {
         (None, Ok(log_files)) => return (Some(UsableMember { stopped, log_files }), obstacles),
         (Some(why), _) => why.to_owned(),
-        (None, Err(why)) => why,
+        (None, Err(why)) => why.to_string(),
     };
     // Missing rights explain it.
     if obstacles.is_empty() {

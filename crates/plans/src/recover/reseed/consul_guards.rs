@@ -43,7 +43,7 @@ pub(super) fn check_survivors_are_sound(chosen: &ReseedChoice<'_>) -> Result<(),
         if let Some(site) = chosen.situation.sites.get(&member.name)
             && let Some(Err(UnusableData::Damaged(why))) = &site.raft.landmarks
         {
-            return Err(chosen.situation.refuse_damaged_survivor(member, site, why));
+            return Err(chosen.situation.refuse_damaged_survivor(member, site, &why.to_string()));
         }
     }
     Ok(())

@@ -2,6 +2,7 @@
 
 use super::{Trial, TrialReport};
 use crate::advice::Advice;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::format::source::Damage;
 use crate::hazard::{Hazard, HazardName};
@@ -37,11 +38,11 @@ impl Trial<'_> {
     /// `contents`: what the backup has, as a phrase.
     pub(super) fn add_changes(
         &self,
-        compared: Result<Vec<String>, Box<dyn std::error::Error>>,
+        compared: Result<Vec<String>, ErrorChain>,
         contents: &str,
         report: &mut TrialReport,
     ) {
-        report.hazards.extend(compared.as_ref().err().and_then(|why| self.doubt_access(why.as_ref())));
+        report.hazards.extend(compared.as_ref().err().and_then(|why| self.doubt_access(why)));
         match compared {
             Ok(changes) => report.changes.extend(changes),
             Err(why) if self.situation.replaces_data => report.changes.push(format!(

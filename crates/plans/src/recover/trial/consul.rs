@@ -10,6 +10,7 @@ use crate::advice::Advice;
 use crate::backend::consul::Consul;
 use crate::backend::snapshots::{SnapshotSource, Snapshots};
 use crate::discovery::ConsulSetup;
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, ConsulSettings, ConsulSnapshot, FileFacts, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::files::FileSource;
@@ -22,7 +23,6 @@ use crate::transport::Deadline;
 use crate::trust;
 use crate::value::format_count;
 use std::collections::BTreeSet;
-use std::error::Error;
 use std::path::{Path, PathBuf};
 
 /// Whether the servers will know the token of the run.
@@ -194,7 +194,7 @@ impl Trial<'_> {
         files: &TrialFiles,
         stored: &StoredTokens,
         report: &mut TrialReport,
-    ) -> Result<Vec<String>, Box<dyn Error>> {
+    ) -> Result<Vec<String>, ErrorChain> {
         let present = self.copy_present_data(files).await?;
         let keys = |path| FileSource::open(path).map(ConsulKeys);
         let mut changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?)?;
@@ -215,11 +215,7 @@ impl Trial<'_> {
         }
     }
 
-    pub(super) fn compare_tokens(
-        &self,
-        backup: &Path,
-        present: &Path,
-    ) -> Result<Option<Hazard>, Box<dyn Error>> {
+    pub(super) fn compare_tokens(&self, backup: &Path, present: &Path) -> Result<Option<Hazard>, ErrorChain> {
         Ok(judge_tokens(&read_tokens(backup, self.find_token())?, &read_tokens(present, None)?))
     }
 }
@@ -230,7 +226,7 @@ async fn save_restored(
     endpoint: &str,
     dir: &Path,
     deadline: Deadline,
-) -> Result<PathBuf, Box<dyn Error>> {
+) -> Result<PathBuf, ErrorChain> {
     let mut stream = consul.open_stream(endpoint, SnapshotSource::Cluster, deadline, IDLE_TIMEOUT).await?;
     let path = dir.join("restored");
     receive_archive(BackendKind::Consul, stream.as_mut(), dir, &mut |_, _| {}).await?.save_at(&path)?;
@@ -256,7 +252,7 @@ fn judge_tokens(backup: &StoredTokens, present: &StoredTokens) -> Option<Hazard>
     judge_revoked_access("tokens", regained.map(|(name, _)| name))
 }
 
-fn read_tokens(path: &Path, wanted: Option<&Secret>) -> Result<StoredTokens, Box<dyn Error>> {
+fn read_tokens(path: &Path, wanted: Option<&Secret>) -> Result<StoredTokens, ErrorChain> {
     Ok(read_archive_tokens(&FileSource::open(path)?, wanted.map(Secret::expose))?)
 }
 

@@ -8,6 +8,7 @@ use super::etcd_quota::{find_quota, fits};
 use super::server::{REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, limit_for, undecided};
 use super::{ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::backend::etcd::{Etcd, EtcdError};
+use crate::error::ErrorChain;
 use crate::facts::{EtcdDatabase, Quota, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::files::FileSource;
@@ -23,7 +24,6 @@ use crate::transport::Deadline;
 use crate::transport::tls::TlsMaterial;
 use crate::trust;
 use crate::value::{format_bytes, format_count};
-use std::error::Error;
 use std::path::Path;
 use std::process::Stdio;
 
@@ -44,7 +44,7 @@ impl Trial<'_> {
             (_, Some(name)) => EtcdLogin::Certificate(name),
             (_, None) => EtcdLogin::Missing,
         };
-        let logs_in = judge_login(&accounts, login).map_err(|why| self.refuse_login(&why))?;
+        let logs_in = judge_login(&accounts, login).map_err(|why| self.refuse_login(&why.to_string()))?;
         if self.tries_login() && accounts.is_enabled && matches!(login, EtcdLogin::Certificate(_)) {
             self.check_certificate_login(report)?;
         }
@@ -203,18 +203,14 @@ impl Trial<'_> {
         }
     }
 
-    pub(super) fn compare_users(
-        &self,
-        backup: &Path,
-        present: &Path,
-    ) -> Result<Option<Hazard>, Box<dyn Error>> {
+    pub(super) fn compare_users(&self, backup: &Path, present: &Path) -> Result<Option<Hazard>, ErrorChain> {
         let backup = read_file_accounts(backup)?;
         let present = read_file_accounts(present)?.with_hashes_of(&backup);
         Ok(find_revoked_users(&present, &backup, self.name_backup_user()))
     }
 }
 
-fn read_file_accounts(path: &Path) -> Result<Accounts, Box<dyn Error>> {
+fn read_file_accounts(path: &Path) -> Result<Accounts, ErrorChain> {
     let source = FileSource::open(path)?;
     Ok(Database::open(&source).and_then(|database| read_accounts(&database))?)
 }

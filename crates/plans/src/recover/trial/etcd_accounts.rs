@@ -2,6 +2,7 @@
 
 use super::changes::{describe_counts, describe_names, judge_revoked_access};
 use crate::advice::Advice;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::format::etcd::{Account, Accounts};
 use crate::hazard::{Hazard, HazardName};
 use crate::recover::situation::Situation;
@@ -21,27 +22,27 @@ pub(super) enum EtcdLogin<'a> {
 }
 
 /// What the file proves, as a phrase; or why the run could not log in.
-pub(super) fn judge_login(accounts: &Accounts, login: EtcdLogin<'_>) -> Result<String, String> {
+pub(super) fn judge_login(accounts: &Accounts, login: EtcdLogin<'_>) -> Result<String, ErrorChain> {
     let name = match login {
         _ if !accounts.is_enabled => return Ok("it needs no login".to_owned()),
-        EtcdLogin::Missing => return Err("it has authentication on, and no login was given".to_owned()),
+        EtcdLogin::Missing => bail!("it has authentication on, and no login was given"),
         EtcdLogin::Password(name, _) | EtcdLogin::Certificate(name) => name,
     };
-    let account = accounts.users.get(name).ok_or_else(|| match login {
+    let account = accounts.users.get(name).with_context(|| match login {
         EtcdLogin::Certificate(_) => {
             format!("it has no user `{name}`, which is the name in the client certificate")
         }
         EtcdLogin::Password(..) | EtcdLogin::Missing => format!("it has no user `{name}`"),
     })?;
     if !account.roles.iter().any(|role| role == ROOT_ROLE) {
-        return Err(format!("its user `{name}` lacks the role {ROOT_ROLE}, which a recovery needs"));
+        bail!("its user `{name}` lacks the role {ROOT_ROLE}, which a recovery needs");
     }
     let EtcdLogin::Password(_, password) = login else {
         return Ok(format!("`{name}` has the role {ROOT_ROLE}"));
     };
     match account.accepts_password(password.expose()) {
         Some(true) => Ok(format!("`{name}` has this password and the role {ROOT_ROLE}")),
-        Some(false) => Err(format!("its user `{name}` has another password")),
+        Some(false) => Err(format_err!("its user `{name}` has another password")),
         None => {
             Ok(format!("`{name}` has the role {ROOT_ROLE}, but the hash of its password cannot be checked"))
         }
@@ -202,7 +203,7 @@ mod tests {
             (EtcdLogin::Certificate("kube"), Some("client certificate")),
             (EtcdLogin::Missing, Some("no login")),
         ] {
-            let found = judge_login(&accounts, login).err();
+            let found = judge_login(&accounts, login).err().map(|why| why.to_string());
             assert_eq!(found.is_some(), problem.is_some(), "{found:?}");
             assert!(found.unwrap_or_default().contains(problem.unwrap_or_default()), "{problem:?}");
             assert!(judge_login(&Accounts::default(), login).is_ok());

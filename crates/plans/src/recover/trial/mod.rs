@@ -27,6 +27,7 @@ pub use server::ServedBackup;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, FileFacts};
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
@@ -152,7 +153,7 @@ impl Trial<'_> {
             return None;
         }
         let compare = async {
-            let files = self.open_files(path).map_err(|failure| failure.message)?;
+            let files = self.open_files(path)?;
             let present = self.copy_present_data(&files).await?;
             let hazards = match self.target.backend {
                 BackendKind::Zookeeper => Vec::from_iter(self.find_opened_nodes(&files, &present)?),
@@ -162,7 +163,7 @@ impl Trial<'_> {
                 BackendKind::Etcd => Vec::from_iter(self.compare_users(files.backup.path(), &present.path)?),
                 BackendKind::Vault => vault::compare_access(files.backup.path(), &present.path)?,
             };
-            Ok::<_, Box<dyn std::error::Error>>((files, hazards))
+            Ok::<_, ErrorChain>((files, hazards))
         };
         match compare.await {
             Ok((files, hazards)) => {
@@ -170,14 +171,14 @@ impl Trial<'_> {
                 Some(files)
             }
             Err(why) => {
-                report.hazards.extend(self.doubt_access(why.as_ref()));
+                report.hazards.extend(self.doubt_access(&why));
                 None
             }
         }
     }
 
     /// For a cluster that serves, and whose data could not be compared with the backup.
-    fn doubt_access(&self, why: &dyn std::error::Error) -> Option<Hazard> {
+    fn doubt_access(&self, why: &ErrorChain) -> Option<Hazard> {
         self.situation.find_present_source(&self.situation.facts.common)?;
         self.may_have_access_control().then(|| {
             Hazard::new(

@@ -3,6 +3,7 @@
 use super::{Trial, TrialFiles};
 use crate::backend::open_backend;
 use crate::backend::snapshots::SnapshotSource;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::Member;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::profile::SnapshotFormat;
@@ -10,7 +11,6 @@ use crate::snapshot::{
     HostDisk, ServerFiles, UnnamedSnapshot, copy_server_files, receive_archive, receive_snapshot,
 };
 use crate::transport::Deadline;
-use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -23,9 +23,9 @@ pub(super) struct PresentData {
 
 impl Trial<'_> {
     /// The error is why there is none.
-    pub(super) async fn copy_present_data(&self, files: &TrialFiles) -> Result<PresentData, Box<dyn Error>> {
+    pub(super) async fn copy_present_data(&self, files: &TrialFiles) -> Result<PresentData, ErrorChain> {
         let member = self.situation.find_present_source(&self.situation.facts.common);
-        let saved = self.receive_from(member.ok_or("the cluster has no quorum")?, files.dir.path()).await?;
+        let saved = self.receive_from(member.context("the cluster has no quorum")?, files.dir.path()).await?;
         let present = PresentData { path: files.dir.path().join("present") };
         saved.save_at(&present.path)?;
         files.present.get_or_init(|| present.path.clone());
@@ -36,9 +36,10 @@ impl Trial<'_> {
         &self,
         member: &Member,
         dir: &Path,
-    ) -> Result<UnnamedSnapshot, Box<dyn Error>> {
+    ) -> Result<UnnamedSnapshot, ErrorChain> {
         if self.target.backend.profile().backups.format == SnapshotFormat::ServerFiles {
-            let site = self.situation.sites.get(&member.name).ok_or("the host of the leader is not known")?;
+            let site =
+                self.situation.sites.get(&member.name).context("the host of the leader is not known")?;
             let volumes = self.target.containers.as_ref().map(|containers| containers.volumes.clone());
             let host = Hosts::new(HOST_TIMEOUT).with_volumes(volumes).open(&site.spec)?;
             let log_dir = site.wal_dir.as_deref().and_then(Path::parent).map(Path::to_owned);
@@ -48,8 +49,8 @@ impl Trial<'_> {
         }
         let backend = open_backend(self.target)?;
         let endpoint =
-            member.endpoint.as_ref().or(member.client_urls.first()).ok_or("the leader has no address")?;
-        let api = backend.snapshots().ok_or("it has no snapshots")?;
+            member.endpoint.as_ref().or(member.client_urls.first()).context("the leader has no address")?;
+        let api = backend.snapshots().context("it has no snapshots")?;
         let stream =
             api.open_stream(endpoint, SnapshotSource::Member, Deadline::after(IDLE_TIMEOUT), IDLE_TIMEOUT);
         let mut stream = stream.await?;

@@ -6,6 +6,7 @@ use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, limit_for, un
 use super::{ClearTextDir, RestoredKeys, ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::vault::Vault;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{
     CommonFacts, ConsulLogStore, ConsulStoredServer, FileFacts, KeyMatch, Role, VaultData, VaultState,
 };
@@ -25,7 +26,6 @@ use crate::offline::vault::verify_archive;
 use crate::private;
 use crate::transport::Deadline;
 use crate::value::format_count;
-use std::error::Error;
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
@@ -34,10 +34,7 @@ const WITH_OLD_KEYS: &str = "if you have the keys from the time of the backup, a
 
 impl Trial<'_> {
     /// Whether the cluster has other keys by now than its backup. False for a backup that needs none.
-    pub(in crate::recover) async fn has_other_keys(
-        &self,
-        serving: &CommonFacts,
-    ) -> Result<bool, Box<dyn Error>> {
+    pub(in crate::recover) async fn has_other_keys(&self, serving: &CommonFacts) -> Result<bool, ErrorChain> {
         let Some(FileFacts::Vault(files)) = self.situation.files_backup.as_ref().map(|backup| &backup.files)
         else {
             return Ok(false);
@@ -45,7 +42,7 @@ impl Trial<'_> {
         let active = serving
             .reachable_members()
             .find(|member| member.role == Role::Leader)
-            .ok_or("no active server answers")?;
+            .context("no active server answers")?;
         let dir = ClearTextDir::create_in(self.scratch)?;
         let present = dir.path().join("present");
         self.receive_from(active, dir.path()).await?.save_at(&present)?;
@@ -58,7 +55,7 @@ impl Trial<'_> {
         files: &TrialFiles,
         report: &mut TrialReport,
     ) -> Result<(), Failure> {
-        let backup = read_data(files.backup.path()).map_err(|why| self.refuse(&why))?;
+        let backup = read_data(files.backup.path()).map_err(|why| self.refuse(&why.to_string()))?;
         if self.lab.is_some() {
             let bytes = files.backup.path().metadata()?.len();
             let serve = async |program: &TrialProgram| self.serve_vault(files, program, &backup, bytes).await;
@@ -82,7 +79,6 @@ impl Trial<'_> {
         let present = self
             .copy_present_data(files)
             .await
-            .map_err(|why| why.to_string())
             .and_then(|present| Ok((read_data(&present.path)?, present.path)));
         let (present, path) = present.map_err(|why| {
             Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped")).hint(
@@ -91,7 +87,7 @@ impl Trial<'_> {
         })?;
         match compare_access(files.backup.path(), &path) {
             Ok(hazards) => report.defects.extend(hazards),
-            Err(why) => report.hazards.extend(self.doubt_access(why.as_ref())),
+            Err(why) => report.hazards.extend(self.doubt_access(&why)),
         }
         report.changes.push(format!("The cluster has {}.", describe_data(&present)));
         match compare_seals(&backup, &present) {
@@ -141,7 +137,7 @@ fn write_data_dir(
     backup: &Path,
     data: &VaultData,
     location: &MemberLocation,
-) -> Result<RestoredKeys, Box<dyn Error>> {
+) -> Result<RestoredKeys, ErrorChain> {
     let (raft, path) = (location.data_dir.join("raft"), location.data_dir.join(DATABASE_FILE));
     let (id, address) = (location.name.clone(), location.host_port("cluster"));
     private::create_private_dir(&raft)?;
@@ -162,7 +158,7 @@ fn write_data_dir(
     })
 }
 
-pub(super) fn compare_access(backup: &Path, present: &Path) -> Result<Vec<Hazard>, Box<dyn Error>> {
+pub(super) fn compare_access(backup: &Path, present: &Path) -> Result<Vec<Hazard>, ErrorChain> {
     let backup = read_archive_access(&FileSource::open(backup)?)?;
     let present = read_archive_access(&FileSource::open(present)?)?;
     Ok(find_revoked_access(&backup, &present)
@@ -202,8 +198,8 @@ fn compare_seals(backup: &VaultData, present: &VaultData) -> KeyMatch {
     seals.map_or(KeyMatch::Other, |(saved, present)| saved.compare_keys(&present))
 }
 
-fn read_data(path: &Path) -> Result<VaultData, String> {
-    verify_archive(&FileSource::open(path).map_err(|error| error.to_string())?)
+fn read_data(path: &Path) -> Result<VaultData, ErrorChain> {
+    verify_archive(&FileSource::open(path)?)
 }
 
 fn describe_data(data: &VaultData) -> String {

@@ -8,6 +8,7 @@ use super::{ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::zookeeper::Zookeeper;
+use crate::error::ErrorChain;
 use crate::facts::{FileFacts, TroubleKind, ZookeeperFiles};
 use crate::failure::Failure;
 use crate::format::keys::{KeyMap, KeyState, name_key};
@@ -20,7 +21,6 @@ use crate::target::{Auth, Target};
 use crate::transport::Deadline;
 use crate::value::format_count;
 use crate::{private, trust};
-use std::error::Error;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -126,7 +126,7 @@ impl Trial<'_> {
         files: &TrialFiles,
         dir: PathBuf,
         report: &mut TrialReport,
-    ) -> Result<Vec<String>, Box<dyn Error>> {
+    ) -> Result<Vec<String>, ErrorChain> {
         let present = self.copy_present_data(files).await?;
         report.defects.extend(self.find_opened_nodes(files, &present)?);
         Ok(self.compare_keys(&ZookeeperNodes { dir: present.path }, &ZookeeperNodes { dir })?)
@@ -137,7 +137,7 @@ impl Trial<'_> {
         &self,
         files: &TrialFiles,
         present: &PresentData,
-    ) -> Result<Option<Hazard>, Box<dyn Error>> {
+    ) -> Result<Option<Hazard>, ErrorChain> {
         let [present, backup] = self.read_both([&present.path, &find_data_dir(files)?])?;
         let opened = list_opened_nodes(&present, &backup)?;
         Ok(name_some(opened.iter()).map(|names| {

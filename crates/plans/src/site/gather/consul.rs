@@ -1,6 +1,7 @@
 //! The files of Consul servers that decide whether they can talk to each other, and that list them.
 
 use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
+use crate::error::ErrorChain;
 use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks};
 use crate::files::FileSource;
 use crate::format::consul::{
@@ -115,28 +116,28 @@ async fn measure_stored_state(hosts: &Hosts, site: &Site) -> Option<u64> {
 }
 
 async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), UnusableData> {
-    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+    let host = hosts.open(&site.spec).map_err(ErrorChain::from)?;
     let raft_dir = site.data_part();
     let mut state = LandmarkSampler::default().into_landmarks(0);
     if let Some((_, dir)) = find_consul_snapshot(host.as_ref(), &raft_dir).await? {
         let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
-        let meta = meta.map_err(|error| error.to_string())?;
+        let meta = meta.map_err(ErrorChain::from)?;
         let source = match host.is_local() {
             true => FileSource::open(&dir.join(STATE_FILE)),
             false => FileSource::from_open_file(fetch_copy(host.as_ref(), &dir.join(STATE_FILE)).await?),
         };
-        let snapshot = read_snapshot_files(Some(&meta), &source.map_err(|error| error.to_string())?, None);
+        let snapshot = read_snapshot_files(Some(&meta), &source.map_err(ErrorChain::from)?, None);
         if let Some(damage) = snapshot.damages.first.first() {
-            return Err(UnusableData::Damaged(format!("its snapshot is damaged: {damage}")));
+            return Err(UnusableData::Damaged(ErrorChain::from(damage).context("its snapshot is damaged")));
         }
         state = snapshot.facts.landmarks;
     }
     let files = open_consul_log(host.as_ref(), &raft_dir).await?;
-    let store = files.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?;
+    let store = files.open_store().map_err(|damage| UnusableData::Damaged(damage.into()))?;
     let log = read_log_keys(&store, &mut state);
     match log {
         Ok(log) => Ok((state, log)),
         Err(UnreadLog::Damaged(why)) => Err(UnusableData::Damaged(why)),
-        Err(why @ UnreadLog::Incomplete { .. }) => Err(UnusableData::Unread(why.to_string())),
+        Err(why @ UnreadLog::Incomplete { .. }) => Err(UnusableData::Unread(why.into())),
     }
 }

@@ -5,6 +5,7 @@ use super::{
     read_version, restore_tool_names, server,
 };
 use crate::backend::zookeeper::RunningConfig;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::BackendKind;
 use crate::facts::Observed;
 use crate::format::java::properties::decode_properties;
@@ -103,7 +104,7 @@ pub(super) async fn inspect_volumes(
         match find_volume_owner(host, &dir, deadline).await {
             // Only a helper that is root has to give files away.
             Ok(owner) => site.server_user = site.server_user.or(owner),
-            Err(why) => return site.running = Observed::unknown(why),
+            Err(why) => return site.running = Observed::unknown(why.to_string()),
         }
     }
     let deadline = Deadline::after(HOST_TIMEOUT);
@@ -119,7 +120,7 @@ pub(super) async fn inspect_volumes(
     }
     let data = site.data_part();
     let free = free_space_near(host, data.parent().unwrap_or(&data), Deadline::after(HOST_TIMEOUT)).await;
-    site.free = free.map_or_else(Observed::unknown, Observed::Known);
+    site.free = free.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
 }
 
 /// Of the directory, or the nearest one above; `None` if the helper is not root. Fails if that is on no volume.
@@ -127,17 +128,16 @@ async fn find_volume_owner(
     host: &VolumeHost,
     dir: &Path,
     deadline: Deadline,
-) -> Result<Option<Ownership>, String> {
-    let text = |error: crate::host::HostError| error.to_string();
+) -> Result<Option<Ownership>, ErrorChain> {
     for above in dir.ancestors() {
-        let Some(found) = host.stat(above, deadline).await.map_err(text)? else { continue };
-        if host.same_filesystem(above, Path::new("/"), deadline).await.map_err(text)? {
+        let Some(found) = host.stat(above, deadline).await? else { continue };
+        if host.same_filesystem(above, Path::new("/"), deadline).await? {
             break;
         }
-        let is_root = host.user_id(deadline).await.map_err(text)? == 0;
+        let is_root = host.user_id(deadline).await? == 0;
         return Ok(is_root.then_some(Ownership { uid: found.uid, gid: found.gid, mode: 0o700 }));
     }
-    Err(format!("{} is on no volume that outlives {}", dir.display(), host.name()))
+    Err(format_err!("{} is on no volume that outlives {}", dir.display(), host.name()))
 }
 
 async fn inspect_etcd(site: &mut Site, member: &DeclaredMember, host: &VolumeHost, reading: FileReading<'_>) {
@@ -157,8 +157,9 @@ async fn inspect_etcd(site: &mut Site, member: &DeclaredMember, host: &VolumeHos
 async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHost, deadline: Deadline) {
     site.part = site.backend.profile().files.state_dir.into();
     site.wal_dir = member.wal_dir.clone().filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
-    site.disk =
-        installed::inspect_data(site, host, deadline).await.map_or_else(Observed::unknown, Observed::Known);
+    site.disk = installed::inspect_data(site, host, deadline)
+        .await
+        .map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
     if let Some(log) = &site.wal_dir {
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
     }

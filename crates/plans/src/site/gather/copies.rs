@@ -1,6 +1,7 @@
 //! How far the data of each member goes, whether its server runs or not.
 
 use super::Hosts;
+use crate::error::ErrorChain;
 use crate::plan::position::CopyReader;
 use crate::plan::{Position, SeenCopy};
 use crate::site::Site;
@@ -13,15 +14,15 @@ pub async fn read_copies(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) -> B
     let reads = reached.map(async |(name, site)| match read_copy(hosts, name, site).await {
         Ok(copy) => Some((name.clone(), copy)),
         Err(why) => {
-            site.timed_out = Some(why);
+            site.timed_out = Some(why.to_string());
             None
         }
     });
     join_all(reads).await.into_iter().flatten().collect()
 }
 
-async fn read_copy(hosts: &Hosts, name: &str, site: &Site) -> Result<SeenCopy, String> {
-    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+async fn read_copy(hosts: &Hosts, name: &str, site: &Site) -> Result<SeenCopy, ErrorChain> {
+    let host = hosts.open(&site.spec)?;
     let at = site.copy_dirs();
     let reader = CopyReader { host: host.as_ref(), backend: site.backend, at: &at };
     // First, so that a write in between changes it.

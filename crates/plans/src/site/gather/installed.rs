@@ -2,6 +2,7 @@
 
 use super::{HOST_TIMEOUT, boot, server};
 use crate::discovery::InstalledServer;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::Observed;
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
@@ -69,7 +70,7 @@ pub(super) async fn inspect_server(
     site.wal_dir = log.filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
     site.disk = match inspect_data(site, host, deadline).await {
         Ok(disk) => Observed::Known(disk),
-        Err(why) => Observed::unknown(why),
+        Err(why) => Observed::unknown(why.to_string()),
     };
     if let Some(log) = &site.wal_dir {
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
@@ -80,14 +81,14 @@ pub(super) async fn inspect_server(
     {
         let pod = seen.service.find_container(member.data_dir.as_deref()).map(|(_, container)| container);
         let config = read_server_config(found, pod, host, deadline).await;
-        site.zookeeper.config = config.map_or_else(Observed::unknown, Observed::Known);
+        site.zookeeper.config = config.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
     }
     if site.backend.profile().files.log == LogFormat::RaftStore {
         super::raft::inspect_raft(site, member, host, deadline).await;
     }
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
     let free = free_space_near(host, &site.data_dir, deadline).await;
-    site.free = free.map_or_else(Observed::unknown, Observed::Known);
+    site.free = free.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
 }
 
 /// A `zoo.cfg` and the file with the member list.
@@ -96,20 +97,20 @@ async fn read_server_config(
     pod: Option<&PodContainer>,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<ServerConfig, String> {
-    let read = async |path: &Path| -> Result<String, String> {
-        let bytes = host.read_file(path, CONFIG_LIMIT, deadline).await.map_err(|error| error.to_string())?;
+) -> Result<ServerConfig, ErrorChain> {
+    let read = async |path: &Path| -> Result<String, ErrorChain> {
+        let bytes = host.read_file(path, CONFIG_LIMIT, deadline).await?;
         Ok(decode_properties(&bytes))
     };
-    let stat = async |path: &Path| host.stat(path, deadline).await.map_err(|error| error.to_string());
+    let stat = async |path: &Path| host.stat(path, deadline).await.map_err(ErrorChain::from);
     let on_host = |path: &Path| {
-        let why = || format!("{} is a relative path, or only in its container", path.display());
+        let why = || format_err!("{} is a relative path, or only in its container", path.display());
         server.paths.to_host(path).ok_or_else(why)
     };
-    let given = server.process_path.as_deref().ok_or("its start command names no configuration")?;
+    let given = server.process_path.as_deref().context("its start command names no configuration")?;
     let path = &on_host(given)?;
     let found = stat(path).await?.filter(|found| found.kind == FileKind::File);
-    let found = found.ok_or_else(|| format!("{} is not a plain file", path.display()))?;
+    let found = found.with_context(|| format!("{} is not a plain file", path.display()))?;
     let text = read(path).await?;
     let dynamic = match parse_settings(&text).get("dynamicConfigFile") {
         Some(file) => Some(read(&on_host(Path::new(file))?).await?),
@@ -121,7 +122,7 @@ async fn read_server_config(
     let script = read(&dir.join("java.env")).await.unwrap_or_default();
     let mut all = parse_java_properties(&script);
     all.extend(server.java_properties.clone());
-    let dir_stat = stat(dir).await?.ok_or_else(|| format!("{} does not exist", dir.display()))?;
+    let dir_stat = stat(dir).await?.with_context(|| format!("{} does not exist", dir.display()))?;
     let mounted = pod.and_then(|pod| pod.paths.to_host(given.parent()?));
     let section = all.get("zookeeper.sasl.serverconfig").map_or("Server", String::as_str);
     let jaas = match all.get("java.security.auth.login.config").map(|file| on_host(Path::new(file))) {
@@ -217,20 +218,20 @@ pub(super) async fn inspect_data(
     site: &Site,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<Option<MemberDisk>, String> {
+) -> Result<Option<MemberDisk>, ErrorChain> {
     let data = site.data_part();
-    let Some(found) = host.stat(&data, deadline).await.map_err(|error| error.to_string())? else {
+    let Some(found) = host.stat(&data, deadline).await? else {
         return Ok(None);
     };
     let above = data.parent().unwrap_or(&data);
-    let is_movable = found.kind == FileKind::Directory
-        && host.same_filesystem(&data, above, deadline).await.map_err(|error| error.to_string())?;
+    let is_movable =
+        found.kind == FileKind::Directory && host.same_filesystem(&data, above, deadline).await?;
     if !is_movable {
-        return Err(format!(
+        bail!(
             "{} is a link or a mount point: quorate can only exchange data if the disk is mounted at {}",
             data.display(),
             site.data_dir.display()
-        ));
+        );
     }
     Ok(Some(MemberDisk {
         db_bytes: directory_size(&data, host, deadline).await?,
@@ -240,16 +241,16 @@ pub(super) async fn inspect_data(
 }
 
 /// Bytes of all files below a directory.
-async fn directory_size(dir: &Path, host: &dyn Host, deadline: Deadline) -> Result<u64, String> {
+async fn directory_size(dir: &Path, host: &dyn Host, deadline: Deadline) -> Result<u64, ErrorChain> {
     if let Some(bytes) = measure_in_one_command(dir, host, deadline).await {
         return Ok(bytes);
     }
     let mut bytes = 0;
     let mut dirs = vec![dir.to_owned()];
     while let Some(dir) = dirs.pop() {
-        for name in host.list_dir(&dir, deadline).await.map_err(|error| error.to_string())? {
+        for name in host.list_dir(&dir, deadline).await? {
             let path = dir.join(name);
-            match host.stat(&path, deadline).await.map_err(|error| error.to_string())? {
+            match host.stat(&path, deadline).await? {
                 Some(found) if found.kind == FileKind::Directory => dirs.push(path),
                 Some(found) => bytes += found.size,
                 None => {}

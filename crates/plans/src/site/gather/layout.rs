@@ -1,6 +1,7 @@
 //! Which directories of a member can get another name. Links and mount points stay where they are: new data comes to the
 //! disk on which the old data was.
 
+use crate::error::{ErrorChain, bail};
 use crate::host::{FileKind, Host, HostError};
 use crate::plan::Ownership;
 use crate::site::Site;
@@ -21,9 +22,9 @@ pub(super) async fn find_movable_parts(
     site: &mut Site,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let look =
-        |path: PathBuf| async move { find_place(host, &path, deadline).await.map_err(|e| e.to_string()) };
+        |path: PathBuf| async move { find_place(host, &path, deadline).await.map_err(ErrorChain::from) };
     if look(site.data_dir.clone()).await? == Place::Link {
         site.data_dir = resolve(host, &site.data_dir, deadline).await?;
     }
@@ -32,11 +33,11 @@ pub(super) async fn find_movable_parts(
     let (whole, member, log_place, snap_place) =
         tokio::try_join!(look(site.data_dir.clone()), look(member), look(log.clone()), look(snap.clone()))?;
     if snap_place == Place::Mount {
-        return Err(format!(
+        bail!(
             "{} is a mount point: quorate can only exchange data if the disk is mounted at {}",
             snap.display(),
             site.data_dir.display()
-        ));
+        );
     }
     if member != Place::Ordinary || log_place != Place::Ordinary {
         site.part = "member/snap".into();
@@ -112,6 +113,6 @@ async fn find_place(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<
     }
 }
 
-async fn resolve(host: &dyn Host, link: &Path, deadline: Deadline) -> Result<PathBuf, String> {
-    host.real_path(link, deadline).await.map_err(|error| error.to_string())
+async fn resolve(host: &dyn Host, link: &Path, deadline: Deadline) -> Result<PathBuf, ErrorChain> {
+    host.real_path(link, deadline).await.map_err(ErrorChain::from)
 }

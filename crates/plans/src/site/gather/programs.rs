@@ -2,6 +2,7 @@
 
 use super::HOST_TIMEOUT;
 use crate::discovery::ServiceStart;
+use crate::error::ErrorContext;
 use crate::facts::{BackendKind, Observed};
 use crate::host::container::ProgramFiles;
 use crate::host::image::find_image_layers;
@@ -57,7 +58,7 @@ pub(super) async fn read_trusted_version(
 ) -> Observed<(PathBuf, String)> {
     match trusted::resolve_program(host, program, deadline).await {
         Ok(program) => read_version(host, program, ask, deadline).await,
-        Err(why) => Observed::unknown(why),
+        Err(why) => Observed::unknown(why.to_string()),
     }
 }
 
@@ -102,9 +103,9 @@ impl ProgramSearch<'_> {
             (Some(process), _) => ProgramFiles::find(host, process, deadline).await,
             (None, Some(image)) if !is_declared => {
                 let layers = find_image_layers(host, image, deadline).await;
-                layers.map(ProgramFiles::Image).map_err(|error| {
-                    format!("etcd is not on the PATH of that host, and its image was not found: {error}")
-                })
+                layers
+                    .map(ProgramFiles::Image)
+                    .context("etcd is not on the PATH of that host, and its image was not found")
             }
             (None, _) => Ok(ProgramFiles::Host),
         };
@@ -115,7 +116,7 @@ impl ProgramSearch<'_> {
         };
         let mut server = self.find_server(&files, host, deadline).await;
         if let (None, Some(why)) = (server.known(), why_not) {
-            server = Observed::unknown(why);
+            server = Observed::unknown(why.to_string());
         }
         let tool = match &server {
             Observed::Known((program, version)) => {

@@ -3,6 +3,7 @@
 
 use super::{HOST_TIMEOUT, ProgramSearch, raft};
 use crate::discovery::{self, EtcdSetup, ServiceStart};
+use crate::error::ErrorChain;
 use crate::facts::Observed;
 use crate::host::{Host, Hosts};
 use crate::profile::LogFormat;
@@ -59,14 +60,14 @@ async fn service_shows_log(site: &Site, service: &ServiceStart, host: &dyn Host,
 }
 
 /// Segments of etcd's log, or transaction logs of ZooKeeper. The error says why its directories cannot be listed.
-pub async fn count_log_files(hosts: &Hosts, site: &Site) -> Result<u64, String> {
+pub async fn count_log_files(hosts: &Hosts, site: &Site) -> Result<u64, ErrorChain> {
     let inside = match site.backend.profile().files.log {
         LogFormat::Wal => site.data_dir.join("member/wal"),
         LogFormat::TransactionLog | LogFormat::RaftStore => site.data_part(),
     };
-    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+    let host = hosts.open(&site.spec)?;
     let names = host.list_dir(site.wal_dir.as_ref().unwrap_or(&inside), Deadline::after(HOST_TIMEOUT)).await;
-    let names = names.map_err(|error| error.to_string())?;
+    let names = names?;
     let names = names.iter().filter_map(|name| name.to_str());
     Ok(names.filter(|name| name.ends_with(".wal") || name.starts_with("log.")).count() as u64)
 }

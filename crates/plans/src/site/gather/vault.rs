@@ -1,5 +1,6 @@
 //! The files of Vault servers. Without an active server, only they list the members.
 use super::Hosts;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{ConsulStoredServer, KeyWrites, Landmarks, Observed};
 use crate::format::bbolt::Database;
 use crate::format::landmarks::LandmarkSampler;
@@ -36,14 +37,14 @@ pub(super) async fn inspect_vault(site: &mut Site, host: &dyn Host, deadline: De
 pub(super) async fn read_stored_servers(
     host: &dyn Host,
     site: &Site,
-) -> Result<Vec<ConsulStoredServer>, String> {
+) -> Result<Vec<ConsulStoredServer>, ErrorChain> {
     let applied = read_applied(host, &site.data_part()).await?;
     if applied.index == 0 {
         return Ok(Vec::new());
     }
     let log = open_consul_log(host, &site.data_part()).await?;
-    let store = log.open_store().map_err(|damage| damage.to_string())?;
-    read_last_configuration(&store, applied.index, applied.servers).map_err(|damage| damage.to_string())
+    let store = log.open_store()?;
+    read_last_configuration(&store, applied.index, applied.servers).map_err(ErrorChain::from)
 }
 
 /// Of each server that has a log.
@@ -53,20 +54,20 @@ pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Si
 }
 
 async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), UnusableData> {
-    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
-    read_stored_servers(host.as_ref(), site).await.map_err(|why| format!("its member list: {why}"))?;
+    let host = hosts.open(&site.spec).map_err(ErrorChain::from)?;
+    read_stored_servers(host.as_ref(), site).await.context("its member list")?;
     if read_applied(host.as_ref(), &site.data_part()).await?.index == 0 {
         return Ok((LandmarkSampler::default().into_landmarks(0), KeyWrites::default()));
     }
     let source = open_host_file(host.as_ref(), &site.data_dir.join(DATABASE_FILE)).await?;
     let (data, damages) =
-        read_database(&Database::open(&source).map_err(|damage| UnusableData::Damaged(damage.to_string()))?);
+        read_database(&Database::open(&source).map_err(|damage| UnusableData::Damaged(damage.into()))?);
     if let Some(damage) = damages.first.first() {
-        return Err(UnusableData::Damaged(format!("its database is damaged: {damage}")));
+        return Err(UnusableData::Damaged(ErrorChain::from(damage).context("its database is damaged")));
     }
     let mut state = data.landmarks;
     let log = open_consul_log(host.as_ref(), &site.data_part()).await?;
-    let store = log.open_store().map_err(|damage| UnusableData::Damaged(damage.to_string()))?;
+    let store = log.open_store().map_err(|damage| UnusableData::Damaged(damage.into()))?;
     let later_writes = add_log_trail(&store, &mut state);
     Ok((state, later_writes))
 }

@@ -2,6 +2,7 @@
 
 use super::{FETCH_TIMEOUT, FREE_SPACE_MARGIN, Hosts, fetch_files};
 use crate::copies::LogTimes;
+use crate::error::{ErrorChain, bail};
 use crate::facts::{Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::offline::zookeeper::read_zookeeper_files;
@@ -30,7 +31,7 @@ pub async fn read_server_files(
         }
         let scratch = scratch.map(|scratch| scratch.join(format!("server-{number}")));
         let read = read_site_files(hosts, site, scratch.as_deref()).await;
-        Some((name.clone(), read.map_or_else(Observed::unknown, Observed::Known)))
+        Some((name.clone(), read.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known)))
     });
     join_all(reads).await.into_iter().flatten().collect()
 }
@@ -66,13 +67,13 @@ async fn read_site_files(
     hosts: &Hosts,
     site: &Site,
     scratch: Option<&Path>,
-) -> Result<Box<ZookeeperFiles>, String> {
+) -> Result<Box<ZookeeperFiles>, ErrorChain> {
     let log_dir = site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
     let (data_dir, log_dir) = match (&site.spec, scratch) {
         (HostSpec::Local, _) => (site.data_dir.clone(), log_dir),
-        (_, None) => return Err("its files are on another host".to_owned()),
+        (_, None) => bail!("its files are on another host"),
         (_, Some(scratch)) => {
-            let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+            let host = hosts.open(&site.spec)?;
             let data = scratch.join("data");
             let log = scratch.join("log");
             let deadline = Deadline::after(FETCH_TIMEOUT);
@@ -84,7 +85,7 @@ async fn read_site_files(
         }
     };
     let read = tokio::task::spawn_blocking(move || read_zookeeper_files(&data_dir, log_dir.as_deref()));
-    let files = read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+    let files = read.await??;
     // The copy is gone when a message names the directory.
     Ok(Box::new(ZookeeperFiles { path: site.data_dir.display().to_string(), ..files }))
 }

@@ -1,6 +1,7 @@
 //! The same look at pods and containers.
 
 use super::{MachineLook, may_serve};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{CommonFacts, Member, ServerContainer, Workload};
 use crate::target::Platform;
 use crate::transport::Deadline;
@@ -28,9 +29,9 @@ pub(super) async fn look_at_containers(
     workload: &Workload,
     facts: &CommonFacts,
     deadline: Deadline,
-) -> Vec<(String, Result<MachineLook, String>)> {
+) -> Vec<(String, Result<MachineLook, ErrorChain>)> {
     let look = async |(name, container): (&String, &ServerContainer)| {
-        let late = || Err(format!("{} was not read in time: pass a longer --timeout", container.name));
+        let late = || Err(format_err!("{} was not read in time: pass a longer --timeout", container.name));
         let found = deadline.run(platform.look(&container.name, deadline)).await.unwrap_or_else(late);
         (name.clone(), found.map(|(machine, logs)| MachineLook { machine, logs, doubt: None }))
     };

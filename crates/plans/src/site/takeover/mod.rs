@@ -10,6 +10,7 @@ mod surroundings;
 pub use surroundings::OwnCluster;
 pub use write::write_adopted_run;
 
+use crate::error::{ErrorChain, bail};
 use crate::plan::journal::{self, JournalLine, JournalRecord, StepProgress};
 use crate::plan::shared::{StoredRun, is_record, visit_fields};
 use crate::plan::{AnyOperation, LOCAL_HOST, Plan, Step};
@@ -49,10 +50,10 @@ pub fn adopt_run(
     own: &OwnCluster,
     run_dir: &Path,
     exists: impl Fn(&Path) -> bool,
-) -> Result<AdoptedRun, String> {
+) -> Result<AdoptedRun, ErrorChain> {
     let entry = &stored.entry;
     if plan.backend != own.backend.name() {
-        return Err(format!("it is a run of {}", plan.backend));
+        bail!("it is a run of {}", plan.backend);
     }
     let hosts = own.match_hosts(&plan)?;
     let translation = StepTranslation::new(own, &hosts, (&entry.run_dir, run_dir), &plan);

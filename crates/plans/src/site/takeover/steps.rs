@@ -3,6 +3,7 @@
 use super::fields::{FieldKind, classify_field};
 use super::surroundings::{OwnCluster, OwnMember};
 use super::{LOST_SETTINGS, MISSING_DIR, UNKNOWN_PEER};
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::plan::shared::{has_plain_text, visit_fields};
 use crate::plan::{AnyOperation, LOCAL_HOST, PathExists, Plan, Step};
 use crate::site::NEXT_DYNAMIC_SUFFIX;
@@ -64,18 +65,17 @@ impl<'a> StepTranslation<'a> {
         translation
     }
 
-    pub(super) fn translate(&self, step: &Step) -> Result<Step, String> {
-        let in_step = |why: String| format!("its step {} {why}", step.id);
-        let mut json = serde_json::to_value(Step { commands: Vec::new(), ..step.clone() })
-            .map_err(|error| error.to_string())?;
+    pub(super) fn translate(&self, step: &Step) -> Result<Step, ErrorChain> {
+        let in_step = |why: String| format_err!("its step {} {why}", step.id);
+        let mut json = serde_json::to_value(Step { commands: Vec::new(), ..step.clone() })?;
         let mut in_undo = Findings::default();
         let mut undo = json["undo"].take();
-        self.translate_value(&mut undo, &mut in_undo).map_err(in_step)?;
+        self.translate_value(&mut undo, &mut in_undo).map_err(|error| in_step(error.to_string()))?;
         if let Some(lacks) = in_undo.lacks {
             return Err(in_step(format!("needs {lacks} to be undone")));
         }
         let mut findings = Findings::default();
-        self.translate_value(&mut json, &mut findings).map_err(in_step)?;
+        self.translate_value(&mut json, &mut findings).map_err(|error| in_step(error.to_string()))?;
         json["undo"] = undo;
         let mut step: Step = serde_json::from_value(json).map_err(|error| in_step(error.to_string()))?;
         if let Some(lacks) = findings.lacks {
@@ -90,7 +90,7 @@ impl<'a> StepTranslation<'a> {
                 .iter()
                 .find(|member| Some(&member.name) == name && member.host.name() == command.host);
             let member = member
-                .ok_or_else(|| format!("its step {} is about a member that is not declared", step.id))?;
+                .with_context(|| format!("its step {} is about a member that is not declared", step.id))?;
             command.line.clear();
             command.environment =
                 list_command_variables(&self.own.name, &member.name, &member.data_dirs[0], &member.service);
@@ -101,7 +101,7 @@ impl<'a> StepTranslation<'a> {
         Ok(step)
     }
 
-    fn translate_value(&self, value: &mut Value, findings: &mut Findings) -> Result<(), String> {
+    fn translate_value(&self, value: &mut Value, findings: &mut Findings) -> Result<(), ErrorChain> {
         match value {
             Value::Array(items) => items.iter_mut().try_for_each(|item| self.translate_value(item, findings)),
             Value::Object(fields) => self.translate_object(fields, findings),
@@ -114,7 +114,7 @@ impl<'a> StepTranslation<'a> {
         &self,
         fields: &mut Map<String, Value>,
         findings: &mut Findings,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let host = match fields.get("host").and_then(Value::as_str) {
             Some(theirs) => self.translate_host(theirs)?,
             None => LOCAL_HOST.to_owned(),
@@ -124,7 +124,7 @@ impl<'a> StepTranslation<'a> {
                 "service" => self.translate_service(value, &host)?,
                 "environment" => {}
                 "mode" if value.as_u64().is_none_or(|mode| mode & !ALLOWED_MODE != 0) => {
-                    return Err("sets the setuid bit".to_owned());
+                    bail!("sets the setuid bit");
                 }
                 // It only measures, also in a directory above that of a member.
                 "free-space" => {
@@ -142,13 +142,18 @@ impl<'a> StepTranslation<'a> {
         Ok(())
     }
 
-    fn check_operation(&self, name: &str, value: &mut Value, findings: &mut Findings) -> Result<(), String> {
+    fn check_operation(
+        &self,
+        name: &str,
+        value: &mut Value,
+        findings: &mut Findings,
+    ) -> Result<(), ErrorChain> {
         match name {
             "write-file" if !has_plain_text(value["path"].as_str().unwrap_or_default()) => {
                 value["text"] = json!("");
                 findings.lacks = Some(LOST_SETTINGS);
             }
-            "delete-aside" => return Err("deletes data".to_owned()),
+            "delete-aside" => bail!("deletes data"),
             // Docker's settings are by the name of the container.
             "hold" => {
                 let before: Value =
@@ -168,7 +173,7 @@ impl<'a> StepTranslation<'a> {
         value: &mut Value,
         host: &str,
         findings: &mut Findings,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let text = match value {
             Value::String(text) => text,
             Value::Array(items) => {
@@ -178,15 +183,15 @@ impl<'a> StepTranslation<'a> {
             }
             _ => return self.translate_value(value, findings),
         };
-        match classify_field(name).ok_or_else(|| format!("has the unknown field `{name}`"))? {
+        match classify_field(name).with_context(|| format!("has the unknown field `{name}`"))? {
             FieldKind::Text => {}
             FieldKind::Host => *text = self.translate_host(text)?,
             FieldKind::Path => *value = json!(self.translate_path(Path::new(text), host)?),
             FieldKind::RelativePath if is_plain(Path::new(text)) && !text.starts_with('/') => {}
-            FieldKind::RelativePath => return Err(format!("leaves its directory with {text}")),
+            FieldKind::RelativePath => bail!("leaves its directory with {text}"),
             FieldKind::ClientAddress if self.own.knows_address(text) => {}
             FieldKind::ClientAddress => {
-                return Err(format!("connects to {text}, which is not an address of a known member"));
+                bail!("connects to {text}, which is not an address of a known member");
             }
             FieldKind::PeerAddress => self.translate_addresses(value, findings),
             FieldKind::Program => *value = json!(self.find_program(name, host)),
@@ -194,11 +199,11 @@ impl<'a> StepTranslation<'a> {
         Ok(())
     }
 
-    fn translate_host(&self, theirs: &str) -> Result<String, String> {
+    fn translate_host(&self, theirs: &str) -> Result<String, ErrorChain> {
         self.hosts
             .get(theirs)
             .cloned()
-            .ok_or_else(|| format!("works on {theirs}, which is not the host of a declared member"))
+            .with_context(|| format!("works on {theirs}, which is not the host of a declared member"))
     }
 
     /// One address, `NAME=URL,…`, or addresses by id.
@@ -217,12 +222,12 @@ impl<'a> StepTranslation<'a> {
     }
 
     /// How a process is recognised stays as it was planned: it starts nothing.
-    fn translate_service(&self, service: &mut Value, host: &str) -> Result<(), String> {
+    fn translate_service(&self, service: &mut Value, host: &str) -> Result<(), ErrorChain> {
         let trace = &service["trace"];
         let data_dir = Path::new(trace["data_dir"].as_str().or(trace["path"].as_str()).unwrap_or_default());
         let member =
             self.list_members_on(host).find(|member| member.data_dirs.iter().any(|own| own == data_dir));
-        let member = member.ok_or_else(|| {
+        let member = member.with_context(|| {
             format!(
                 "uses a server with the data directory {} on {host}, which is not declared",
                 data_dir.display()
@@ -245,9 +250,9 @@ impl<'a> StepTranslation<'a> {
         Some(crate::plan::part::join_part(self.run_dir, path.strip_prefix(self.their_dir).ok()?))
     }
 
-    fn translate_path(&self, path: &Path, host: &str) -> Result<PathBuf, String> {
+    fn translate_path(&self, path: &Path, host: &str) -> Result<PathBuf, ErrorChain> {
         let refuse =
-            || format!("works on {} on {host}, which is not a path of a declared member", path.display());
+            || format_err!("works on {} on {host}, which is not a path of a declared member", path.display());
         if !is_plain(path) {
             return Err(refuse());
         }

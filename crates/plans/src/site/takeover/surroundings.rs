@@ -3,6 +3,7 @@
 use crate::address::Address;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::discovery::find_servers_of;
+use crate::error::{ErrorChain, bail};
 use crate::facts::{BackendKind, is_among_hosts};
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, HostSpec, Hosts};
@@ -113,7 +114,7 @@ impl OwnCluster {
     }
 
     /// This machine's names for the hosts of a plan. Two operators log in as different users.
-    pub(super) fn match_hosts(&self, plan: &Plan) -> Result<BTreeMap<String, String>, String> {
+    pub(super) fn match_hosts(&self, plan: &Plan) -> Result<BTreeMap<String, String>, ErrorChain> {
         let mut hosts: BTreeMap<String, String> =
             self.list_hosts().into_keys().map(|name| (name.clone(), name)).collect();
         for planned in &plan.members {
@@ -121,10 +122,7 @@ impl OwnCluster {
             let Some((theirs, own)) = planned.host.as_ref().zip(own) else { continue };
             // Its steps name the files of that member and those of the run by one host.
             if theirs == LOCAL_HOST && own.host != HostSpec::Local {
-                return Err(format!(
-                    "it was begun on the machine of {}, and can only be continued there",
-                    own.name
-                ));
+                bail!("it was begun on the machine of {}, and can only be continued there", own.name);
             }
             hosts.insert(theirs.clone(), own.host.name());
         }

@@ -3,6 +3,7 @@
 use super::world::{World, read_host};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::BackendKind;
 use crate::plan::executor::{CheckResult, Driver};
 use crate::plan::model::find_data_dir;
@@ -15,23 +16,23 @@ pub(super) struct WorldDriver<'a>(pub(super) RefCell<&'a mut World>);
 
 impl World {
     /// Every operation and condition has its hosts in fields of that name.
-    fn check_reach(&self, part: &impl Serialize) -> Result<(), String> {
+    fn check_reach(&self, part: &impl Serialize) -> Result<(), ErrorChain> {
         if self.lost.is_empty() && self.original.is_empty() {
             return Ok(());
         }
         let text = serde_json::to_string(part).expect("it is stored in a journal");
         if let Some(name) = self.lost.iter().find(|name| text.contains(&format!("\"host\":\"{name}\""))) {
-            return Err(format!("{name} cannot be reached"));
+            bail!("{name} cannot be reached");
         }
         let is_called =
             |name: &&String| text.contains(&format!("/{name}:")) || text.contains(&format!("\"{name}:"));
         self.original
             .iter()
             .find(is_called)
-            .map_or(Ok(()), |name| Err(format!("{name} of the original answers")))
+            .map_or(Ok(()), |name| Err(format_err!("{name} of the original answers")))
     }
 
-    fn check_resources(&self, action: &AnyOperation) -> Result<(), String> {
+    fn check_resources(&self, action: &AnyOperation) -> Result<(), ErrorChain> {
         let reads_files = matches!(action, AnyOperation::SaveBackup(save) if save.files.is_some());
         let mut answers = Vec::new();
         for resource in action.operation().resources() {
@@ -39,16 +40,20 @@ impl World {
                 Resource::Path(host, _) | Resource::BuiltPath(host, _)
                     if self.full.contains(host) && !matches!(action, AnyOperation::Rename(_)) =>
                 {
-                    return Err("no space is left on the device".into());
+                    bail!("no space is left on the device");
                 }
                 Resource::Member(url) if !reads_files => answers.push(self.answers(read_host(url))),
                 _ => {}
             }
         }
-        if answers.is_empty() || answers.contains(&true) { Ok(()) } else { Err("no member answers".into()) }
+        if answers.is_empty() || answers.contains(&true) {
+            Ok(())
+        } else {
+            Err(format_err!("no member answers"))
+        }
     }
 
-    fn apply(&mut self, action: &AnyOperation) -> Result<(), String> {
+    fn apply(&mut self, action: &AnyOperation) -> Result<(), ErrorChain> {
         self.check_reach(action)?;
         self.check_resources(action)?;
         if let Some(start) = action.find_start() {
@@ -85,14 +90,14 @@ impl Driver for WorldDriver<'_> {
     async fn check(&self, condition: &AnyCondition) -> CheckResult {
         let world = self.0.borrow();
         match world.check_reach(condition) {
-            Err(why) => CheckResult::Unknown(why),
+            Err(why) => CheckResult::Unknown(why.to_string()),
             Ok(()) if world.holds(condition) => CheckResult::Yes,
             Ok(()) => CheckResult::No("it is not".into()),
         }
     }
 
     /// The host can be lost before the action arrives, or before its effect is seen.
-    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), ErrorChain> {
         let mut world = self.0.borrow_mut();
         world.let_time_pass();
         let done = world.apply(action);
@@ -102,14 +107,17 @@ impl Driver for WorldDriver<'_> {
     }
 
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
-        self.0.borrow().check_reach(action).map_or_else(CheckResult::Unknown, |()| CheckResult::Yes)
+        self.0
+            .borrow()
+            .check_reach(action)
+            .map_or_else(|why| CheckResult::Unknown(why.to_string()), |()| CheckResult::Yes)
     }
 
     async fn wait_for_retry(&self, _: Deadline) -> bool {
         false
     }
 
-    async fn remove_members(&self, lost: &[&MemberPlan], _: &Consent) -> Result<(), String> {
+    async fn remove_members(&self, lost: &[&MemberPlan], _: &Consent) -> Result<(), ErrorChain> {
         let mut world = self.0.borrow_mut();
         if world.state.backend != BackendKind::Etcd {
             return Ok(());
@@ -117,7 +125,7 @@ impl Driver for WorldDriver<'_> {
         let through = world.declared.iter().find(|name| world.state.has_leader(name)).cloned();
         let is_kept =
             |url: &String| lost.iter().all(|member| find_data_dir(&member.name) != find_data_dir(url));
-        world.state.change_voters(&through.ok_or("no member answers")?, |voters| voters.retain(is_kept))?;
+        world.state.change_voters(&through.context("no member answers")?, |voters| voters.retain(is_kept))?;
         world.state.listed.retain(|url, _| is_kept(url));
         world.state.settle();
         Ok(())

@@ -3,6 +3,7 @@
 use super::emergency::make_member_id;
 use super::facts::{make_endpoint, read_clock};
 use super::world::{REPOSITORY, World, find_ip, read_host, read_name};
+use crate::error::format_err;
 use crate::facts::*;
 use crate::host::HostSpec;
 use crate::offline::{ClusterOrigin, EtcdFilesKind, EtcdStoredMember, FileDamage, LogPosition};
@@ -121,7 +122,7 @@ impl World {
                 site.raft.files = cluster.map_or(Vec::new(), |_| vec!["raft.db".into(), "peers.info".into()]);
                 site.raft.landmarks = cluster.map(|_| match self.find_replica(name) {
                     Some(replica) => Ok((list_landmarks(backend, replica), KeyWrites::default())),
-                    None => Err(UnusableData::Damaged("a page is torn".into())),
+                    None => Err(UnusableData::Damaged(format_err!("a page is torn"))),
                 });
                 site.consul.setup = (backend == BackendKind::Consul).then(Default::default);
                 site.vault.setup = (backend == BackendKind::Vault).then(Default::default);

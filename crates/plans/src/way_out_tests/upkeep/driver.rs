@@ -4,6 +4,7 @@ use super::cluster::{Listing, Process, find_server};
 use super::seen::{build_facts, build_start};
 use super::{World, remember};
 use crate::consent::Consent;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::membership::{ChangeVerdict, MembershipChange, plan_changes};
 use crate::plan::executor::{CheckResult, Driver, Gate, GateError};
 use crate::plan::journal::{JournalLine, JournalRecord};
@@ -192,14 +193,14 @@ impl Driver for Laptop<'_> {
         if self.holds(condition) { CheckResult::Yes } else { CheckResult::No("it is not".into()) }
     }
 
-    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), ErrorChain> {
         self.pass_moment().await;
         if self.world.runs.borrow()[self.run].turn != self.turn {
             self.world.cluster.borrow_mut().harm = Some("a process acts after its run was taken over".into());
         }
         let has_succeeded = self.act(action);
         self.pass_moment().await;
-        has_succeeded.then_some(()).ok_or_else(|| "it has failed".to_owned())
+        has_succeeded.then_some(()).context("it has failed")
     }
 
     async fn is_idle(&self, _: &AnyOperation) -> CheckResult {

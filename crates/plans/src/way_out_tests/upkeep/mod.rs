@@ -7,6 +7,7 @@ mod driver;
 mod seen;
 
 use super::operator::{Command, Fix};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, OpenRun};
 use crate::plan::dice::Dice;
 use crate::plan::executor::{Executor, StepEvent};
@@ -355,7 +356,7 @@ fn disturb(backend: BackendKind, known: &Rc<Known>, seed: u64) -> World {
 }
 
 /// The error is the story.
-fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, String> {
+fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, ErrorChain> {
     let world = disturb(backend, known, seed);
     world.calm.set(0);
     for server in
@@ -373,12 +374,16 @@ fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, Str
     let harm = world.cluster.borrow().harm.clone();
     let dead_end = (!is_over() && !needs_recovery).then(|| "the fixes lead nowhere".to_owned());
     match harm.or(dead_end) {
-        Some(why) => Err(format!("seed {seed}: {why}\n{}", world.story.borrow().join("\n"))),
+        Some(why) => Err(format_err!("seed {seed}: {why}\n{}", world.story.borrow().join("\n"))),
         None => Ok(fixes),
     }
 }
 
-fn play_all(backend: BackendKind, count: u64, known: Known) -> impl Iterator<Item = Result<usize, String>> {
+fn play_all(
+    backend: BackendKind,
+    count: u64,
+    known: Known,
+) -> impl Iterator<Item = Result<usize, ErrorChain>> {
     let known = Rc::new(known);
     (0..count).map(move |seed| play(backend, &known, seed))
 }
@@ -386,8 +391,8 @@ fn play_all(backend: BackendKind, count: u64, known: Known) -> impl Iterator<Ite
 fn assert_all_end_whole(backend: BackendKind, count: u64) {
     let known = Known { guards_steps: true, guards_advice: true, ..Known::default() };
     let results: Vec<_> = play_all(backend, count, known).collect();
-    let mut stories: Vec<&str> =
-        results.iter().filter_map(|result| result.as_ref().err()).map(String::as_str).collect();
+    let mut stories: Vec<String> =
+        results.iter().filter_map(|result| result.as_ref().err()).map(ErrorChain::to_string).collect();
     stories.sort_by_key(|story| (story.contains("lead nowhere"), story.len()));
     assert!(
         stories.is_empty(),
@@ -407,7 +412,7 @@ fn the_model_finds_harm_without_the_judgement_of_a_start() {
             let mut results =
                 play_all(backend, 1000, Known { guards_steps, guards_advice, ..Known::default() });
             assert!(
-                results.any(|result| result.is_err_and(|story| story.contains("second cluster"))),
+                results.any(|result| result.is_err_and(|story| story.to_string().contains("second cluster"))),
                 "{backend:?}"
             );
         }

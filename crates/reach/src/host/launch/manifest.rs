@@ -1,6 +1,7 @@
 //! Manifests of static pods: how a container starts, and where the host has its files.
 
 use super::LaunchCommand;
+use crate::error::ErrorChain;
 use crate::format::yaml::describe_yaml_error;
 use crate::host::path_map::PathMap;
 use serde::Deserialize;
@@ -121,7 +122,7 @@ struct HostPath {
 }
 
 /// The containers of a manifest, in YAML or JSON. Like the kubelet, it reads only the first document of a file.
-pub fn parse_manifest(text: &str) -> Result<Vec<PodContainer>, String> {
+pub fn parse_manifest(text: &str) -> Result<Vec<PodContainer>, ErrorChain> {
     let documents: Vec<Manifest> =
         serde_saphyr::from_multiple(text).map_err(|error| describe_yaml_error(&error))?;
     let spec = documents.into_iter().next().map(|manifest| manifest.spec).unwrap_or_default();

@@ -162,7 +162,7 @@ async fn one_look_waits_once_for_a_host_that_is_gone_and_a_run_asks_again() {
         for _ in 0..2 {
             let error = host.user_id(soon()).await.expect_err("it is gone");
             assert!(
-                matches!(&error, HostError::Unreachable { reason, .. } if reason == "Connection timed out")
+                matches!(&error, HostError::Unreachable { reason, .. } if reason.to_string() == "Connection timed out")
             );
         }
         assert_eq!(ssh.count_calls(), calls);

@@ -4,6 +4,7 @@ use super::connection::Login;
 use super::shell::ShellError;
 use super::{SshHost, SudoRefusal, script, sudo};
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::host::child::{self, ChildInput, OutputSink};
 use crate::host::local::TimeLimit;
 use crate::host::{CommandOutput, HostError, HostOperation};
@@ -217,6 +218,6 @@ impl SshHost {
                 }
             }
         };
-        HostError::Unreachable { host: self.destination.clone(), reason }
+        HostError::Unreachable { host: self.destination.clone(), reason: ErrorChain::msg(reason) }
     }
 }

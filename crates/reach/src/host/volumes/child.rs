@@ -2,6 +2,7 @@
 
 use super::HelperStream;
 use crate::dialer::run_shared;
+use crate::error::{ErrorChain, format_err};
 use crate::host::STDERR_LIMIT;
 use async_trait::async_trait;
 use std::process::Stdio;
@@ -22,15 +23,15 @@ pub struct ChildStream {
 
 impl ChildStream {
     /// Ctrl-C does not reach it: the current step is finished first.
-    pub async fn start(mut command: Command) -> Result<ChildStream, String> {
+    pub async fn start(mut command: Command) -> Result<ChildStream, ErrorChain> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
         let started = run_shared(async move { command.spawn() }).await.and_then(|child| child);
-        let mut child = started.map_err(|error| error.to_string())?;
+        let mut child = started?;
         match (child.stdin.take(), child.stdout.take(), child.stderr.take()) {
             (Some(stdin), Some(stdout), Some(stderr)) => {
                 Ok(ChildStream { _child: child, stdin, stdout, stderr })
             }
-            _ => Err("its command has no pipes".into()),
+            _ => Err(format_err!("its command has no pipes")),
         }
     }
 
@@ -45,18 +46,18 @@ impl ChildStream {
 
 #[async_trait]
 impl HelperStream for ChildStream {
-    async fn send(&mut self, bytes: &[u8]) -> Result<(), String> {
+    async fn send(&mut self, bytes: &[u8]) -> Result<(), ErrorChain> {
         match self.stdin.write_all(bytes).await {
             Ok(()) => Ok(()),
-            Err(_) => Err(self.explain_end().await),
+            Err(_) => Err(ErrorChain::msg(self.explain_end().await)),
         }
     }
 
-    async fn receive(&mut self) -> Result<Vec<u8>, String> {
+    async fn receive(&mut self) -> Result<Vec<u8>, ErrorChain> {
         let mut bytes = Vec::with_capacity(64 << 10);
         match self.stdout.read_buf(&mut bytes).await {
             Ok(1..) => Ok(bytes),
-            Ok(0) | Err(_) => Err(self.explain_end().await),
+            Ok(0) | Err(_) => Err(ErrorChain::msg(self.explain_end().await)),
         }
     }
 }

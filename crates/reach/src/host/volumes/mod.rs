@@ -13,6 +13,7 @@ pub use child::ChildStream;
 use super::{HOST_TIMEOUT, HostError, HostOperation};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{BootSetting, BootStart};
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
@@ -61,13 +62,13 @@ pub trait ContainerRuntime: Debug + Send + Sync {
     fn place(&self) -> String;
 
     /// What would stop a recovery halfway. Otherwise what a hold has to restore, for [`ContainerHold::before`].
-    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String>;
+    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, ErrorChain>;
 
     /// From now on, a container that is stopped stays so. None is stopped yet. Can be repeated.
-    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String>;
+    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), ErrorChain>;
 
     /// Holds them again if something has ended the hold, and then returns true. Only Kubernetes has controllers that do so.
-    async fn renew_hold(&self, _: &Consent, _: &ContainerHold, _: Deadline) -> Result<bool, String> {
+    async fn renew_hold(&self, _: &Consent, _: &ContainerHold, _: Deadline) -> Result<bool, ErrorChain> {
         Ok(false)
     }
 
@@ -83,15 +84,15 @@ pub trait ContainerRuntime: Debug + Send + Sync {
         hold: &ContainerHold,
         end: HoldEnd<'_>,
         deadline: Deadline,
-    ) -> Result<(), String>;
+    ) -> Result<(), ErrorChain>;
 
     /// As the platform has it now, never by a failed connection.
-    async fn read_state(&self, container: &str, deadline: Deadline) -> Result<ContainerState, String>;
+    async fn read_state(&self, container: &str, deadline: Deadline) -> Result<ContainerState, ErrorChain>;
 
     /// Only during a hold. It may return before the container has stopped.
-    async fn stop(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), String>;
+    async fn stop(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), ErrorChain>;
 
-    async fn start(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), String>;
+    async fn start(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), ErrorChain>;
 
     /// Whether the container starts after a reboot of its host. Kubernetes has no setting for that.
     async fn read_boot(&self, _container: &str, _: Deadline) -> Result<BootStart, BootPolicyError> {
@@ -112,8 +113,11 @@ pub trait ContainerRuntime: Debug + Send + Sync {
     fn name_commands(&self, container: &str) -> [Vec<String>; 2];
 
     /// A helper that serves, with the volumes of the container at the same paths.
-    async fn open_helper(&self, container: &str, deadline: Deadline)
-    -> Result<Box<dyn HelperStream>, String>;
+    async fn open_helper(
+        &self,
+        container: &str,
+        deadline: Deadline,
+    ) -> Result<Box<dyn HelperStream>, ErrorChain>;
 
     /// Removes what is left of this process's helpers, and of helpers that have ended.
     async fn remove_helpers(&self, deadline: Deadline);
@@ -132,7 +136,7 @@ pub enum BootPolicyError {
 /// One text that the platform keeps with a cluster. Errors are phrases.
 #[async_trait]
 pub trait JournalNote: Send + Sync {
-    async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, String>;
+    async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, ErrorChain>;
 
     /// False if the note is not `expected`, or has to be read again. `None` stands for no note.
     async fn swap_note(
@@ -141,19 +145,19 @@ pub trait JournalNote: Send + Sync {
         expected: Option<&str>,
         new: Option<&str>,
         deadline: Deadline,
-    ) -> Result<bool, String>;
+    ) -> Result<bool, ErrorChain>;
 
     /// The id of the run that holds the containers.
-    async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, String>;
+    async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, ErrorChain>;
 }
 
 /// The standard input and output of a helper.
 #[async_trait]
 pub trait HelperStream: Send {
-    async fn send(&mut self, bytes: &[u8]) -> Result<(), String>;
+    async fn send(&mut self, bytes: &[u8]) -> Result<(), ErrorChain>;
 
     /// At least one byte.
-    async fn receive(&mut self) -> Result<Vec<u8>, String>;
+    async fn receive(&mut self) -> Result<Vec<u8>, ErrorChain>;
 
     /// Whether its helper is being removed: it may still answer, for volumes that are not the member's any more.
     fn is_outdated(&self) -> bool {
@@ -298,10 +302,10 @@ impl VolumeHost {
         activity.end_with(reply).map_err(|error| operation.clone().error_from(error.into()))
     }
 
-    async fn begin_session(&self) -> Result<Session, String> {
+    async fn begin_session(&self) -> Result<Session, ErrorChain> {
         let deadline = Deadline::after(OPEN_TIMEOUT);
         let stream = self.runtime.open_helper(&self.container, deadline).await?;
-        deadline.run(Session::begin(stream)).await.ok_or("its helper does not answer")?
+        deadline.run(Session::begin(stream)).await.context("its helper does not answer")?
     }
 }
 
@@ -318,28 +322,28 @@ async fn keep_working(earlier: Option<(Session, Deadline)>) -> Option<Session> {
 pub async fn read_security_context(
     stream: Box<dyn HelperStream>,
     deadline: Deadline,
-) -> Result<String, String> {
+) -> Result<String, ErrorChain> {
     let request = Request::new(Call::Read, vec![CONTEXT_FILE.as_bytes()]).with_numbers(0, 4096);
     let asked = deadline.run(async { Session::begin(stream).await?.exchange(request).await }).await;
-    match asked.ok_or("its helper does not answer")?? {
+    match asked.context("its helper does not answer")?? {
         Ok(reply) => Ok(String::from_utf8_lossy(&reply.bytes).into_owned()),
         Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::NotFound) => {
             Ok(String::new())
         }
-        Err(error) => Err(format!("its helper cannot read {CONTEXT_FILE}: {error}")),
+        Err(error) => Err(ErrorChain::from(error).context(format!("its helper cannot read {CONTEXT_FILE}"))),
     }
 }
 
 /// The error is a phrase.
-pub fn find_helper_program(architecture: &str) -> Result<&'static [u8], String> {
+pub fn find_helper_program(architecture: &str) -> Result<&'static [u8], ErrorChain> {
     let found = HELPER_PROGRAMS.into_iter().find(|(name, _)| *name == architecture);
-    found.map(|(_, program)| program).ok_or_else(|| {
+    found.map(|(_, program)| program).with_context(|| {
         let known = HELPER_PROGRAMS.map(|(name, _)| name).join(" and ");
         format!("quorate has no helper for the architecture {architecture:?}, only for {known}")
     })
 }
 
 /// For a helper, or a file that is not finished.
-pub fn make_random_name() -> Result<String, String> {
-    Ok(format!("quorate-{}", crate::trust::random_hex::<5>().map_err(|error| error.to_string())?))
+pub fn make_random_name() -> Result<String, ErrorChain> {
+    Ok(format!("quorate-{}", crate::trust::random_hex::<5>()?))
 }

@@ -1,6 +1,7 @@
 //! Requests to one helper, one after the other. `helper.c` is the other side. What it answers is not trusted.
 
 use super::HelperStream;
+use crate::error::{ErrorChain, bail, format_err};
 use std::fs::File;
 use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
@@ -72,11 +73,11 @@ pub(super) struct Session {
 
 impl Session {
     /// Returns when the helper has answered.
-    pub(super) async fn begin(stream: Box<dyn HelperStream>) -> Result<Session, String> {
+    pub(super) async fn begin(stream: Box<dyn HelperStream>) -> Result<Session, ErrorChain> {
         let mut session = Session { stream, unread: Vec::new() };
         match session.receive_head().await? {
             (DONE, 0) => Ok(session),
-            _ => Err("something else than the helper answers".into()),
+            _ => Err(format_err!("something else than the helper answers")),
         }
     }
 
@@ -85,7 +86,7 @@ impl Session {
     }
 
     /// The inner error is that of the system call. After an outer one, the session is of no use.
-    pub(super) async fn exchange(&mut self, request: Request<'_>) -> Result<io::Result<Reply>, String> {
+    pub(super) async fn exchange(&mut self, request: Request<'_>) -> Result<io::Result<Reply>, ErrorChain> {
         let text: Vec<u8> = request.words.iter().flat_map(|word| word.iter().copied().chain([0])).collect();
         let [first, second] = request.numbers;
         let head = [request.call as u64, first, second, text.len() as u64].map(u64::to_le_bytes);
@@ -103,46 +104,46 @@ impl Session {
                     break;
                 }
                 ..DONE => return Ok(Err(crate::os::decode_linux_error(kind.unsigned_abs() as i32))),
-                _ if value > PIECE_BYTES as u64 => return Err("the helper sends too much".into()),
+                _ if value > PIECE_BYTES as u64 => bail!("the helper sends too much"),
                 BYTES => self.receive(value as usize).await?,
                 ZEROS => Vec::new(),
-                _ => return Err("the helper's answer has no meaning".into()),
+                _ => bail!("the helper's answer has no meaning"),
             };
             match request.sink {
                 Sink::Memory(limit) if length + value > limit => {
-                    return Err("the helper sends too much".into());
+                    bail!("the helper sends too much");
                 }
                 Sink::Memory(_) => {
                     reply.bytes.extend(piece);
                     reply.bytes.resize((length + value) as usize, 0);
                 }
-                Sink::File(file) => file.write_all_at(&piece, length).map_err(|error| error.to_string())?,
+                Sink::File(file) => file.write_all_at(&piece, length)?,
             }
             length += value;
         }
         if let Sink::File(file) = request.sink {
-            file.set_len(length).map_err(|error| error.to_string())?;
+            file.set_len(length)?;
         }
         Ok(Ok(reply))
     }
 
-    async fn send_input(&mut self, input: &mut (dyn Read + Send), mut length: u64) -> Result<(), String> {
+    async fn send_input(&mut self, input: &mut (dyn Read + Send), mut length: u64) -> Result<(), ErrorChain> {
         let mut buffer = vec![0; PIECE_BYTES];
         while length > 0 {
             let piece = &mut buffer[..length.min(PIECE_BYTES as u64) as usize];
-            input.read_exact(piece).map_err(|error| error.to_string())?;
+            input.read_exact(piece)?;
             self.stream.send(piece).await?;
             length -= piece.len() as u64;
         }
         Ok(())
     }
 
-    async fn receive_head(&mut self) -> Result<(i64, u64), String> {
+    async fn receive_head(&mut self) -> Result<(i64, u64), ErrorChain> {
         let head = self.receive(16).await?;
         Ok((read_number(&head, 0, 8) as i64, read_number(&head, 8, 8)))
     }
 
-    async fn receive(&mut self, length: usize) -> Result<Vec<u8>, String> {
+    async fn receive(&mut self, length: usize) -> Result<Vec<u8>, ErrorChain> {
         while self.unread.len() < length {
             self.unread.extend_from_slice(&self.stream.receive().await?);
         }

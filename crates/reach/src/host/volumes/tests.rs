@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::consent::ConsentRequest;
+use crate::error::{ErrorChain, format_err};
 use crate::host::local::LocalHost;
 use crate::host::{FileContent, Host};
 use std::fs::{self, File};
@@ -17,7 +18,7 @@ struct LocalHelper {
 
 #[async_trait]
 impl ContainerRuntime for LocalHelper {
-    async fn open_helper(&self, _: &str, _: Deadline) -> Result<Box<dyn HelperStream>, String> {
+    async fn open_helper(&self, _: &str, _: Deadline) -> Result<Box<dyn HelperStream>, ErrorChain> {
         let program = format!("{}/src/host/volumes/helper-{}", env!("CARGO_MANIFEST_DIR"), self.architecture);
         let mut command = crate::trust::async_command(&program);
         if self.machine != std::env::consts::ARCH {
@@ -29,10 +30,10 @@ impl ContainerRuntime for LocalHelper {
     fn place(&self) -> String {
         unreachable!()
     }
-    async fn check_hold(&self, _: Deadline) -> Result<HoldCheck, String> {
+    async fn check_hold(&self, _: Deadline) -> Result<HoldCheck, ErrorChain> {
         unreachable!()
     }
-    async fn hold(&self, _: &Consent, _: &ContainerHold, _: Deadline) -> Result<(), String> {
+    async fn hold(&self, _: &Consent, _: &ContainerHold, _: Deadline) -> Result<(), ErrorChain> {
         unreachable!()
     }
     async fn release(
@@ -41,16 +42,16 @@ impl ContainerRuntime for LocalHelper {
         _: &ContainerHold,
         _: HoldEnd<'_>,
         _: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         unreachable!()
     }
-    async fn read_state(&self, _: &str, _: Deadline) -> Result<ContainerState, String> {
+    async fn read_state(&self, _: &str, _: Deadline) -> Result<ContainerState, ErrorChain> {
         unreachable!()
     }
-    async fn stop(&self, _: &Consent, _: &str, _: Deadline) -> Result<(), String> {
+    async fn stop(&self, _: &Consent, _: &str, _: Deadline) -> Result<(), ErrorChain> {
         unreachable!()
     }
-    async fn start(&self, _: &Consent, _: &str, _: Deadline) -> Result<(), String> {
+    async fn start(&self, _: &Consent, _: &str, _: Deadline) -> Result<(), ErrorChain> {
         unreachable!()
     }
     fn name_commands(&self, _: &str) -> [Vec<String>; 2] {
@@ -190,5 +191,8 @@ fn each_helper_is_built_from_this_source_for_its_architecture() {
         assert!(memchr::memmem::find(program, mark.as_bytes()).is_some(), "run scripts/build-helpers");
     }
     let error = find_helper_program("s390x").expect_err("no helper");
-    assert_eq!(error, "quorate has no helper for the architecture \"s390x\", only for amd64 and arm64");
+    assert_eq!(
+        error,
+        format_err!("quorate has no helper for the architecture \"s390x\", only for amd64 and arm64")
+    );
 }

@@ -2,6 +2,7 @@
 
 use super::MANIFEST_LIMIT;
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::facts::{ServiceRuns, StartObstacle};
 use crate::host::{Host, HostError};
 use crate::quote::command_line;
@@ -23,7 +24,7 @@ pub(super) async fn read_history(
     manifest: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<ServiceHistory, String> {
+) -> Result<ServiceHistory, ErrorChain> {
     let name = format!("the static pod {}", manifest.display());
     let mut runs =
         ServiceRuns { name, definition: Some(manifest.display().to_string()), ..ServiceRuns::default() };
@@ -37,7 +38,7 @@ pub(super) async fn read_history(
             });
             return Ok(ServiceHistory { runs, logs: Vec::new() });
         }
-        Err(error) => return Err(error.to_string()),
+        Err(error) => return Err(error.into()),
     };
     let documents: Vec<Value> =
         serde_saphyr::from_multiple(&String::from_utf8_lossy(&text)).unwrap_or_default();

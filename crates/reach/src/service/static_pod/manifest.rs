@@ -127,6 +127,7 @@ async fn resolve_links(host: &dyn Host, path: &Path, deadline: Deadline) -> Resu
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::error::ErrorChain;
     use crate::host::local::LocalHost;
     use crate::host::trusted::ServerData;
     use crate::service::{ProcessMatcher, ServiceManager};
@@ -160,14 +161,14 @@ mod tests {
         }
 
         /// The manifest is that of the server with this directory.
-        async fn check(&self, data_dir: &str) -> Result<(), String> {
+        async fn check(&self, data_dir: &str) -> Result<(), ErrorChain> {
             let manifest = self.path("manifests/etcd.yaml");
             let declared = ServiceManager::static_pod(manifest.clone());
             let data = ServerData::for_etcd(&self.path(data_dir));
             let matcher = ProcessMatcher { prefixes: Vec::new(), belongs: Box::new(|_| false), data };
             let service = Service::new(&LocalHost, &declared, Some(&matcher));
             let deadline = Deadline::after(Duration::from_secs(10));
-            check_manifest(&service, &manifest, deadline).await.map_err(|error| error.to_string())
+            check_manifest(&service, &manifest, deadline).await.map_err(ErrorChain::from)
         }
     }
 
@@ -180,7 +181,7 @@ mod tests {
                 assert_eq!(machine.check(dir).await, Ok(()), "{mounted} {dir}");
             }
             let other = machine.check("data/other").await.expect_err("another server");
-            assert!(other.contains("does not contain a server with its data in"), "{other}");
+            assert!(other.to_string().contains("does not contain a server with its data in"), "{other}");
         }
         machine.write("etcd.yaml", "etcd, --config-file=/data/etcd.conf", "data");
         assert_eq!(machine.check("data/etcd").await, Ok(()), "its settings may name the directory");
@@ -201,7 +202,7 @@ mod tests {
         let refusal = machine.check("data/etcd").await.expect_err("it would start again");
         let (copy, outside) = (machine.path("manifests/etcd.yaml.backup"), machine.path("etcd.yaml.backup"));
         let command = format!("`mv -nT {} {}`", copy.display(), outside.display());
-        assert!(refusal.contains(&command), "{refusal}");
+        assert!(refusal.to_string().contains(&command), "{refusal}");
     }
 
     #[test]

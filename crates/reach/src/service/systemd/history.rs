@@ -2,6 +2,7 @@
 
 use super::HOLD_FILE;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{RunEnding, ServiceRuns, StartObstacle};
 use crate::host::Host;
 use crate::quote::command_line;
@@ -21,7 +22,7 @@ pub(super) async fn read_history(
     unit: &str,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<ServiceHistory, String> {
+) -> Result<ServiceHistory, ErrorChain> {
     let arguments = [unit, TAIL_BYTES];
     let (shown, journal) = tokio::join!(
         run_script(host, SHOW, &arguments, deadline),
@@ -33,7 +34,7 @@ pub(super) async fn read_history(
         && host.user_id(deadline).await.is_ok_and(|user| user != 0);
     let hint = if is_hidden { crate::host::LACKS_ROOT } else { "" };
     let journal = journal.and_then(|text| match text.is_empty() {
-        true => Err(format!("the journal has no line of it that this user may read{hint}")),
+        true => Err(format_err!("the journal has no line of it that this user may read{hint}")),
         false => Ok(LogTail {
             command: command_line("journalctl -n 50 -u", &[unit]),
             text,

@@ -4,6 +4,7 @@ pub(crate) mod last_run;
 pub(crate) mod metrics;
 
 use super::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::{Trouble, TroubleKind};
 use crate::files::FileSource;
 use crate::transport::Deadline;
@@ -124,10 +125,10 @@ pub(crate) async fn fetch_unnamed_snapshot(
     source: SnapshotSource,
     deep: bool,
     deadline: Deadline,
-) -> Result<FileSource, String> {
+) -> Result<FileSource, ErrorChain> {
     const LONGEST_PAUSE: Duration = Duration::from_secs(30);
     if !deep {
-        return Err("a server has to make a snapshot for it: pass --deep".to_owned());
+        bail!("a server has to make a snapshot for it: pass --deep");
     }
     let fetch = async {
         let mut stream = api.open_stream(endpoint, source, deadline, LONGEST_PAUSE).await?;
@@ -136,7 +137,7 @@ pub(crate) async fn fetch_unnamed_snapshot(
         while stream.next(&mut piece).await? {
             file.write_all(&std::mem::take(&mut piece))?;
         }
-        Ok::<_, Box<dyn std::error::Error>>(FileSource::from_open_file(file)?)
+        Ok(FileSource::from_open_file(file)?)
     };
-    deadline.run(fetch).await.ok_or("the snapshot took too long")?.map_err(|error| error.to_string())
+    deadline.run(fetch).await.context("the snapshot took too long")?
 }

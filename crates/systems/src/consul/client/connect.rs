@@ -38,7 +38,8 @@ impl Consul {
 impl ServerConnection {
     /// Does not connect before the first request.
     pub(crate) fn open(consul: &Consul, endpoint: &str) -> Result<ServerConnection, Trouble> {
-        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
+        let address =
+            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
         let credentials = &consul.connection.credentials;
         let http = HttpClient::with_credentials(credentials)?;
         let api = ServerApi::new(&http, &address, credentials);

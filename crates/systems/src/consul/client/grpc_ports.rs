@@ -75,7 +75,7 @@ pub(super) async fn probe_grpc(
                 Observed::unknown("the port does not speak TLS")
             }
             Ok(chain) => Observed::Known(chain),
-            Err(why) => Observed::unknown(why),
+            Err(why) => Observed::unknown(why.to_string()),
         },
         legacy_tls: Observed::unknown(ASKED_ONLY_BY_DEEP),
         // Proxies verify the name `server.DATACENTER.DOMAIN`, not the host that they dialled.

@@ -51,6 +51,7 @@ use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, Facts, Listener, Trouble};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -79,7 +80,7 @@ impl Consul {
 }
 
 /// HTTP and HTTPS have different default ports.
-fn parse_address(endpoint: &str) -> Result<Address, String> {
+fn parse_address(endpoint: &str) -> Result<Address, ErrorChain> {
     Address::parse(endpoint, false, if endpoint.starts_with("https://") { 8501 } else { 8500 })
 }
 

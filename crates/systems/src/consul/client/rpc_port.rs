@@ -105,7 +105,7 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
         (Ok(chain), Err(_)) if chain.is_empty() && plain == PingReply::Answered => Observed::Known(chain),
         (Ok(chain), Err(trouble)) if chain.is_empty() => Observed::unknown(trouble.to_string()),
         (Ok(chain), _) => Observed::Known(chain),
-        (Err(why), _) => Observed::unknown(why),
+        (Err(why), _) => Observed::unknown(why.to_string()),
     };
     RpcPort {
         address: address.authority(),

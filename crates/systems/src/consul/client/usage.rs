@@ -7,6 +7,7 @@ use super::parse::{parse_duration_ms, parse_json};
 use crate::backend::hashicorp::fetch_unnamed_snapshot;
 use crate::backend::snapshots::SnapshotSource;
 use crate::backend::usage::{AskedMember, FurtherSettings, ScanDepth, UsageSource};
+use crate::error::ErrorChain;
 use crate::facts::activity::{Catalog, Counter, Gauge, Reading, Stage, StoredKeys};
 use crate::facts::{CommonFacts, Trouble};
 use crate::format::consul::count_by_prefix;
@@ -74,24 +75,23 @@ impl Consul {
 
 #[async_trait(?Send)]
 impl UsageSource for Consul {
-    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, ErrorChain> {
         let body = self
             .fetch_page(at.endpoint, "agent/metrics", deadline)
             .await
-            .map_err(|trouble| super::query::explain_missing_metrics(&trouble))?;
+            .map_err(|trouble| ErrorChain::msg(super::query::explain_missing_metrics(&trouble)))?;
         parse_json(&body, "the page of metrics")
             .map(|page| to_reading(&page, &at.facts.common))
-            .map_err(|trouble| trouble.to_string())
+            .map_err(ErrorChain::from)
     }
 
     async fn read_settings(
         &self,
         at: AskedMember<'_>,
         deadline: Deadline,
-    ) -> Result<FurtherSettings, String> {
+    ) -> Result<FurtherSettings, ErrorChain> {
         let body = self.fetch_page(at.endpoint, "agent/self", deadline).await;
-        let agent: Value =
-            body.and_then(|body| parse_json(&body, "agent/self")).map_err(|trouble| trouble.to_string())?;
+        let agent: Value = body.and_then(|body| parse_json(&body, "agent/self"))?;
         let config = &agent["DebugConfig"];
         let limit = |name: &str| config[name].as_u64().filter(|limit| *limit > 0);
         let mut values = BTreeMap::new();
@@ -104,7 +104,11 @@ impl UsageSource for Consul {
         })
     }
 
-    async fn read_catalog(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<Result<Catalog, String>> {
+    async fn read_catalog(
+        &self,
+        at: AskedMember<'_>,
+        deadline: Deadline,
+    ) -> Option<Result<Catalog, ErrorChain>> {
         let read = async {
             let (agents, checks) = tokio::try_join!(
                 self.fetch_page(at.endpoint, "agent/members", deadline),
@@ -115,7 +119,7 @@ impl UsageSource for Consul {
                 &parse_json::<Vec<_>>(&checks, "health/state")?,
             ))
         };
-        Some(read.await.map_err(|trouble: Trouble| trouble.to_string()))
+        Some(read.await.map_err(|trouble: Trouble| trouble.into()))
     }
 
     async fn measure_keys(
@@ -123,7 +127,7 @@ impl UsageSource for Consul {
         at: AskedMember<'_>,
         depth: ScanDepth,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
+    ) -> Result<StoredKeys, ErrorChain> {
         let source = fetch_unnamed_snapshot(
             self,
             at.endpoint,
@@ -133,7 +137,7 @@ impl UsageSource for Consul {
         )
         .await?;
         let read = tokio::task::spawn_blocking(move || verify_archive(&source)).await;
-        let keys = count_by_prefix(&read.map_err(|error| error.to_string())??);
+        let keys = count_by_prefix(&read??);
         Ok(StoredKeys { is_complete: true, is_estimate: false, keys })
     }
 }

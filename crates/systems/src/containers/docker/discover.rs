@@ -7,6 +7,7 @@ use crate::address::Address;
 use crate::containers::{FoundCluster, FoundClusters, make_target};
 use crate::deadline::Deadline;
 use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, is_among_hosts};
 use crate::failure::Failure;
 use crate::profile::JoinMethod;
@@ -101,7 +102,7 @@ pub async fn find_clusters(search: &DockerSearch<'_>, deadline: Deadline) -> Res
 
 impl DockerSearch<'_> {
     /// The context of the command can be one over ssh too.
-    async fn open_engine(&self, deadline: Deadline) -> Result<(Engine, Listing), String> {
+    async fn open_engine(&self, deadline: Deadline) -> Result<(Engine, Listing), ErrorChain> {
         let engine = Engine::open(self.program, self.engine_url, self.sudo)?;
         let listing = engine.list_containers(deadline).await?;
         if !listing.engine_url.starts_with("ssh://") || engine.find_ssh().is_some() {
@@ -130,7 +131,7 @@ async fn read_server(
         if missed.is_empty() || round == FILE_ROUNDS {
             return Some(match described {
                 Ok((login, server)) => Ok(FoundServer { backend, container, server, login }),
-                Err(why) => Err((container, why)),
+                Err(why) => Err((container, why.to_string())),
             });
         }
         let archives = join_all(missed.iter().map(|path| copy_out(engine, &container, path, deadline))).await;

@@ -3,6 +3,7 @@
 use crate::address::Address;
 use crate::deadline::Deadline;
 use crate::dialer::{FarEnd, Route, connect_directly, describe_failure, run_shared};
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::Trouble;
 use crate::host::local::run_engine;
 use crate::host::ssh::{SshHost, SshOptions, open_tunnel};
@@ -49,19 +50,14 @@ pub(super) struct Listing {
 
 impl Engine {
     /// With `ssh://…`, the command runs on that machine. Otherwise it runs here, and follows its own variables and context.
-    pub(super) fn open(program: &'static str, url: Option<&str>, sudo: bool) -> Result<Engine, String> {
+    pub(super) fn open(program: &'static str, url: Option<&str>, sudo: bool) -> Result<Engine, ErrorChain> {
         let destination = url.filter(|url| url.starts_with("ssh://"));
         // podman has the path of its socket in the URL.
         let destination = destination.map(|url| url.splitn(4, '/').take(3).collect::<Vec<_>>().join("/"));
         let ssh = destination.map(|destination| {
             SshHost::new(&destination, SshOptions { sudo, ..SshOptions::default() }).map(Arc::new)
         });
-        Ok(Engine {
-            program,
-            sudo,
-            ssh: ssh.transpose().map_err(|error| error.to_string())?,
-            tunnels: Mutex::default(),
-        })
+        Ok(Engine { program, sudo, ssh: ssh.transpose()?, tunnels: Mutex::default() })
     }
 
     pub(super) fn find_ssh(&self) -> Option<&str> {
@@ -89,9 +85,9 @@ impl Engine {
         argv: &[&str],
         into: Option<&File>,
         deadline: Deadline,
-    ) -> Result<CommandOutput, String> {
+    ) -> Result<CommandOutput, ErrorChain> {
         let argv: Vec<OsString> = argv.iter().map(Into::into).collect();
-        let into = into.map(File::try_clone).transpose().map_err(|error| error.to_string())?;
+        let into = into.map(File::try_clone).transpose()?;
         let ssh = self.ssh.clone();
         let ran = run_shared(async move {
             match (ssh, &into) {
@@ -100,7 +96,7 @@ impl Engine {
                 (None, file) => run_engine(&argv, file.as_ref(), deadline).await,
             }
         });
-        ran.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+        ran.await?.map_err(ErrorChain::from)
     }
 
     /// For a command that the caller talks to.
@@ -115,9 +111,9 @@ impl Engine {
     }
 
     /// The output has the secrets of the containers, so it goes to a file that is only in memory.
-    pub(super) async fn list_containers(&self, deadline: Deadline) -> Result<Listing, String> {
+    pub(super) async fn list_containers(&self, deadline: Deadline) -> Result<Listing, ErrorChain> {
         let made = os::create_memory_file("containers");
-        let mut file = File::from(made.map_err(|error| error.to_string())?);
+        let mut file = File::from(made?);
         let output =
             self.run(&["sh", "-c", LIST_CONTAINERS, "sh", self.program], Some(&file), deadline).await?;
         if output.code != 0 {
@@ -127,10 +123,10 @@ impl Engine {
             } else {
                 why.lines().find(|line| !line.contains("level=warning")).unwrap_or_default()
             };
-            return Err(format!("`{}` failed: {why}", self.format_command(&["ps"])));
+            bail!("`{}` failed: {why}", self.format_command(&["ps"]));
         }
         let read = file.rewind().and_then(|()| trust::read_to_limit(file, MAX_LIST_BYTES));
-        let bytes = read.map_err(|error| format!("the list of containers: {error}"))?;
+        let bytes = read.context("the list of containers")?;
         let text = String::from_utf8_lossy(&bytes);
         let mut parts = text.splitn(3, '\n');
         let engine_url = parts.next().unwrap_or_default().to_owned();
@@ -138,7 +134,7 @@ impl Engine {
         let mut containers: Vec<Value> = match parts.next().unwrap_or_default().trim() {
             "" => Vec::new(),
             list => serde_json::from_str(list)
-                .map_err(|_| format!("{} did not print a list of containers", self.program))?,
+                .map_err(|_| format_err!("{} did not print a list of containers", self.program))?,
         };
         // They have the image of a server.
         containers.retain(|one| one["Config"]["Labels"][crate::host::volumes::HELPER_LABEL].is_null());

@@ -7,6 +7,7 @@ use super::obstacles::list_obstacles;
 use super::units::{has_enabled_unit, list_units, show_units};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{BootSetting, BootStart, ServerActivity};
 use crate::host::volumes::{
     BootPolicyError, ChildStream, ContainerHold, ContainerRuntime, ContainerState, HELPER_LABEL,
@@ -57,23 +58,30 @@ fn pack_helper(program: &[u8]) -> std::io::Result<Vec<u8>> {
 
 impl DockerCluster {
     /// Returns its output.
-    async fn order(&self, arguments: &[&str], deadline: Deadline) -> Result<String, String> {
+    async fn order(&self, arguments: &[&str], deadline: Deadline) -> Result<String, ErrorChain> {
         let output = self.engine.run(&[&[self.engine.program], arguments].concat(), None, deadline).await?;
         let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
         match output.code {
             0 => Ok(text(&output.stdout)),
-            _ => Err(format!("`{}` failed: {}", self.engine.format_command(arguments), output.messages())),
+            _ => {
+                Err(format_err!("`{}` failed: {}", self.engine.format_command(arguments), output.messages()))
+            }
         }
     }
 
-    async fn change(&self, arguments: &[&str], deadline: Deadline) -> Result<(), String> {
+    async fn change(&self, arguments: &[&str], deadline: Deadline) -> Result<(), ErrorChain> {
         let changed = self.order(arguments, deadline).await;
         *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
         changed.map(drop)
     }
 
     /// podman takes only one container. Both engines fail if its process ends during the call, as it does in a crash loop.
-    async fn set_restart_policy(&self, name: &str, policy: &str, deadline: Deadline) -> Result<(), String> {
+    async fn set_restart_policy(
+        &self,
+        name: &str,
+        policy: &str,
+        deadline: Deadline,
+    ) -> Result<(), ErrorChain> {
         let words = ["update", &format!("--restart={policy}"), "--", name];
         let mut changed = self.change(&words, deadline).await;
         for _ in 1..UPDATE_ATTEMPTS {
@@ -86,7 +94,7 @@ impl DockerCluster {
         changed
     }
 
-    async fn find_fixed_policy(&self, deadline: Deadline) -> Result<Option<HoldObstacle>, String> {
+    async fn find_fixed_policy(&self, deadline: Deadline) -> Result<Option<HoldObstacle>, ErrorChain> {
         let members = self.list_members();
         let containers = members.iter().map(|member| &member.container);
         let with_policy =
@@ -113,7 +121,7 @@ impl ContainerRuntime for DockerCluster {
         self.place.clone()
     }
 
-    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String> {
+    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, ErrorChain> {
         let members = self.refresh_members().await;
         let containers = || members.iter().map(|member| &member.container);
         let describe = |one: &Container| {
@@ -125,8 +133,7 @@ impl ContainerRuntime for DockerCluster {
                 },
             )
         };
-        let before = serde_json::to_string(&containers().map(describe).collect::<Before>())
-            .map_err(|error| error.to_string())?;
+        let before = serde_json::to_string(&containers().map(describe).collect::<Before>())?;
         let (units, fixed) =
             tokio::try_join!(list_units(&self.engine, deadline), self.find_fixed_policy(deadline))?;
         let obstacles = containers()
@@ -134,8 +141,8 @@ impl ContainerRuntime for DockerCluster {
         Ok(HoldCheck { before, obstacles: obstacles.chain(fixed).collect() })
     }
 
-    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String> {
-        let before: Before = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), ErrorChain> {
+        let before: Before = serde_json::from_str(&hold.before)?;
         // A policy may have been set since the plan. An old podman can set none, so it is asked only if there is one.
         let members = self.list_members();
         let is_needless = |name: &str| {
@@ -161,8 +168,8 @@ impl ContainerRuntime for DockerCluster {
         hold: &ContainerHold,
         _: HoldEnd<'_>,
         deadline: Deadline,
-    ) -> Result<(), String> {
-        let before: Before = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+    ) -> Result<(), ErrorChain> {
+        let before: Before = serde_json::from_str(&hold.before)?;
         for (name, ContainerBefore { restart, runs }) in &before {
             if restart != NO_RESTART {
                 self.set_restart_policy(name, restart, deadline).await?;
@@ -174,7 +181,7 @@ impl ContainerRuntime for DockerCluster {
         Ok(())
     }
 
-    async fn read_state(&self, name: &str, deadline: Deadline) -> Result<ContainerState, String> {
+    async fn read_state(&self, name: &str, deadline: Deadline) -> Result<ContainerState, ErrorChain> {
         let state =
             self.order(&["container", "inspect", "--format={{.State.Status}}", "--", name], deadline).await?;
         Ok(match state.as_str() {
@@ -185,11 +192,11 @@ impl ContainerRuntime for DockerCluster {
     }
 
     /// The servers survive a kill. Without a quorum, their own end only waits for one.
-    async fn stop(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
+    async fn stop(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         self.change(&["stop", "-t", "2", "--", name], deadline).await
     }
 
-    async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
+    async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         self.change(&["start", "--", name], deadline).await
     }
 
@@ -201,8 +208,9 @@ impl ContainerRuntime for DockerCluster {
         if !matches!(by_policy, BootStart::Manual(_)) {
             return Ok(by_policy);
         }
-        let units =
-            show_units(&self.engine, deadline).await.map_err(|output| BootPolicyError::Engine { output })?;
+        let units = show_units(&self.engine, deadline)
+            .await
+            .map_err(|output| BootPolicyError::Engine { output: output.to_string() })?;
         Ok(if has_enabled_unit(&units, container) { BootStart::Hidden } else { by_policy })
     }
 
@@ -214,7 +222,7 @@ impl ContainerRuntime for DockerCluster {
         deadline: Deadline,
     ) -> Result<(), BootPolicyError> {
         let changed = self.set_restart_policy(name, name_policy(setting), deadline).await;
-        changed.map_err(|output| BootPolicyError::Engine { output })
+        changed.map_err(|output| BootPolicyError::Engine { output: output.to_string() })
     }
 
     fn name_commands(&self, name: &str) -> [Vec<String>; 2] {
@@ -222,15 +230,15 @@ impl ContainerRuntime for DockerCluster {
     }
 
     /// Volumes are given by name: with `--volumes-from`, `--rm` could remove one that has none of its own.
-    async fn open_helper(&self, name: &str, deadline: Deadline) -> Result<Box<dyn HelperStream>, String> {
+    async fn open_helper(&self, name: &str, deadline: Deadline) -> Result<Box<dyn HelperStream>, ErrorChain> {
         let members = self.list_members();
         let member = members.iter().map(|member| &member.container).find(|one| one.name() == name);
-        let member = member.ok_or_else(|| format!("the container {name} is gone"))?;
+        let member = member.with_context(|| format!("the container {name} is gone"))?;
         let image = member.0["Image"].as_str().unwrap_or_default();
         // The engine may be on another machine, or emulate the architecture of the image.
         let architecture =
             self.order(&["image", "inspect", "--format={{.Architecture}}", "--", image], deadline).await?;
-        let archive = pack_helper(find_helper_program(&architecture)?).map_err(|error| error.to_string())?;
+        let archive = pack_helper(find_helper_program(&architecture)?)?;
         let cleanup = if member.is_of_podman() { "--image-volume=ignore" } else { "--rm" };
         let mut words: Vec<String> =
             ["sh", "-c", START_HELPER, "sh", self.engine.program, &archive.len().to_string(), cleanup]

@@ -16,6 +16,7 @@ use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::dialer::{FarEnd, Network};
 use crate::discovery::contained::ContainedServer;
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{
     ContainerLook, MemberMachine, Observed, PodObstacle, ServerActivity, ServerContainer, ServiceRuns,
     Trouble, TroubleKind, Workload, is_among_hosts,
@@ -160,10 +161,14 @@ impl Platform for DockerCluster {
             .clone()
     }
 
-    async fn look(&self, name: &str, deadline: Deadline) -> Result<(MemberMachine, Vec<LogTail>), String> {
+    async fn look(
+        &self,
+        name: &str,
+        deadline: Deadline,
+    ) -> Result<(MemberMachine, Vec<LogTail>), ErrorChain> {
         let members = self.refresh_members().await;
         let MemberContainer { container, server } =
-            members.iter().find(|member| member.container.name() == name).ok_or("its container is gone")?;
+            members.iter().find(|member| member.container.name() == name).context("its container is gone")?;
         let command = |verb: &str| self.engine.format_command(&[verb, name]);
         let log = self
             .engine
@@ -193,7 +198,7 @@ impl Platform for DockerCluster {
         let machine = MemberMachine {
             activity: Observed::Known(container.read_activity()),
             service: Some(service),
-            log: Observed::unknown(log.as_ref().err().map_or("", String::as_str)),
+            log: Observed::unknown(log.as_ref().err().map(ErrorChain::to_string).unwrap_or_default()),
             settings: Some(settings),
             data_dir: server.dirs.first().map(|dir| dir.display().to_string()),
             disk: Observed::unknown("it is in a container"),
@@ -214,7 +219,7 @@ impl Platform for DockerCluster {
         argv: &[&str],
         into: Option<&File>,
         deadline: Deadline,
-    ) -> Result<CommandOutput, String> {
+    ) -> Result<CommandOutput, ErrorChain> {
         self.engine.run(&[&[self.engine.program, "exec", container], argv].concat(), into, deadline).await
     }
 
@@ -224,7 +229,7 @@ impl Platform for DockerCluster {
         span: Duration,
         into: &File,
         deadline: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let span = format!("{}s", span.as_secs());
         self.engine
             .run(&["sh", "-c", COPY_LOG, "sh", self.engine.program, &span, name], Some(into), deadline)
@@ -248,12 +253,12 @@ impl Platform for DockerCluster {
         all.find(|one| one.list_hosts().contains(&address.to_string())).map(|one| one.name().to_owned())
     }
 
-    async fn read_instance(&self, name: &str, deadline: Deadline) -> Result<ContainerInstance, String> {
+    async fn read_instance(&self, name: &str, deadline: Deadline) -> Result<ContainerInstance, ErrorChain> {
         let all = self.engine.list_containers(deadline).await?.containers.into_iter().map(Container);
         let container = all
             .into_iter()
             .find(|one| one.name() == name)
-            .ok_or_else(|| format!("the container {name} is gone"))?;
+            .with_context(|| format!("the container {name} is gone"))?;
         let is_running = container.read_activity() == ServerActivity::Running;
         Ok(ContainerInstance {
             id: container.read_start().to_owned(),
@@ -264,14 +269,14 @@ impl Platform for DockerCluster {
         })
     }
 
-    async fn check_restart(&self, name: &str, deadline: Deadline) -> Result<(), String> {
+    async fn check_restart(&self, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         let members = self.refresh_members().await;
         let member =
-            members.iter().find(|member| member.container.name() == name).ok_or("its container is gone")?;
+            members.iter().find(|member| member.container.name() == name).context("its container is gone")?;
         let units = self.units.get_or_try_init(|| units::list_units(&self.engine, deadline)).await?;
         let found = obstacles::list_obstacles(&member.container, units);
         match found.iter().find(|obstacle| obstacle.forbids_restart) {
-            Some(obstacle) => Err(format!("it {}. {}", obstacle.why, obstacle.instead)),
+            Some(obstacle) => Err(format_err!("it {}. {}", obstacle.why, obstacle.instead)),
             None => Ok(()),
         }
     }
@@ -282,13 +287,13 @@ impl Platform for DockerCluster {
         name: &str,
         instance: &str,
         deadline: Deadline,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, ErrorChain> {
         if self.read_instance(name, deadline).await?.id != instance {
             return Ok(None);
         }
         let output = self.engine.run(&[self.engine.program, "restart", name], None, deadline).await?;
         *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
-        if output.code == 0 { Ok(None) } else { Err(output.messages()) }
+        if output.code == 0 { Ok(None) } else { Err(ErrorChain::msg(output.messages())) }
     }
 
     fn restart_command(&self, name: &str) -> Vec<String> {

@@ -3,6 +3,7 @@
 use super::container::Container;
 use super::engine::Engine;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, bail};
 
 /// Those of the system and of the user. A machine without systemd has none.
 const SHOW_UNITS: &str = r"
@@ -21,7 +22,7 @@ pub(super) struct EngineUnit {
     dir: String,
 }
 
-pub(super) async fn list_units(engine: &Engine, deadline: Deadline) -> Result<Vec<EngineUnit>, String> {
+pub(super) async fn list_units(engine: &Engine, deadline: Deadline) -> Result<Vec<EngineUnit>, ErrorChain> {
     Ok(show_units(engine, deadline).await?.split("\n\n").filter_map(EngineUnit::parse).collect())
 }
 
@@ -39,10 +40,10 @@ fn read_property<'a>(shown: &'a str, key: &str) -> Option<&'a str> {
     shown.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='))
 }
 
-pub(super) async fn show_units(engine: &Engine, deadline: Deadline) -> Result<String, String> {
+pub(super) async fn show_units(engine: &Engine, deadline: Deadline) -> Result<String, ErrorChain> {
     let output = engine.run(&["sh", "-c", SHOW_UNITS], None, deadline).await?;
     if output.code != 0 || output.truncated {
-        return Err("the units of systemd cannot be listed".to_owned());
+        bail!("the units of systemd cannot be listed");
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

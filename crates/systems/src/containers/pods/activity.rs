@@ -3,6 +3,7 @@
 use super::quantity::parse_quantity;
 use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::kubernetes::{Method, describe_answer, encode};
 use crate::target::ContainerLimits;
 use serde_json::Value;
@@ -21,7 +22,7 @@ impl StatefulSetPods {
         span: Duration,
         mut into: &File,
         deadline: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let (previous, last) = tokio::join!(
             self.fetch_log(pod, span, true, deadline),
             self.fetch_log(pod, span, false, deadline)
@@ -29,7 +30,7 @@ impl StatefulSetPods {
         let last = last?;
         // A container that waits for its next start has one log under both names.
         let previous = previous.ok().filter(|text| *text != last).unwrap_or_default();
-        [previous, last].iter().try_for_each(|text| into.write_all(text)).map_err(|error| error.to_string())
+        [previous, last].iter().try_for_each(|text| into.write_all(text)).map_err(ErrorChain::from)
     }
 
     async fn fetch_log(
@@ -38,7 +39,7 @@ impl StatefulSetPods {
         span: Duration,
         is_previous: bool,
         deadline: Deadline,
-    ) -> Result<Vec<u8>, String> {
+    ) -> Result<Vec<u8>, ErrorChain> {
         let mut why = String::new();
         for lines in LOG_LINES {
             let request = format!(
@@ -48,11 +49,11 @@ impl StatefulSetPods {
             );
             match self.api.send(Method::GET, &self.pod_path(pod, &request), None, deadline).await {
                 Ok(answer) if answer.status == 200 => return Ok(answer.body),
-                Ok(answer) => return Err(describe_answer(&answer).detail),
+                Ok(answer) => return Err(ErrorChain::msg(describe_answer(&answer).detail)),
                 Err(trouble) => why = trouble.detail,
             }
         }
-        Err(why)
+        Err(ErrorChain::msg(why))
     }
 
     /// In all namespaces, or else in that of the cluster. A pod in the network of its node is not told apart from that node.

@@ -8,6 +8,7 @@ use super::{
 use crate::containers::{FoundCluster, FoundClusters, make_target};
 use crate::deadline::Deadline;
 use crate::discovery::contained::ServerReader;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{BackendKind, Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
 use crate::kubernetes::{ApiServer, encode};
@@ -222,15 +223,15 @@ impl PodSearch<'_> {
             referenced,
             scripts: BTreeMap::new(),
             nodes,
-            claims: claims.map_err(|trouble| trouble.detail),
-            budgets: budgets.map_err(|trouble| trouble.detail),
+            claims: claims.map_err(Trouble::without_kind),
+            budgets: budgets.map_err(Trouble::without_kind),
             pods: Mutex::default(),
             helpers: Mutex::default(),
             helper_fit: Default::default(),
             labelling_nodes: Default::default(),
             fresh_until: Deadline::after(FRESH_FOR).into(),
         };
-        let pods = Arc::new(platform.describe_pods(pods).map_err(|why| unusable(&why))?);
+        let pods = Arc::new(platform.describe_pods(pods).map_err(|why| unusable(&why.to_string()))?);
         let first = pods.iter().min_by_key(|pod| !pod.exists).ok_or_else(|| {
             Failure::failed(format!("{url} has no members: it is scaled to 0")).hint(
                 "its claims may still have the data: read `quorate runbook show pods` before you scale it up",
@@ -307,13 +308,13 @@ impl PodSearch<'_> {
         &self,
         pods: &[Value],
         deadline: Deadline,
-    ) -> BTreeMap<String, Result<Value, String>> {
+    ) -> BTreeMap<String, Result<Value, ErrorChain>> {
         let names: BTreeSet<&str> = pods.iter().filter_map(|pod| pod["spec"]["nodeName"].as_str()).collect();
         let read = names.into_iter().map(async |name| {
             let node = self.api.get(&format!("/api/v1/nodes/{}", encode(name)), deadline).await;
             let node = node
-                .map_err(|trouble| trouble.detail)
-                .and_then(|node| node.ok_or(format!("the node {name} does not exist")));
+                .map_err(Trouble::without_kind)
+                .and_then(|node| node.with_context(|| format!("the node {name} does not exist")));
             (name.to_owned(), node)
         });
         join_all(read).await.into_iter().collect()

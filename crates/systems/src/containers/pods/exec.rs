@@ -2,6 +2,7 @@
 
 use super::{StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, bail, format_err};
 use crate::host::{CommandOutput, OUTPUT_LIMIT, STDERR_LIMIT};
 use crate::kubernetes::{Frame, encode};
 use serde_json::Value;
@@ -27,11 +28,11 @@ impl StatefulSetPods {
         &self,
         command: PodCommand<'_>,
         deadline: Deadline,
-    ) -> Result<String, String> {
+    ) -> Result<String, ErrorChain> {
         let output = self.run_in_pod(command, None, deadline).await?;
         match output.code {
             0 => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-            code => Err(format!(
+            code => Err(format_err!(
                 "a command in the pod {} failed with exit code {code}: {}",
                 command.pod,
                 output.messages()
@@ -44,9 +45,9 @@ impl StatefulSetPods {
         command: PodCommand<'_>,
         into: Option<&File>,
         deadline: Deadline,
-    ) -> Result<CommandOutput, String> {
+    ) -> Result<CommandOutput, ErrorChain> {
         let ran = deadline.run(self.exchange(command, into, deadline)).await;
-        ran.unwrap_or_else(|| Err("the command did not end in time".into()))
+        ran.unwrap_or_else(|| Err(format_err!("the command did not end in time")))
     }
 
     /// Only the status at its end shows that the output is whole.
@@ -55,7 +56,7 @@ impl StatefulSetPods {
         command: PodCommand<'_>,
         mut into: Option<&File>,
         deadline: Deadline,
-    ) -> Result<CommandOutput, String> {
+    ) -> Result<CommandOutput, ErrorChain> {
         let PodCommand { pod, container, argv, input } = command;
         let words: String = argv.iter().map(|word| format!("&command={}", encode(word))).collect();
         let request = format!(
@@ -65,7 +66,7 @@ impl StatefulSetPods {
         );
         let opened = self.api.open_channels(&self.pod_path(pod, &request), deadline).await;
         let mut channels =
-            opened.map_err(|trouble| format!("no exec in the pod {pod}: {}", trouble.detail))?;
+            opened.map_err(|trouble| format_err!("no exec in the pod {pod}: {}", trouble.detail))?;
         if !input.is_empty() {
             // If that fails, the status or the end of the connection says why.
             channels.sender.send(STDIN, input).await;
@@ -73,9 +74,7 @@ impl StatefulSetPods {
         let mut output = CommandOutput { code: 0, stdout: Vec::new(), stderr: Vec::new(), truncated: false };
         loop {
             match (channels.receiver.receive().await, &mut into) {
-                (Frame::Data(STDOUT, bytes), Some(file)) => {
-                    file.write_all(&bytes).map_err(|error| error.to_string())?
-                }
+                (Frame::Data(STDOUT, bytes), Some(file)) => file.write_all(&bytes)?,
                 (Frame::Data(STDOUT, bytes), None) => {
                     output.truncated |= output.stdout.len() + bytes.len() > OUTPUT_LIMIT;
                     output.stdout.extend(bytes.iter().take(OUTPUT_LIMIT - output.stdout.len()));
@@ -87,7 +86,7 @@ impl StatefulSetPods {
                     return Ok(CommandOutput { code: read_exit_code(&status)?, ..output });
                 }
                 (Frame::Closed | Frame::Broken, _) => {
-                    return Err(format!("the connection to the pod {pod} broke"));
+                    bail!("the connection to the pod {pod} broke");
                 }
             }
         }
@@ -95,12 +94,12 @@ impl StatefulSetPods {
 }
 
 /// The error says why the command did not run.
-fn read_exit_code(status: &[u8]) -> Result<i32, String> {
+fn read_exit_code(status: &[u8]) -> Result<i32, ErrorChain> {
     let status: Value = serde_json::from_slice(status).unwrap_or_default();
     let cause = read_list(&status["details"]["causes"]).iter().find(|cause| cause["reason"] == "ExitCode");
     match cause.and_then(|cause| read_text(&cause["message"]).parse().ok()) {
         Some(code) => Ok(code),
         None if status["status"] == "Success" => Ok(0),
-        None => Err(format!("the command did not run: {}", read_text(&status["message"]))),
+        None => Err(format_err!("the command did not run: {}", read_text(&status["message"]))),
     }
 }

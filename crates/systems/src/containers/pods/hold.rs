@@ -9,6 +9,7 @@ use super::{
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::facts::ServerActivity;
 use crate::host::volumes::{
     ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, HoldEnd, HoldObstacle,
@@ -132,15 +133,19 @@ impl StatefulSetPods {
         format!("{}/{}", path_beside(&self.set, collection), encode(name))
     }
 
-    pub(super) async fn read_object(&self, path: &str, deadline: Deadline) -> Result<Option<Value>, String> {
-        self.api.get(path, deadline).await.map_err(|trouble| format!("the API server: {trouble}"))
+    pub(super) async fn read_object(
+        &self,
+        path: &str,
+        deadline: Deadline,
+    ) -> Result<Option<Value>, ErrorChain> {
+        self.api.get(path, deadline).await.context("the API server")
     }
 
-    pub(super) async fn read_set(&self, deadline: Deadline) -> Result<Value, String> {
+    pub(super) async fn read_set(&self, deadline: Deadline) -> Result<Value, ErrorChain> {
         if group::is_group(&self.set) {
-            return Err(group::ONLY_READ.into());
+            return Err(ErrorChain::msg(group::ONLY_READ));
         }
-        Ok(self.read_object(&self.set_path(), deadline).await?.ok_or("its StatefulSet is gone")?)
+        Ok(self.read_object(&self.set_path(), deadline).await?.context("its StatefulSet is gone")?)
     }
 
     /// `None` if the object exists already, has changed, or is gone.
@@ -150,15 +155,15 @@ impl StatefulSetPods {
         path: &str,
         body: &Value,
         deadline: Deadline,
-    ) -> Result<Option<Value>, String> {
+    ) -> Result<Option<Value>, ErrorChain> {
         let is_new = method == Method::POST;
         let answer = self.api.send(method, path, Some(body), deadline).await;
-        let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
+        let answer = answer.context("the API server")?;
         match answer.status {
             200..=202 => Ok(Some(serde_json::from_slice(&answer.body).unwrap_or_default())),
             CONFLICT => Ok(None),
             404 if !is_new => Ok(None),
-            _ => Err(describe_answer(&answer).detail),
+            _ => Err(ErrorChain::msg(describe_answer(&answer).detail)),
         }
     }
 
@@ -169,41 +174,41 @@ impl StatefulSetPods {
         read: &Value,
         mut patch: Value,
         deadline: Deadline,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, ErrorChain> {
         patch["metadata"]["resourceVersion"] = read["metadata"]["resourceVersion"].clone();
         Ok(self.change(Method::PATCH, path, &patch, deadline).await?.is_some())
     }
 
-    pub(super) async fn read_pods(&self, deadline: Deadline) -> Result<Vec<MemberPod>, String> {
+    pub(super) async fn read_pods(&self, deadline: Deadline) -> Result<Vec<MemberPod>, ErrorChain> {
         let objects = list_owned_pods(&self.api, &self.set, deadline).await;
-        self.describe_pods(objects.map_err(|trouble| format!("the API server: {trouble}"))?)
+        self.describe_pods(objects.context("the API server")?)
     }
 
-    pub(super) async fn read_pod(&self, name: &str, deadline: Deadline) -> Result<MemberPod, String> {
+    pub(super) async fn read_pod(&self, name: &str, deadline: Deadline) -> Result<MemberPod, ErrorChain> {
         let found = self.read_pods(deadline).await?.into_iter().find(|pod| pod.name == name);
-        found.ok_or_else(|| format!("the StatefulSet has no pod {name}"))
+        found.with_context(|| format!("the StatefulSet has no pod {name}"))
     }
 
     /// As soon as its controller makes pods from its present template.
-    async fn read_settled_set(&self, hold: &ContainerHold, deadline: Deadline) -> Result<Value, String> {
+    async fn read_settled_set(&self, hold: &ContainerHold, deadline: Deadline) -> Result<Value, ErrorChain> {
         loop {
             let set = self.read_set(deadline).await?;
             let mark = read_mark(&set);
             if !mark.is_null() && mark["run"] != hold.run.as_str() {
-                return Err(format!("the run {} holds the StatefulSet", read_text(&mark["run"])));
+                bail!("the run {} holds the StatefulSet", read_text(&mark["run"]));
             }
             if set["status"]["observedGeneration"].as_u64() >= set["metadata"]["generation"].as_u64() {
                 return Ok(set);
             }
             if deadline.remaining() <= POLL * 10 {
-                return Err("the controller of StatefulSets has not seen the last change".into());
+                bail!("the controller of StatefulSets has not seen the last change");
             }
             diagnostic::pause(POLL).await;
         }
     }
 
     /// With OrderedReady, the controller creates no pod and no claim after a pod that is not ready.
-    async fn create_missing_claims(&self, set: &Value, deadline: Deadline) -> Result<(), String> {
+    async fn create_missing_claims(&self, set: &Value, deadline: Deadline) -> Result<(), ErrorChain> {
         for pod in self.read_pods(deadline).await?.iter().filter(|pod| !pod.exists) {
             for claim in template::make_claims(set, &pod.name) {
                 if self
@@ -220,7 +225,7 @@ impl StatefulSetPods {
     }
 
     /// False if the pod has to be read again.
-    async fn try_start(&self, pod: &MemberPod, deadline: Deadline) -> Result<bool, String> {
+    async fn try_start(&self, pod: &MemberPod, deadline: Deadline) -> Result<bool, ErrorChain> {
         let node = if pod.find_node().is_none() { self.share_volumes(pod, deadline).await? } else { None };
         if pod.exists && !is_gated(pod) {
             return Ok(pod.object["metadata"]["deletionTimestamp"].is_null());
@@ -242,7 +247,7 @@ impl StatefulSetPods {
 
     /// They differ from the template before the run only by the gate, and get its `revision`. With the label of their own, the
     /// controller would replace them all; with that of a template that was changed meanwhile, none. False if they have to be read again.
-    async fn release_pods(&self, revision: &Value, deadline: Deadline) -> Result<bool, String> {
+    async fn release_pods(&self, revision: &Value, deadline: Deadline) -> Result<bool, ErrorChain> {
         let mut is_done = true;
         for pod in self.read_pods(deadline).await? {
             if pod.exists && pod.object["metadata"]["annotations"][GATE].is_string() {
@@ -262,7 +267,7 @@ impl StatefulSetPods {
         Ok(is_done)
     }
 
-    async fn find_newest_claim(&self, deadline: Deadline) -> Result<Option<Timestamp>, String> {
+    async fn find_newest_claim(&self, deadline: Deadline) -> Result<Option<Timestamp>, ErrorChain> {
         let mut newest = None;
         for pod in self.read_pods(deadline).await? {
             let claims = self.read_claims(&pod, deadline).await?;
@@ -282,7 +287,7 @@ impl ContainerRuntime for StatefulSetPods {
         self.api.url.clone()
     }
 
-    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String> {
+    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, ErrorChain> {
         if group::is_group(&self.set) {
             let instead =
                 "Save what is left, and follow the procedure of their operator: `quorate runbook show pods`."
@@ -298,15 +303,15 @@ impl ContainerRuntime for StatefulSetPods {
         })
     }
 
-    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String> {
-        let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), ErrorChain> {
+        let before: Value = serde_json::from_str(&hold.before)?;
         let mark = make_mark(hold, &before);
         let set = loop {
             let set = self.read_settled_set(hold, deadline).await?;
             match (read_mark(&set).is_null(), is_held(&set)) {
                 (false, true) => break set,
                 (true, _) if describe_before(&set) != before => {
-                    return Err("the StatefulSet has changed since the plan was made".into());
+                    bail!("the StatefulSet has changed since the plan was made");
                 }
                 _ => {
                     self.patch(&self.set_path(), &set, make_hold_patch(&set, &mark.to_string()), deadline)
@@ -324,8 +329,8 @@ impl ContainerRuntime for StatefulSetPods {
         _: &Consent,
         hold: &ContainerHold,
         deadline: Deadline,
-    ) -> Result<bool, String> {
-        let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+    ) -> Result<bool, ErrorChain> {
+        let before: Value = serde_json::from_str(&hold.before)?;
         let mut is_renewed = false;
         loop {
             let set = self.read_settled_set(hold, deadline).await?;
@@ -333,7 +338,7 @@ impl ContainerRuntime for StatefulSetPods {
                 return Ok(is_renewed);
             }
             if set["metadata"]["uid"] != before["uid"] {
-                return Err("the StatefulSet has been created again".into());
+                bail!("the StatefulSet has been created again");
             }
             let patch = make_hold_patch(&set, &make_mark(hold, &before).to_string());
             is_renewed |= self.patch(&self.set_path(), &set, patch, deadline).await?;
@@ -350,8 +355,8 @@ impl ContainerRuntime for StatefulSetPods {
         hold: &ContainerHold,
         end: HoldEnd<'_>,
         deadline: Deadline,
-    ) -> Result<(), String> {
-        let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+    ) -> Result<(), ErrorChain> {
+        let before: Value = serde_json::from_str(&hold.before)?;
         let mut may_own_fields = true;
         loop {
             let set = self.read_settled_set(hold, deadline).await?;
@@ -396,12 +401,12 @@ impl ContainerRuntime for StatefulSetPods {
         }
     }
 
-    async fn read_state(&self, name: &str, deadline: Deadline) -> Result<ContainerState, String> {
+    async fn read_state(&self, name: &str, deadline: Deadline) -> Result<ContainerState, ErrorChain> {
         let pod = self.read_pod(name, deadline).await?;
         let runs = pod.read_activity() == ServerActivity::Running;
         match pod.find_node() {
             Some(node) if self.is_node_lost(&pod) => {
-                Err(format!("the node {node} of the pod {name} does not report"))
+                Err(format_err!("the node {node} of the pod {name} does not report"))
             }
             Some(_) if runs && pod.object["metadata"]["deletionTimestamp"].is_null() => {
                 Ok(ContainerState::Running)
@@ -414,9 +419,11 @@ impl ContainerRuntime for StatefulSetPods {
         }
     }
 
-    async fn stop(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
+    async fn stop(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         if !is_held(&self.read_set(deadline).await?) {
-            return Err("something has removed the gate from the StatefulSet, so the pod would start again: pause what changes it, and roll back".into());
+            bail!(
+                "something has removed the gate from the StatefulSet, so the pod would start again: pause what changes it, and roll back"
+            );
         }
         let pod = self.read_pod(name, deadline).await?;
         let metadata = &pod.object["metadata"];
@@ -425,7 +432,7 @@ impl ContainerRuntime for StatefulSetPods {
             && metadata["deletionGracePeriodSeconds"].as_u64().is_none_or(|grace| grace > GRACE_SECONDS)
         {
             if let Some(obstacle) = self.check_claims(std::slice::from_ref(&pod), deadline).await?.pop() {
-                return Err(obstacle.why);
+                return Err(ErrorChain::msg(obstacle.why));
             }
             let options =
                 json!({ "gracePeriodSeconds": GRACE_SECONDS, "preconditions": { "uid": metadata["uid"] } });
@@ -435,7 +442,7 @@ impl ContainerRuntime for StatefulSetPods {
         Ok(())
     }
 
-    async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
+    async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         while !self.try_start(&self.read_pod(name, deadline).await?, deadline).await? {
             diagnostic::pause(POLL).await;
         }
@@ -453,7 +460,7 @@ impl ContainerRuntime for StatefulSetPods {
         ]
     }
 
-    async fn open_helper(&self, name: &str, deadline: Deadline) -> Result<Box<dyn HelperStream>, String> {
+    async fn open_helper(&self, name: &str, deadline: Deadline) -> Result<Box<dyn HelperStream>, ErrorChain> {
         self.open_pod_helper(name, deadline).await
     }
 

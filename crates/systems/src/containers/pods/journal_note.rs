@@ -4,6 +4,7 @@ use super::hold::read_mark;
 use super::{StatefulSetPods, group, read_text};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::facts::OpenRun;
 use crate::host::volumes::JournalNote;
 use async_trait::async_trait;
@@ -31,14 +32,14 @@ pub(super) fn describe_holding_run(set: &Value) -> Option<OpenRun> {
 
 impl StatefulSetPods {
     /// No run can have begun on pods without a StatefulSet.
-    async fn read_annotated(&self, deadline: Deadline) -> Result<Value, String> {
+    async fn read_annotated(&self, deadline: Deadline) -> Result<Value, ErrorChain> {
         if group::is_group(&self.set) { Ok(Value::Null) } else { self.read_set(deadline).await }
     }
 }
 
 #[async_trait]
 impl JournalNote for StatefulSetPods {
-    async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, String> {
+    async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, ErrorChain> {
         Ok(find_note(&self.read_annotated(deadline).await?).map(str::to_owned))
     }
 
@@ -48,7 +49,7 @@ impl JournalNote for StatefulSetPods {
         expected: Option<&str>,
         new: Option<&str>,
         deadline: Deadline,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, ErrorChain> {
         let set = self.read_set(deadline).await?;
         if find_note(&set) != expected {
             return Ok(false);
@@ -62,7 +63,7 @@ impl JournalNote for StatefulSetPods {
         .await
     }
 
-    async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, String> {
+    async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, ErrorChain> {
         Ok(read_mark(&self.read_annotated(deadline).await?)["run"].as_str().map(str::to_owned))
     }
 }

@@ -4,6 +4,7 @@ use super::pod::MemberPod;
 use super::{StatefulSetPods, group, path_beside, read_name, read_text};
 use crate::containers::LOG_LINES;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{
     ContainerLook, DataStorage, MemberMachine, Observed, PodObstacle, ServerActivity, ServiceRuns,
 };
@@ -39,7 +40,7 @@ impl StatefulSetPods {
         let is_lost = pod.exists && self.is_node_lost(pod);
         let (events, logs) = tokio::join!(self.read_events(pod, deadline), async {
             if is_lost {
-                Err("its node does not report".to_owned())
+                Err(format_err!("its node does not report"))
             } else {
                 self.read_logs(pod, deadline).await
             }
@@ -81,7 +82,9 @@ impl StatefulSetPods {
                 Observed::Known(activity)
             },
             service: Some(service),
-            log: Observed::unknown(logs.as_ref().err().map_or("it has none yet", String::as_str)),
+            log: Observed::unknown(
+                logs.as_ref().err().map_or_else(|| "it has none yet".to_owned(), ErrorChain::to_string),
+            ),
             settings: Some(set),
             data_dir: pod.server.dirs.first().map(|dir| dir.display().to_string()),
             disk: Observed::unknown("it is in a pod"),
@@ -151,7 +154,7 @@ impl StatefulSetPods {
     }
 
     /// Of a container that waits, the kubelet gives that of its last run.
-    async fn read_logs(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<LogTail>, String> {
+    async fn read_logs(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<LogTail>, ErrorChain> {
         let last_run = pod.find_last_run();
         let is_running = pod.read_activity() == ServerActivity::Running;
         if !is_running && last_run.is_none() {
@@ -180,13 +183,13 @@ impl StatefulSetPods {
         pod: &MemberPod,
         is_previous: bool,
         deadline: Deadline,
-    ) -> Result<LogTail, String> {
+    ) -> Result<LogTail, ErrorChain> {
         let request =
             format!("log?container={}&tailLines={LOG_LINES}&previous={is_previous}", encode(&pod.container));
         let answer = self.api.send(Method::GET, &self.pod_path(&pod.name, &request), None, deadline).await;
-        let answer = answer.map_err(|trouble| trouble.detail)?;
+        let answer = answer.map_err(crate::facts::Trouble::without_kind)?;
         if answer.status != 200 {
-            return Err(describe_answer(&answer).detail);
+            return Err(ErrorChain::msg(describe_answer(&answer).detail));
         }
         let verb = format!(
             "{} logs --tail=50{} -c",

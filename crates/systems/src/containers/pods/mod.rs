@@ -24,6 +24,7 @@ pub use discover::{PodSearch, find_clusters};
 
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{BackendKind, MemberMachine, Observed, ServerContainer, Trouble, TroubleKind, Workload};
 use crate::host::CommandOutput;
 use crate::kubernetes::{ApiServer, encode};
@@ -55,9 +56,9 @@ struct StatefulSetPods {
     kubectl: Vec<String>,
     referenced: Referenced,
     scripts: scripts::ImageScripts,
-    nodes: BTreeMap<String, Result<Value, String>>,
-    claims: Result<Vec<Value>, String>,
-    budgets: Result<Vec<Value>, String>,
+    nodes: BTreeMap<String, Result<Value, ErrorChain>>,
+    claims: Result<Vec<Value>, ErrorChain>,
+    budgets: Result<Vec<Value>, ErrorChain>,
     pods: Mutex<Arc<Vec<MemberPod>>>,
     fresh_until: tokio::sync::Mutex<Deadline>,
     /// By the name of their member's pod.
@@ -129,11 +130,15 @@ impl StatefulSetPods {
     }
 
     /// `None` without the right to list them.
-    async fn list_if_allowed(&self, path: &str, deadline: Deadline) -> Result<Option<Vec<Value>>, String> {
+    async fn list_if_allowed(
+        &self,
+        path: &str,
+        deadline: Deadline,
+    ) -> Result<Option<Vec<Value>>, ErrorChain> {
         match self.api.list(path, "", |_| true, deadline).await {
             Ok(objects) => Ok(Some(objects)),
             Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(None),
-            Err(trouble) => Err(format!("the API server: {trouble}")),
+            Err(trouble) => Err(ErrorChain::from(trouble).context("the API server")),
         }
     }
 
@@ -204,9 +209,9 @@ impl Platform for StatefulSetPods {
         &self,
         container: &str,
         deadline: Deadline,
-    ) -> Result<(MemberMachine, Vec<LogTail>), String> {
+    ) -> Result<(MemberMachine, Vec<LogTail>), ErrorChain> {
         let pods = self.refresh_pods().await;
-        let pod = pods.iter().find(|pod| pod.name == container).ok_or("its pod is gone")?;
+        let pod = pods.iter().find(|pod| pod.name == container).context("its pod is gone")?;
         Ok(self.look_at_pod(pod, &pods, deadline).await)
     }
 
@@ -216,7 +221,7 @@ impl Platform for StatefulSetPods {
         argv: &[&str],
         into: Option<&File>,
         deadline: Deadline,
-    ) -> Result<CommandOutput, String> {
+    ) -> Result<CommandOutput, ErrorChain> {
         let command =
             exec::PodCommand { pod: container, container: &self.name_container(container), argv, input: &[] };
         self.run_in_pod(command, into, deadline).await
@@ -228,7 +233,7 @@ impl Platform for StatefulSetPods {
         span: Duration,
         into: &File,
         deadline: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         self.copy_pod_log(container, span, into, deadline).await
     }
 
@@ -243,11 +248,15 @@ impl Platform for StatefulSetPods {
         self.find_pod_at(address, deadline).await
     }
 
-    async fn read_instance(&self, container: &str, deadline: Deadline) -> Result<ContainerInstance, String> {
+    async fn read_instance(
+        &self,
+        container: &str,
+        deadline: Deadline,
+    ) -> Result<ContainerInstance, ErrorChain> {
         self.read_pod_instance(container, deadline).await
     }
 
-    async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), String> {
+    async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         self.check_deletion(container, deadline).await
     }
 
@@ -257,7 +266,7 @@ impl Platform for StatefulSetPods {
         container: &str,
         instance: &str,
         deadline: Deadline,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, ErrorChain> {
         self.evict_pod(consent, container, instance, deadline).await
     }
 

@@ -6,6 +6,7 @@ use super::pod::MemberPod;
 use super::template::{self, find_container};
 use super::{StatefulSetPods, read_list, read_name, read_text};
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
 use crate::kubernetes::{Method, encode};
 use crate::quote::shell_join;
@@ -164,7 +165,7 @@ impl StatefulSetPods {
         &self,
         set: &Value,
         deadline: Deadline,
-    ) -> Result<Vec<HoldObstacle>, String> {
+    ) -> Result<Vec<HoldObstacle>, ErrorChain> {
         if let Some(other) = self.describe_other_run(set) {
             return Ok(vec![other]);
         }
@@ -211,7 +212,7 @@ impl StatefulSetPods {
         })
     }
 
-    async fn check_rights(&self, deadline: Deadline) -> Result<Option<HoldObstacle>, String> {
+    async fn check_rights(&self, deadline: Deadline) -> Result<Option<HoldObstacle>, ErrorChain> {
         let ask = async |&(verb, name): &(&str, &str)| {
             let (resource, part) = name.split_once('/').unwrap_or((name, ""));
             let (resource, group) = resource.split_once('.').unwrap_or((resource, ""));
@@ -221,7 +222,7 @@ impl StatefulSetPods {
             let review = self
                 .change(Method::POST, path, &json!({ "spec": { "resourceAttributes": wanted } }), deadline)
                 .await?;
-            Ok::<_, String>(
+            Ok::<_, ErrorChain>(
                 (review.unwrap_or_default()["status"]["allowed"] != true).then(|| format!("{verb} {name}")),
             )
         };
@@ -292,7 +293,7 @@ impl StatefulSetPods {
         &self,
         pods: &[MemberPod],
         deadline: Deadline,
-    ) -> Result<Vec<HoldObstacle>, String> {
+    ) -> Result<Vec<HoldObstacle>, ErrorChain> {
         let mut found = Vec::new();
         for (pod, name) in pods
             .iter()

@@ -5,6 +5,7 @@ use super::stateful_set::read_creation;
 use super::template::{self, list_mounts};
 use super::{StatefulSetPods, find_named, group, read_list, read_name, read_text};
 use crate::discovery::contained::{ContainedServer, ServerReader};
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::{DataStorage, Observed, PodObstacle, RunEnding, ServerActivity};
 use crate::transport::limits::MAX_MEMBERS;
 use serde_json::Value;
@@ -24,11 +25,11 @@ pub(super) struct MemberPod {
 
 impl StatefulSetPods {
     /// By ordinal: each that the StatefulSet wants, and those that it still has.
-    pub(super) fn describe_pods(&self, mut objects: Vec<Value>) -> Result<Vec<MemberPod>, String> {
+    pub(super) fn describe_pods(&self, mut objects: Vec<Value>) -> Result<Vec<MemberPod>, ErrorChain> {
         let first = self.set["spec"]["ordinals"]["start"].as_u64().unwrap_or(0);
         let replicas = self.set["spec"]["replicas"].as_u64().unwrap_or(1);
         if replicas.max(objects.len() as u64) > MAX_MEMBERS as u64 {
-            return Err(format!("it has more than {MAX_MEMBERS} pods"));
+            bail!("it has more than {MAX_MEMBERS} pods");
         }
         let wanted = (first..first.saturating_add(replicas))
             .map(|ordinal| (ordinal, (false, template::make_pod(&self.set, ordinal))));
@@ -50,7 +51,7 @@ impl StatefulSetPods {
             let container = name_server_container(&object, &self.container);
             let spec = template::describe_container(&object, &container, &self.referenced);
             let server = ServerReader::recognise(&spec)
-                .ok_or_else(|| format!("its pod {name} runs no server"))?
+                .with_context(|| format!("its pod {name} runs no server"))?
                 .describe()?;
             pods.push(MemberPod { name, exists, object, container, server, hosts: spec.hosts });
         }

@@ -5,6 +5,7 @@ use super::stateful_set::{count_allowed, is_selected};
 use super::{StatefulSetPods, read_name, read_text};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::{PodObstacle, ServerActivity};
 use crate::kubernetes::{Method, describe_answer, encode};
 use crate::target::ContainerInstance;
@@ -18,10 +19,10 @@ impl StatefulSetPods {
         &self,
         name: &str,
         deadline: Deadline,
-    ) -> Result<ContainerInstance, String> {
+    ) -> Result<ContainerInstance, ErrorChain> {
         let pod = &self.read_pod(name, deadline).await?;
         if pod.exists && self.is_node_lost(pod) {
-            return Err(format!("the node of the pod {name} does not report"));
+            bail!("the node of the pod {name} does not report");
         }
         let is_running = pod.read_activity() == ServerActivity::Running;
         let is_stuck = matches!(pod.find_obstacle(), Some((PodObstacle::Image | PodObstacle::Settings, _)));
@@ -36,9 +37,9 @@ impl StatefulSetPods {
     }
 
     /// During a rolling update, the controller deletes pods too, and asks only whether the others are ready.
-    pub(super) async fn check_deletion(&self, pod: &str, deadline: Deadline) -> Result<(), String> {
+    pub(super) async fn check_deletion(&self, pod: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         if super::group::is_group(&self.set) {
-            return Err(format!("{}; let their operator restart them", super::group::ONLY_READ));
+            bail!("{}; let their operator restart them", super::group::ONLY_READ);
         }
         let name = read_name(&self.set);
         let set = self.read_set(deadline).await?;
@@ -48,9 +49,7 @@ impl StatefulSetPods {
             count(&set["status"]["replicas"]).saturating_sub(count(&set["status"]["updatedReplicas"]));
         if strategy["type"] == "RollingUpdate" && outdated > count(&strategy["rollingUpdate"]["partition"]) {
             let status = crate::quote::shell_join(&self.kubectl);
-            return Err(format!(
-                "its StatefulSet is being updated: see `{status} rollout status statefulset/{name}`"
-            ));
+            bail!("its StatefulSet is being updated: see `{status} rollout status statefulset/{name}`");
         }
         let own = self.read_pod(pod, deadline).await?;
         let replicas = count(&set["spec"]["replicas"]);
@@ -58,7 +57,7 @@ impl StatefulSetPods {
         if let Some(budget) =
             budgets.iter().find(|budget| own.takes_clients() && count_allowed(budget, replicas) == 0)
         {
-            return Err(format!("the disruption budget {} lets no pod be evicted", read_name(budget)));
+            bail!("the disruption budget {} lets no pod be evicted", read_name(budget));
         }
         self.remove_pod(&own, &json!({ "dryRun": ["All"] }), deadline).await.map(drop)
     }
@@ -70,7 +69,7 @@ impl StatefulSetPods {
         name: &str,
         uid: &str,
         deadline: Deadline,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, ErrorChain> {
         let pods = self.read_pods(deadline).await?;
         let Some(pod) = pods.iter().find(|pod| pod.name == name && pod.object["metadata"]["uid"] == uid)
         else {
@@ -91,13 +90,13 @@ impl StatefulSetPods {
         pod: &MemberPod,
         options: &Value,
         deadline: Deadline,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, ErrorChain> {
         let eviction = json!({ "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod.name }, "deleteOptions": options });
         let answer = self
             .api
             .send(Method::POST, &self.pod_path(&pod.name, "eviction"), Some(&eviction), deadline)
             .await;
-        let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
+        let answer = answer.context("the API server")?;
         match answer.status {
             200..=202 | 404 | 409 => return Ok(None),
             429 => {
@@ -109,7 +108,7 @@ impl StatefulSetPods {
             }
             // The role may only delete, or several budgets select the pod.
             403 | 500 => {}
-            _ => return Err(describe_answer(&answer).detail),
+            _ => return Err(ErrorChain::msg(describe_answer(&answer).detail)),
         }
         let budgets = self.read_budgets(pod, deadline).await?;
         let is_used_up = |budget: &&Value| pod.takes_clients() && budget["status"]["disruptionsAllowed"] == 0;
@@ -122,7 +121,7 @@ impl StatefulSetPods {
     }
 
     /// None if they may not be read: the right to delete pods is enough for a restart.
-    async fn read_budgets(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<Value>, String> {
+    async fn read_budgets(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<Value>, ErrorChain> {
         let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
         let path = format!("/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets");
         let selects =

@@ -7,6 +7,7 @@ use super::template::{describe_container, find_container, make_pod};
 use super::{StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::discovery::contained::ContainerSpec;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, Observed, QuorumNeed, ServerActivity};
 use crate::format::probes::{find_image_script, needs_quorum, removes_member};
 use crate::format::shell::{list_programs, list_script_programs};
@@ -45,7 +46,7 @@ const MAX_SCRIPT_BYTES: usize = 64 << 10;
 const PRINT_SCRIPT: &str = r#"head -c "$1" <"$(command -v "$0" || echo "$0")""#;
 
 /// The text, or why it was not read, by the image and the name by which it is run.
-pub(super) type ImageScripts = BTreeMap<(String, String), Result<String, String>>;
+pub(super) type ImageScripts = BTreeMap<(String, String), Result<String, ErrorChain>>;
 
 /// A probe or a hook, followed through its scripts.
 #[derive(Default)]
@@ -69,7 +70,7 @@ pub(super) struct ScriptReader<'a> {
 }
 
 impl ScriptReader<'_> {
-    fn find_in_image(&self, program: &str) -> Option<&Result<String, String>> {
+    fn find_in_image(&self, program: &str) -> Option<&Result<String, ErrorChain>> {
         self.scripts.get(&(self.spec.image.clone(), program.to_owned()))
     }
 
@@ -199,7 +200,7 @@ impl StatefulSetPods {
                 let Some(program) = reader.find_wanted(container) else { break };
                 let text = match is_running(&pod) {
                     true => self.read_script(&pod.name, &program, deadline).await,
-                    false => Err("no container of its image is running".to_owned()),
+                    false => Err(format_err!("no container of its image is running")),
                 };
                 scripts.insert((spec.image.clone(), program), text);
             }
@@ -207,7 +208,7 @@ impl StatefulSetPods {
         scripts
     }
 
-    async fn read_script(&self, pod: &str, program: &str, deadline: Deadline) -> Result<String, String> {
+    async fn read_script(&self, pod: &str, program: &str, deadline: Deadline) -> Result<String, ErrorChain> {
         let argv = ["sh", "-c", PRINT_SCRIPT, program, &MAX_SCRIPT_BYTES.to_string()];
         let text = self
             .read_output(
@@ -217,7 +218,7 @@ impl StatefulSetPods {
             .await?;
         match text.len() < MAX_SCRIPT_BYTES && !text.contains('\0') {
             true => Ok(text),
-            false => Err("it is not a script of less than 64 KiB".into()),
+            false => Err(format_err!("it is not a script of less than 64 KiB")),
         }
     }
 

@@ -4,6 +4,7 @@ use super::scripts::ScriptReader;
 use super::template::{self, find_container};
 use super::{StatefulSetPods, read_list, read_name, read_text};
 use crate::discovery::contained::ContainerSpec;
+use crate::error::ErrorChain;
 use crate::facts::{DisruptionBudget, KnownChart, Observed, StatefulSet};
 use jiff::Timestamp;
 use serde_json::Value;
@@ -90,7 +91,7 @@ impl StatefulSetPods {
             budgets: Observed::from_result(self.budgets.as_ref().map(describe_budgets)),
             chart: recognise_chart(&self.set["metadata"]["labels"], &files),
             run: super::journal_note::describe_holding_run(&self.set),
-            unread_claims: self.claims.as_ref().err().cloned(),
+            unread_claims: self.claims.as_ref().err().map(ErrorChain::to_string),
         }
     }
 }

@@ -2,6 +2,7 @@ use super::scripts::ScriptReader;
 use super::stateful_set::{count_allowed, is_selected};
 use super::template::{describe_container, expand_variables, list_references, make_pod};
 use super::*;
+use crate::error::ErrorChain;
 use crate::facts::{DataStorage, PodObstacle, QuorumNeed};
 use serde_json::json;
 
@@ -169,7 +170,7 @@ fn a_hook_is_judged_by_its_text_and_not_by_its_path() {
         (Err("forbidden"), None),
     ] {
         let scripts =
-            [((spec.image.clone(), path.to_owned()), script.map(str::to_owned).map_err(str::to_owned))]
+            [((spec.image.clone(), path.to_owned()), script.map(str::to_owned).map_err(ErrorChain::msg))]
                 .into();
         let reader = ScriptReader { backend: BackendKind::Etcd, spec: &spec, scripts: &scripts };
         assert_eq!(

@@ -9,6 +9,7 @@ pub use credentials::ServerLogin;
 
 use super::recognise_server;
 use crate::address::Address;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::host::launch::LaunchCommand;
 use crate::system::find_system;
@@ -102,7 +103,7 @@ impl<'a> ServerReader<'a> {
     }
 
     /// The error says why it is no member.
-    pub fn describe(&self) -> Result<ContainedServer, String> {
+    pub fn describe(&self) -> Result<ContainedServer, ErrorChain> {
         find_system(self.backend).discovery().describe_container(self)
     }
 

@@ -42,7 +42,8 @@ impl Etcd {
             parse::parse_status(&self.call_without_quorum(endpoint, deadline, ask).await?).storage_version,
         );
 
-        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::DnsFailure, why))?;
+        let address =
+            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::DnsFailure, why.to_string()))?;
         let http = HttpClient::with_credentials(&self.connection.credentials)?;
         let mut auth = vec![format!("enabled {}", self.requires_login(endpoint, &http, deadline).await?)];
         let url = self.declared_metrics_url(&address).unwrap_or_else(|| address.url());

@@ -3,6 +3,7 @@
 use super::Etcd;
 use super::connect::{await_response, classify_client_error};
 use crate::backend::usage::{AskedMember, TOO_MUCH_DATA};
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::activity::{StoredKeys, Writes};
 use crate::facts::{Trouble, TroubleKind};
 use crate::format::key_sampler::{KeySampler, RangeSample};
@@ -66,8 +67,8 @@ impl Etcd {
         &self,
         at: AskedMember<'_>,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
-        let client = self.client_for(at.endpoint, deadline).await.map_err(|trouble| trouble.to_string())?;
+    ) -> Result<StoredKeys, ErrorChain> {
+        let client = self.client_for(at.endpoint, deadline).await?;
         let mut client = client.kv_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
         let mut sampler = KeySampler::default();
         while let Some((start, end)) = sampler.find_next_range() {
@@ -77,7 +78,7 @@ impl Etcd {
                 .with_limit(FIRST_PAGE_KEYS.cast_signed());
             let page = match await_response(deadline, client.get(start, Some(options))).await {
                 Ok(page) => page,
-                Err(trouble) => return sampler.finish().ok_or_else(|| trouble.to_string()),
+                Err(trouble) => return sampler.finish().ok_or_else(|| trouble.into()),
             };
             let first_keys = page
                 .kvs()
@@ -88,7 +89,7 @@ impl Etcd {
                 first_keys: first_keys.collect(),
             });
         }
-        sampler.finish().ok_or_else(|| TOO_MUCH_DATA.to_owned())
+        sampler.finish().context(TOO_MUCH_DATA)
     }
 
     /// Each page is of the latest revision: a compaction would end a scan at a fixed one.
@@ -97,13 +98,13 @@ impl Etcd {
         at: AskedMember<'_>,
         deep: bool,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
+    ) -> Result<StoredKeys, ErrorChain> {
         let natives = at.facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
         let keys = natives.filter_map(|native| native.metrics.known()?.keys).reduce(f64::max);
         if !deep && keys.is_none_or(|keys| keys > SMALL_STORE_KEYS) {
-            return Err(TOO_MUCH_DATA.to_owned());
+            return Err(ErrorChain::msg(TOO_MUCH_DATA));
         }
-        let client = self.client_for(at.endpoint, deadline).await.map_err(|trouble| trouble.to_string())?;
+        let client = self.client_for(at.endpoint, deadline).await?;
         let mut client = client.kv_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
         let mut tally = PrefixTally::default();
         let (mut start, mut limit) = (vec![0], FIRST_PAGE_KEYS);
@@ -114,14 +115,16 @@ impl Etcd {
                 .with_limit(limit.cast_signed());
             let page = match await_response(deadline, client.get(start.clone(), Some(options))).await {
                 Ok(page) => page,
-                Err(_) if !deep && deadline.remaining().is_zero() => return Err(TOO_MUCH_DATA.to_owned()),
+                Err(_) if !deep && deadline.remaining().is_zero() => {
+                    return Err(ErrorChain::msg(TOO_MUCH_DATA));
+                }
                 Err(trouble)
                     if limit > FIRST_PAGE_KEYS && trouble.detail.contains("message length too large") =>
                 {
                     limit = FIRST_PAGE_KEYS;
                     continue;
                 }
-                Err(trouble) if tally.total().count == 0 => return Err(trouble.to_string()),
+                Err(trouble) if tally.total().count == 0 => return Err(trouble.into()),
                 Err(_) => {
                     return Ok(StoredKeys { is_complete: false, is_estimate: false, keys: tally.finish() });
                 }
@@ -135,7 +138,7 @@ impl Etcd {
                     return Ok(StoredKeys { is_complete: true, is_estimate: false, keys: tally.finish() });
                 }
                 Some(_) if !deep && tally.total().bytes > SMALL_STORE_BYTES => {
-                    return Err(TOO_MUCH_DATA.to_owned());
+                    return Err(ErrorChain::msg(TOO_MUCH_DATA));
                 }
                 Some(last) => start = [last.key(), &[0]].concat(),
             }

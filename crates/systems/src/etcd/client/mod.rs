@@ -50,6 +50,7 @@ use crate::backend::snapshots::{Snapshots, StoreHashes};
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError, RunMemory};
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, Facts, Trouble};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -93,7 +94,7 @@ impl Etcd {
     }
 }
 
-fn parse_address(text: &str) -> Result<Address, String> {
+fn parse_address(text: &str) -> Result<Address, ErrorChain> {
     Address::parse(text, false, 2379)
 }
 

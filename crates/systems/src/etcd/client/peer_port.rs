@@ -51,7 +51,7 @@ pub(super) async fn query_peer(
     };
     let base = match Address::parse(&url, false, 2380) {
         Ok(address) => address.url(),
-        Err(reason) => return failed(url, Trouble::new(TroubleKind::DnsFailure, reason)),
+        Err(reason) => return failed(url, Trouble::new(TroubleKind::DnsFailure, reason.to_string())),
     };
     let began = deadline.elapsed_ms();
     let page = match http.get_ok(&format!("{base}/members"), deadline).await {

@@ -87,7 +87,7 @@ impl Etcd {
     ) -> Result<Option<String>, Trouble> {
         let http = HttpClient::with_credentials(&self.connection.credentials)?;
         let address = Address::parse(url, false, 2380)
-            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
+            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
         let page = http.get(&format!("{}/members", address.url()), deadline).await?;
         Ok(page.header("x-etcd-cluster-id").map(|id| id.trim_start_matches('0').to_owned()))
     }
@@ -255,8 +255,8 @@ impl Etcd {
         endpoint: &str,
         deadline: Deadline,
     ) -> Result<Client, Trouble> {
-        let address =
-            parse_address(endpoint).map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
+        let address = parse_address(endpoint)
+            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
         connect::connect_without_login(&address, &self.connection.credentials, deadline).await
     }
 }

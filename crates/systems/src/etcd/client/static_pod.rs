@@ -56,7 +56,7 @@ impl<'a> PodClient<'a> {
             .chain(words.iter().copied())
             .collect();
         let ran = self.platform.run_read_only(&self.pod, &argv, None, deadline).await;
-        let output = ran.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why))?;
+        let output = ran.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why.to_string()))?;
         serde_json::from_slice(&output.stdout).map_err(|_| {
             let said = output.messages();
             Trouble::new(

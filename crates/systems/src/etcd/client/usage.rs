@@ -3,6 +3,7 @@
 use super::http_pages::require_page;
 use super::{Etcd, parse_address};
 use crate::backend::usage::{AskedMember, ScanDepth, UsageSource};
+use crate::error::ErrorChain;
 use crate::facts::Quota;
 use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, Stage, StoredKeys, Topic, Writes};
 use crate::format::prometheus::PrometheusPage;
@@ -45,12 +46,12 @@ const HARMLESS_CODES: [&str; 2] = ["OK", "Canceled"];
 
 #[async_trait(?Send)]
 impl UsageSource for Etcd {
-    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, ErrorChain> {
         let url =
             self.declared_metrics_url(&parse_address(at.endpoint)?).unwrap_or_else(|| at.endpoint.to_owned());
-        let http = self.connection.open_http().map_err(|trouble| trouble.to_string())?;
+        let http = self.connection.open_http()?;
         let page = http.get_matching_lines(&format!("{url}/metrics"), is_used, deadline).await;
-        let page = require_page(page).map_err(|trouble| trouble.to_string())?;
+        let page = require_page(page)?;
         Ok(parse_reading(&String::from_utf8_lossy(&page.body)))
     }
 
@@ -59,8 +60,8 @@ impl UsageSource for Etcd {
         at: AskedMember<'_>,
         window: Duration,
         deadline: Deadline,
-    ) -> Option<Result<Writes, String>> {
-        Some(self.count_writes(at.endpoint, window, deadline).await.map_err(|trouble| trouble.to_string()))
+    ) -> Option<Result<Writes, ErrorChain>> {
+        Some(self.count_writes(at.endpoint, window, deadline).await.map_err(ErrorChain::from))
     }
 
     async fn measure_keys(
@@ -68,7 +69,7 @@ impl UsageSource for Etcd {
         at: AskedMember<'_>,
         depth: ScanDepth,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
+    ) -> Result<StoredKeys, ErrorChain> {
         match depth {
             ScanDepth::Sample => self.sample_keys(at, deadline).await,
             ScanDepth::Quick | ScanDepth::All => self.count_keys(at, depth == ScanDepth::All, deadline).await,

@@ -45,7 +45,8 @@ impl Vault {
 
     /// With connections of its own.
     pub(super) fn open_api(&self, endpoint: &str) -> Result<ServerApi, Trouble> {
-        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
+        let address =
+            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
         Ok(self.build_api(HttpClient::with_credentials(&self.connection.credentials)?, address))
     }
 

@@ -27,6 +27,7 @@ use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, Facts, Listener, Trouble};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -48,7 +49,7 @@ impl Vault {
     }
 }
 
-pub(super) fn parse_address(endpoint: &str) -> Result<Address, String> {
+pub(super) fn parse_address(endpoint: &str) -> Result<Address, ErrorChain> {
     Address::parse(endpoint, false, 8200)
 }
 

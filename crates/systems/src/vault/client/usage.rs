@@ -6,6 +6,7 @@ use crate::backend::hashicorp::metrics::{MetricsPage, Sample, find_known_name};
 use crate::backend::hashicorp::{fetch_unnamed_snapshot, parse_answer};
 use crate::backend::snapshots::SnapshotSource;
 use crate::backend::usage::{AskedMember, ScanDepth, UsageSource};
+use crate::error::ErrorChain;
 use crate::facts::activity::{Counter, Gauge, Reading, Stage, StoredKeys};
 use crate::facts::{CommonFacts, Trouble};
 use crate::offline::vault::verify_archive;
@@ -44,12 +45,12 @@ const REQUESTS: [(&str, &str, bool); 3] = [
 
 #[async_trait(?Send)]
 impl UsageSource for Vault {
-    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, ErrorChain> {
         let read = async {
             let body = fetch_metrics(&self.open_api(at.endpoint)?, deadline).await?;
             Ok(to_reading(&parse_answer(&body, METRICS, "Vault")?, &at.facts.common))
         };
-        read.await.map_err(|trouble: Trouble| trouble.detail)
+        read.await.map_err(Trouble::without_kind)
     }
 
     async fn measure_keys(
@@ -57,7 +58,7 @@ impl UsageSource for Vault {
         at: AskedMember<'_>,
         depth: ScanDepth,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
+    ) -> Result<StoredKeys, ErrorChain> {
         let source = fetch_unnamed_snapshot(
             self,
             at.endpoint,
@@ -67,11 +68,7 @@ impl UsageSource for Vault {
         )
         .await?;
         let read = tokio::task::spawn_blocking(move || verify_archive(&source)).await;
-        Ok(StoredKeys {
-            is_complete: true,
-            is_estimate: false,
-            keys: read.map_err(|error| error.to_string())??.entries,
-        })
+        Ok(StoredKeys { is_complete: true, is_estimate: false, keys: read??.entries })
     }
 }
 

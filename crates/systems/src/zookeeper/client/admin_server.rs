@@ -5,6 +5,7 @@ use super::client_port::ClientPorts;
 use super::parse;
 use crate::backend::ObserveOptions;
 use crate::backend::clock;
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::{
     ClockOffset, Observed, ZookeeperAdmin, ZookeeperClient, ZookeeperConfig, ZookeeperSnapshot,
 };
@@ -107,7 +108,7 @@ async fn query_commands(
 ) -> AdminResponse {
     let (clock, running) = match query_configuration(http, page, server, options, deadline).await {
         Ok(known) => known,
-        Err(why) => return missing_response(page, &why),
+        Err(why) => return missing_response(page, &why.to_string()),
     };
     let fetch = |name: &'static str| fetch_command(http, &page.url, name, deadline);
     let connections = async {
@@ -129,7 +130,7 @@ async fn query_commands(
     let properties = properties.map(|map| to_properties(&map));
     let initial = initial.and_then(|map| {
         let text = map.get("initial_configuration").and_then(|text| text.as_str()).map(str::to_owned);
-        text.ok_or_else(|| "the AdminServer does not report the zoo.cfg".to_owned())
+        text.context("the AdminServer does not report the zoo.cfg")
     });
     AdminResponse {
         admin: Observed::Known(ZookeeperAdmin {
@@ -171,10 +172,10 @@ fn missing_response(page: &AdminAddress, why: &str) -> AdminResponse {
 }
 
 /// The voting view lacks groups: they are in the `zoo.cfg`, unless that names another file for them.
-fn merge_member_list(view: Result<JsonMap, String>, zoo_cfg: Option<&str>) -> Observed<ZookeeperConfig> {
+fn merge_member_list(view: Result<JsonMap, ErrorChain>, zoo_cfg: Option<&str>) -> Observed<ZookeeperConfig> {
     let view = match view {
         Ok(map) => parse::parse_voting_view(&map),
-        Err(why) => return Observed::unknown(why),
+        Err(why) => return Observed::unknown(why.to_string()),
     };
     let written = zoo_cfg.and_then(parse::parse_member_list).unwrap_or_default();
     let list = view.map(|view| ZookeeperConfig { groups: written.groups, weights: written.weights, ..view });
@@ -188,7 +189,7 @@ async fn query_configuration(
     server: &Address,
     options: &ObserveOptions,
     deadline: Deadline,
-) -> Result<(Observed<ClockOffset>, Result<Settings, String>), String> {
+) -> Result<(Observed<ClockOffset>, Result<Settings, ErrorChain>), ErrorChain> {
     let sent = deadline.elapsed_ms();
     let url = format!("{}/commands/configuration", page.url);
     // A declared page is worth waiting for; the other pages take the rest of the time.
@@ -196,11 +197,13 @@ async fn query_configuration(
         true => deadline.limited_to(deadline.remaining().mul_f64(0.8)),
         false => http.limit_probe(deadline, PROBE_TIMEOUT.max(options.timeout / 4)),
     };
-    let answer = http.get(&url, limited).await.map_err(|trouble| trouble.to_string())?;
+    let answer = http.get(&url, limited).await?;
     let clock = clock::measure_clock_offset(&answer, options.now, sent, deadline.elapsed_ms());
     let running = match parse::parse_admin_answer(&answer.body) {
         Ok(map) => Ok(parse::parse_configuration(&map)),
-        Err(why) if why.contains("not currently serving") => Err(why),
+        Err(why) if why.find::<parse::AdminError>().is_some_and(parse::AdminError::is_not_serving) => {
+            Err(why)
+        }
         Err(why) => return Err(why),
     };
     let port = server.port.to_string();
@@ -208,7 +211,7 @@ async fn query_configuration(
         ["clientPort", "secureClientPort"].iter().any(|key| running.get(*key) == Some(&port))
     };
     if !page.declared && !running.as_ref().is_ok_and(has_port) {
-        return Err("the page there does not show that it is this server's".into());
+        bail!("the page there does not show that it is this server's");
     }
     Ok((clock, running))
 }
@@ -218,9 +221,9 @@ pub(super) async fn fetch_command(
     url: &str,
     name: &str,
     deadline: Deadline,
-) -> Result<JsonMap, String> {
+) -> Result<JsonMap, ErrorChain> {
     let answer = http.get(&format!("{url}/commands/{name}"), deadline).await;
-    answer.map_err(|trouble| trouble.to_string()).and_then(|answer| parse::parse_admin_answer(&answer.body))
+    answer.map_err(ErrorChain::from).and_then(|answer| parse::parse_admin_answer(&answer.body))
 }
 
 /// Properties without ZooKeeper's prefix that affect how it runs.
@@ -261,13 +264,13 @@ fn find_busiest_client(map: &JsonMap) -> Option<ZookeeperClient> {
 }
 
 /// The timestamp is in seconds, and 0 if the file did not exist yet when the server read its time.
-fn to_last_snapshot(map: &JsonMap, now: jiff::Timestamp) -> Result<ZookeeperSnapshot, String> {
+fn to_last_snapshot(map: &JsonMap, now: jiff::Timestamp) -> Result<ZookeeperSnapshot, ErrorChain> {
     let zxid = map.get("zxid").and_then(|zxid| zxid.as_str());
     let zxid = zxid.and_then(|zxid| u64::from_str_radix(zxid.trim_start_matches("0x"), 16).ok());
     let written = map.get("timestamp").and_then(serde_json::Value::as_i64).filter(|seconds| *seconds > 0);
     let age = written.map(|seconds| (now.as_second() - seconds).max(0) as f64);
     let snapshot = zxid.map(|zxid| ZookeeperSnapshot { zxid, age_seconds: age });
-    snapshot.ok_or_else(|| "the AdminServer knows of no snapshot".to_owned())
+    snapshot.context("the AdminServer knows of no snapshot")
 }
 
 fn listens_on_loopback(properties: &BTreeMap<String, String>) -> bool {

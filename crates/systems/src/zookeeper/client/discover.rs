@@ -16,6 +16,7 @@ use crate::backend::last_run::LastRun;
 use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::diagnostic;
 use crate::dialer::Dialer;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
@@ -38,12 +39,14 @@ impl Zookeeper {
     }
 
     /// The last transaction that the server has applied, which is committed. Fails unless it is in a quorum.
-    pub async fn fetch_applied_zxid(&self, endpoint: &str, deadline: Deadline) -> Result<u64, String> {
-        let address = self.member_address(endpoint).map_err(|error| error.to_string())?;
-        match query::query_srvr(self, &address, deadline).await.map_err(|trouble| trouble.to_string())? {
+    pub async fn fetch_applied_zxid(&self, endpoint: &str, deadline: Deadline) -> Result<u64, ErrorChain> {
+        let address = self.member_address(endpoint)?;
+        match query::query_srvr(self, &address, deadline).await? {
             ServingState::Serving(srvr) if !srvr.read_only => Ok(srvr.zxid),
-            ServingState::Mute => Err("its whitelist does not allow srvr".into()),
-            ServingState::Serving(_) | ServingState::NotServing { .. } => Err("it is not in a quorum".into()),
+            ServingState::Mute => Err(format_err!("its whitelist does not allow srvr")),
+            ServingState::Serving(_) | ServingState::NotServing { .. } => {
+                Err(format_err!("it is not in a quorum"))
+            }
         }
     }
 
@@ -155,9 +158,11 @@ async fn query_all_addresses(
             && servers.iter().all(|server| server.state.is_err());
         if (all_failed || is_late && !has_answer) && std::mem::take(&mut has_fallback) {
             // The ensemble may have moved away from the given addresses, or only the server of this machine is down.
-            untried.extend(zookeeper.connection.fallback_addresses(last, |url| {
-                zookeeper.member_address(url).map_err(|error| error.to_string())
-            }));
+            untried.extend(
+                zookeeper
+                    .connection
+                    .fallback_addresses(last, |url| zookeeper.member_address(url).map_err(ErrorChain::from)),
+            );
         }
     }
     // The first response of a server counts.
@@ -188,7 +193,7 @@ fn admin_address(zookeeper: &Zookeeper, address: &Address) -> AdminAddress {
 fn declared_addresses(zookeeper: &Zookeeper, server: &ServerResponse) -> Vec<(Address, EndpointOrigin)> {
     let list = super::response::own_member_list(server).known().copied().or(server.local.list.as_ref());
     if list.is_none() && matches!(server.state, Ok(ServingState::NotServing { .. })) {
-        let parse = |url: &str| zookeeper.member_address(url).map_err(|error| error.to_string());
+        let parse = |url: &str| zookeeper.member_address(url).map_err(ErrorChain::from);
         return zookeeper.connection.fallback_addresses(None, parse);
     }
     let ids = list.into_iter().flat_map(|list| list.servers.keys());

@@ -210,8 +210,9 @@ enum Update {
 
 impl Zookeeper {
     async fn open_session(&self, through: &str, deadline: Deadline) -> Result<Session, Trouble> {
-        let address =
-            self.member_address(through).map_err(|why| Trouble::new(TroubleKind::DnsFailure, why))?;
+        let address = self
+            .member_address(through)
+            .map_err(|why| Trouble::new(TroubleKind::DnsFailure, why.to_string()))?;
         Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await
     }
 

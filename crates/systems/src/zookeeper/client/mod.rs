@@ -53,6 +53,7 @@ use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, Facts, Listener, Observed, Trouble, ZookeeperQuorumPort};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -93,7 +94,7 @@ impl Zookeeper {
     }
 
     /// The address of a member by its `HOST:PORT` in facts, with TLS if the target uses it there.
-    fn member_address(&self, endpoint: &str) -> Result<Address, String> {
+    fn member_address(&self, endpoint: &str) -> Result<Address, ErrorChain> {
         let given = &self.connection.addresses;
         let tls = given.first().map_or_else(|| uses_tls(&self.connection.target), |address| address.tls);
         let address = four_letter::parse_server_address(endpoint, tls)?;

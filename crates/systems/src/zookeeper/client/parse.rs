@@ -1,5 +1,6 @@
 //! ZooKeeper's spelling to facts. Pure; whatever a server sends is read or refused, never trusted.
 
+use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperServer, ZookeeperSrvr};
 pub use crate::format::zookeeper::settings::{
     is_password, list_settings, parse_reported_settings, parse_settings, redact_setting,
@@ -308,13 +309,26 @@ pub(super) fn to_property(key: &str, value: &str) -> (String, String) {
 }
 
 /// Reads a JSON answer of the AdminServer. Its `error` counts, not its HTTP status.
-pub(super) fn parse_admin_answer(body: &[u8]) -> Result<serde_json::Map<String, serde_json::Value>, String> {
+pub(super) fn parse_admin_answer(
+    body: &[u8],
+) -> Result<serde_json::Map<String, serde_json::Value>, ErrorChain> {
     let map: Option<serde_json::Map<String, serde_json::Value>> = serde_json::from_slice(body).ok();
     let map = map.filter(|map| map.contains_key("error"));
-    let map = map.ok_or_else(|| "the service there is not an AdminServer".to_owned())?;
+    let map = map.context("the service there is not an AdminServer")?;
     match &map["error"] {
         serde_json::Value::Null => Ok(map),
-        error => Err(error.as_str().unwrap_or("an error without a message").to_owned()),
+        error => Err(AdminError(error.as_str().unwrap_or("an error without a message").to_owned()).into()),
+    }
+}
+
+/// An error in the AdminServer's own words.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct AdminError(String);
+
+impl AdminError {
+    pub(super) fn is_not_serving(&self) -> bool {
+        self.0.contains("not currently serving")
     }
 }
 

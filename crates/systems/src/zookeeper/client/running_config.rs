@@ -2,6 +2,7 @@
 
 use super::Zookeeper;
 use super::parse::parse_settings;
+use crate::error::{ErrorChain, bail};
 use crate::facts::{Observed, is_among_hosts};
 use crate::format::java::properties::decode_properties;
 use crate::target::Platform;
@@ -33,10 +34,10 @@ impl RunningConfig {
         platform: &dyn Platform,
         container: &str,
         deadline: Deadline,
-    ) -> Result<RunningConfig, String> {
+    ) -> Result<RunningConfig, ErrorChain> {
         let output = platform.run_read_only(container, &["sh", "-c", PRINT_CONFIG], None, deadline).await?;
         if output.code != 0 {
-            return Err(format!("in {container}: {}", output.messages()));
+            bail!("in {container}: {}", output.messages());
         }
         let mut parts = output.stdout.splitn(3, |byte| *byte == b'\n');
         let mut next_path = || PathBuf::from(&*String::from_utf8_lossy(parts.next().unwrap_or_default()));

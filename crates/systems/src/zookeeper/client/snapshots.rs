@@ -4,6 +4,7 @@ use super::Zookeeper;
 use super::admin_server::DEFAULT_ADMIN_PORT;
 use super::parse;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::{Auth, Secret};
 use crate::transport::Deadline;
@@ -50,7 +51,7 @@ impl Snapshots for Zookeeper {
 
 impl Zookeeper {
     fn admin_address(&self, endpoint: &str) -> Result<Address, Trouble> {
-        let unusable = |why| Trouble::new(TroubleKind::NoAddress, why);
+        let unusable = |why: ErrorChain| Trouble::new(TroubleKind::NoAddress, why.to_string());
         let client = self.member_address(endpoint).map_err(unusable)?;
         let members = self.connection.target.members.values();
         let is_member = |url: &String| self.member_address(url).is_ok_and(|address| address == client);
@@ -71,10 +72,10 @@ async fn explain_refusal(status: u16, answer: HttpStream, idle: Duration) -> Tro
         Ok(answer) => answer.body,
         Err(trouble) => return trouble,
     };
-    let why = parse::parse_admin_answer(&body).err().unwrap_or_else(|| format!("HTTP status {status}"));
+    let why = parse::parse_admin_answer(&body).err().unwrap_or_else(|| format_err!("HTTP status {status}"));
     match status {
-        401 | 403 => Trouble::new(TroubleKind::PermissionDenied, why),
-        _ => Trouble::new(TroubleKind::ServerError, why),
+        401 | 403 => Trouble::new(TroubleKind::PermissionDenied, why.to_string()),
+        _ => Trouble::new(TroubleKind::ServerError, why.to_string()),
     }
 }
 

@@ -3,6 +3,7 @@
 use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
 use crate::backend::usage::AskedMember;
+use crate::error::ErrorChain;
 use crate::facts::activity::{KeyTotals, StoredKeys};
 use crate::format::prefixes::{KeyChange, PrefixTally};
 use crate::transport::Deadline;
@@ -26,10 +27,10 @@ impl Zookeeper {
         at: AskedMember<'_>,
         deep: bool,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
+    ) -> Result<StoredKeys, ErrorChain> {
         let address = self.member_address(at.endpoint)?;
         let session = Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await;
-        let session = session.map_err(|trouble| trouble.to_string())?;
+        let session = session?;
         let mut tally = PrefixTally::default();
         let walked = session
             .await_response(
@@ -39,8 +40,8 @@ impl Zookeeper {
             .await;
         session.close(deadline).await;
         match walked {
-            Err(_) if !deep && deadline.remaining().is_zero() => Err(TOO_SLOW.to_owned()),
-            Err(trouble) if tally.total().count == 0 => Err(trouble.to_string()),
+            Err(_) if !deep && deadline.remaining().is_zero() => Err(ErrorChain::msg(TOO_SLOW)),
+            Err(trouble) if tally.total().count == 0 => Err(trouble.into()),
             walked => {
                 Ok(StoredKeys { is_complete: walked == Ok(true), is_estimate: false, keys: tally.finish() })
             }

@@ -6,6 +6,7 @@ use super::{Zookeeper, client_port, parse};
 use crate::backend::usage::{
     AskedMember, FurtherSettings, JavaHeap, ListedConnection, ScanDepth, UsageSource,
 };
+use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, Stage, StoredKeys, Topic};
 use crate::facts::{Observed, Role, ZookeeperMember};
 use crate::transport::Deadline;
@@ -64,11 +65,11 @@ impl Zookeeper {
         at: AskedMember<'_>,
         command: &str,
         deadline: Deadline,
-    ) -> Option<Result<JsonMap, String>> {
+    ) -> Option<Result<JsonMap, ErrorChain>> {
         let url = &find_server(at)?.admin.known()?.url;
         Some(match self.connection.open_http() {
             Ok(http) => fetch_command(&http, url, command, deadline).await,
-            Err(trouble) => Err(trouble.to_string()),
+            Err(trouble) => Err(trouble.into()),
         })
     }
 
@@ -77,19 +78,19 @@ impl Zookeeper {
         at: AskedMember<'_>,
         word: &str,
         deadline: Deadline,
-    ) -> Result<String, String> {
+    ) -> Result<String, ErrorChain> {
         let answer = client_port::ask_word(self, &self.member_address(at.endpoint)?, word, deadline).await;
         if answer.as_ref().is_ok_and(|text| parse::classify_word_answer(text) == parse::WordAnswer::NotListed)
         {
-            return Err(format!("no AdminServer answers, and 4lw.commands.whitelist lacks {word}"));
+            bail!("no AdminServer answers, and 4lw.commands.whitelist lacks {word}");
         }
         match to_word_text(word, answer) {
             Observed::Known(text) => Ok(text),
-            Observed::Unknown(why) => Err(why),
+            Observed::Unknown(why) => Err(ErrorChain::msg(why)),
         }
     }
 
-    async fn read_numbers(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+    async fn read_numbers(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, ErrorChain> {
         if let Some(answer) = self.ask_admin(at, "monitor", deadline).await {
             return Ok(to_reading(
                 answer?.iter().filter_map(|(name, value)| Some((name.as_str(), value.as_f64()?))),
@@ -102,7 +103,7 @@ impl Zookeeper {
             return Ok(to_reading(parse::list_mntr(&self.ask_member(at, "mntr", deadline).await?)));
         }
         let srvr = parse::parse_srvr(&self.ask_member(at, "srvr", deadline).await?)
-            .ok_or("the answer to srvr is not whole")?;
+            .context("the answer to srvr is not whole")?;
         let numbers = [
             ("packets_received", srvr.received),
             ("znode_count", srvr.nodes),
@@ -139,7 +140,7 @@ impl Zookeeper {
 
 #[async_trait(?Send)]
 impl UsageSource for Zookeeper {
-    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, ErrorChain> {
         let mut reading = self.read_numbers(at, deadline).await?;
         // Every server counts every write below its path.
         reading.requests.retain(|kind, _| at.member.role != Role::Follower || !kind.starts_with(WRITE_BELOW));
@@ -150,7 +151,7 @@ impl UsageSource for Zookeeper {
         &self,
         at: AskedMember<'_>,
         deadline: Deadline,
-    ) -> Result<FurtherSettings, String> {
+    ) -> Result<FurtherSettings, ErrorChain> {
         let limit = || find_server(at)?.settings.running.known()?.get("maxClientCnxns")?.parse().ok();
         Ok(FurtherSettings {
             client_limit: limit().filter(|limit| *limit > 0),
@@ -164,7 +165,7 @@ impl UsageSource for Zookeeper {
         at: AskedMember<'_>,
         deep: bool,
         deadline: Deadline,
-    ) -> Option<Result<Vec<ListedConnection>, String>> {
+    ) -> Option<Result<Vec<ListedConnection>, ErrorChain>> {
         let listed = match self.ask_admin(at, "connections", deadline).await {
             Some(answer) => answer.map(|answer| to_connections(&answer)),
             None => self
@@ -188,7 +189,7 @@ impl UsageSource for Zookeeper {
         at: AskedMember<'_>,
         depth: ScanDepth,
         deadline: Deadline,
-    ) -> Result<StoredKeys, String> {
+    ) -> Result<StoredKeys, ErrorChain> {
         self.count_znodes(at, depth == ScanDepth::All, deadline).await
     }
 }

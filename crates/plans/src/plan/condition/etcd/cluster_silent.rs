@@ -31,7 +31,7 @@ impl Condition for ClusterSilent {
         function_call("silent", &chain_words(&ids, &self.urls))
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let etcd = driver.etcd()?;
         let asked = self.urls.iter().map(|url| etcd.fetch_cluster_id(url, Deadline::after(PROBE_TIMEOUT)));
         // A server that was started without a quorum answers only at its peer URL.

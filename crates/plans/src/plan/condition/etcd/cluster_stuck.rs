@@ -56,7 +56,7 @@ impl Condition for ClusterStuck {
     }
 
     /// That a survivor sees a leader passes, when the leader has lost its followers.
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let etcd = driver.etcd()?;
         let limit = Deadline::after(STEP_DOWN_TIMEOUT);
         loop {
@@ -75,12 +75,12 @@ impl Condition for ClusterStuck {
                 if let Some(trouble) =
                     answer.as_ref().err().filter(|trouble| driver.is_way_broken(url, trouble))
                 {
-                    return Err(format!("{url}: {trouble}"));
+                    return Err(ErrorChain::from(trouble).context(format!("{url}")));
                 }
             }
             match self.judge(&answers) {
                 Ok(result) => return Ok(result),
-                Err(led) if limit.remaining().is_zero() => return Ok(CheckResult::No(led)),
+                Err(led) if limit.remaining().is_zero() => return Ok(CheckResult::No(led.to_string())),
                 Err(_) => diagnostic::pause(POLL_INTERVAL).await,
             }
         }
@@ -114,7 +114,7 @@ impl ClusterStuck {
     }
 
     /// The error: too few answer, and one of them still sees a leader.
-    fn judge(&self, answers: &[(&String, Result<EtcdStatus, Trouble>)]) -> Result<CheckResult, String> {
+    fn judge(&self, answers: &[(&String, Result<EtcdStatus, Trouble>)]) -> Result<CheckResult, ErrorChain> {
         let mut alive = 0;
         let mut leader = None;
         let mut unseen = Vec::new();
@@ -145,7 +145,7 @@ impl ClusterStuck {
         }
         if let Some(leader) = leader {
             let led = format!("a member sees the leader {leader}: the cluster may be writing again");
-            return if alive < self.needed { Err(led) } else { Ok(CheckResult::No(led)) };
+            return if alive < self.needed { Err(ErrorChain::msg(led)) } else { Ok(CheckResult::No(led)) };
         }
         if alive < self.needed && alive + unseen.len() >= self.needed {
             let why: Vec<String> = unseen.into_iter().map(|(_, why)| why).collect();
@@ -192,7 +192,7 @@ mod tests {
         }
     }
 
-    fn judge_answers(answers: [Result<EtcdStatus, Trouble>; 3]) -> Result<CheckResult, String> {
+    fn judge_answers(answers: [Result<EtcdStatus, Trouble>; 3]) -> Result<CheckResult, ErrorChain> {
         let url = String::new();
         let answers: Vec<_> = answers.into_iter().map(|answer| (&url, answer)).collect();
         two_needed().judge(&answers)

@@ -30,7 +30,7 @@ impl Condition for ClusterWhole {
         function_call("whole", &chain_words(&[&cluster, &voters], &self.endpoints))
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let etcd = driver.etcd()?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let asked = self.endpoints.iter().map(|url| etcd.fetch_status(url, deadline));

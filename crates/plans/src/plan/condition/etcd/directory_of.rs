@@ -56,12 +56,12 @@ impl Condition for DirectoryOf {
         self.at.iter().any(|dir| resource.covers(&self.host, dir))
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let mut found = String::from("the directory does not exist");
         for dir in &self.at {
             let deadline = Deadline::after(QUERY_TIMEOUT);
-            if host.stat(dir, deadline).await.map_err(error_text)?.is_none() {
+            if host.stat(dir, deadline).await?.is_none() {
                 continue;
             }
             for log in self.find_logs(dir) {

@@ -22,10 +22,10 @@ impl Condition for KeyAbsent {
         function_call("key_absent", &[&self.endpoint, &decimal_id(&self.cluster_id), &self.key])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let version = driver.etcd()?.fetch_key_version(&self.endpoint, &self.key, deadline).await;
-        Ok(met_or(version.map_err(error_text)? == 0, || "it exists".into()))
+        Ok(met_or(version? == 0, || "it exists".into()))
     }
 
     #[cfg(test)]

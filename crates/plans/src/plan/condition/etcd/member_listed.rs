@@ -30,10 +30,9 @@ impl Condition for MemberListed {
         function_call("listed", &[&self.through, &decimal_id(&self.cluster_id), &self.peer_url, role])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let (cluster, members) =
-            driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
+        let (cluster, members) = driver.etcd()?.fetch_members(&self.through, deadline).await?;
         if cluster != self.cluster_id {
             return Ok(CheckResult::No(format!("{} belongs to cluster {cluster}", self.through)));
         }

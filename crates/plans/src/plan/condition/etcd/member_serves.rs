@@ -31,17 +31,19 @@ impl Condition for MemberServes {
         function_call("serves", &[&self.endpoint, &decimal_id(&self.cluster_id)])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(match driver.etcd()?.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
             Ok(status) if status.cluster_id != self.cluster_id => {
                 CheckResult::No(format!("{} serves cluster {}", self.endpoint, status.cluster_id))
             }
             Ok(status) => met_or(status.leader.is_some(), || "it has no leader".into()),
-            Err(trouble) if is_unreachable(&trouble) => CheckResult::No(error_text(trouble)),
+            Err(trouble) if is_unreachable(&trouble) => CheckResult::No(trouble.to_string()),
             // With users enabled, no client can log in at a learner. Only one that was just added is one, and its directory says of
             // which cluster it is; whether it follows, the leader judges when it is to be promoted.
             Err(trouble) if EtcdError::NotForLearner.is_cause_of(&trouble) => CheckResult::Yes,
-            Err(trouble) => CheckResult::Unknown(RequestError::new(&trouble, driver.target.backend).why),
+            Err(trouble) => {
+                CheckResult::Unknown(RequestError::new(&trouble, driver.target.backend).why.to_string())
+            }
         })
     }
 

@@ -20,7 +20,7 @@ impl Condition for NoLeftoverAlarm {
         function_call("no_leftover_alarm", &[&self.endpoint, &decimal_id(&self.cluster_id)])
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let leftover = find_leftover_alarms(driver, &self.endpoint).await?;
         Ok(met_or(leftover.is_empty(), || format!("alarms are set for {}", leftover.join(", "))))
     }
@@ -32,9 +32,12 @@ impl Condition for NoLeftoverAlarm {
 }
 
 /// Hex ids of members with alarms that are not in the list.
-pub(crate) async fn find_leftover_alarms(driver: &LiveDriver, endpoint: &str) -> Result<Vec<String>, String> {
+pub(crate) async fn find_leftover_alarms(
+    driver: &LiveDriver,
+    endpoint: &str,
+) -> Result<Vec<String>, ErrorChain> {
     let deadline = Deadline::after(QUERY_TIMEOUT);
-    let (_, members) = driver.etcd()?.fetch_members(endpoint, deadline).await.map_err(error_text)?;
-    let alarmed = driver.etcd()?.fetch_alarmed_members(endpoint, deadline).await.map_err(error_text)?;
+    let (_, members) = driver.etcd()?.fetch_members(endpoint, deadline).await?;
+    let alarmed = driver.etcd()?.fetch_alarmed_members(endpoint, deadline).await?;
     Ok(alarmed.into_iter().filter(|id| !members.iter().any(|member| member.id == *id)).collect())
 }

@@ -16,7 +16,7 @@ impl Condition for NoOpenSnapshot {
         "no snapshot is running".to_owned()
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let etcd = driver.etcd()?;
         let ask = async |member: &MemberRef| {
             let name = &member.name;

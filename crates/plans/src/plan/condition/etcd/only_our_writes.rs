@@ -81,7 +81,7 @@ impl Condition for OnlyOurWrites {
         function_call("only_our_writes", &words.map(String::as_str))
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let patience = Deadline::after(ANSWER_TIMEOUT);
         let etcd = driver.etcd()?;
         loop {
@@ -105,7 +105,7 @@ impl Condition for OnlyOurWrites {
                 }
                 Err(trouble) => trouble,
             };
-            let Some(at) = &self.at else { return Err(error_text(trouble)) };
+            let Some(at) = &self.at else { return Err(ErrorChain::from(trouble)) };
             // A rollback has stopped the other members by now. Without a quorum, no write is acknowledged. The log is read again
             // when this server has stopped too.
             if is_login_without_quorum(&trouble) {
@@ -117,7 +117,7 @@ impl Condition for OnlyOurWrites {
             let runs = match host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await {
                 Ok(runs) => runs,
                 Err(HostError::NotFound(_)) => false,
-                Err(error) => return Err(error_text(error)),
+                Err(error) => return Err(ErrorChain::from(error)),
             };
             if !runs {
                 return self.check_log_for_writes(driver).await;
@@ -153,14 +153,14 @@ impl OnlyOurWrites {
         &self,
         driver: &LiveDriver,
         status: &EtcdStatus,
-    ) -> Result<CheckResult, String> {
+    ) -> Result<CheckResult, ErrorChain> {
         let answers = format!("{} belongs to cluster {}", self.endpoint, status.cluster_id);
         let Some(at) = &self.at else { return Ok(CheckResult::No(answers)) };
         let host = driver.find_host(&at.host)?;
         match host.is_locked(&at.dir.join("member/snap/db"), Deadline::after(QUERY_TIMEOUT)).await {
             Ok(true) => return Ok(CheckResult::No(answers)),
             Ok(false) | Err(HostError::NotFound(_)) => {}
-            Err(error) => return Err(error_text(error)),
+            Err(error) => return Err(ErrorChain::from(error)),
         }
         if status.revision > EMPTY_REVISION {
             return Ok(CheckResult::No(format!(
@@ -195,7 +195,7 @@ impl OnlyOurWrites {
         driver: &LiveDriver,
         revision: u64,
         version: i64,
-    ) -> Result<CheckResult, String> {
+    ) -> Result<CheckResult, ErrorChain> {
         // It stays on the machine from which the run was taken over. The log is read again when the server has stopped.
         if !self.snapshot.exists() {
             return self.check_log_for_writes(driver).await;
@@ -220,21 +220,23 @@ impl OnlyOurWrites {
 
     /// The revision with which the new cluster began. A restore that raises it counts from the last row, which is below the
     /// store's revision where that row was compacted away, or where there never was one.
-    async fn read_first_revision(&self, driver: &LiveDriver) -> Result<i64, String> {
+    async fn read_first_revision(&self, driver: &LiveDriver) -> Result<i64, ErrorChain> {
         if self.bump == 0 {
             return Ok(driver.read_snapshot(&self.snapshot).await?.revision);
         }
         let snapshot = self.snapshot.clone();
         let read = tokio::task::spawn_blocking(move || {
-            let source = FileSource::open(&snapshot).map_err(error_text)?;
-            let database = Database::open(&source).map_err(error_text)?;
-            Ok::<_, String>(summarize_database(&database, &mut |_| {}).keys.last.map_or(0, |last| last.main))
+            let source = FileSource::open(&snapshot)?;
+            let database = Database::open(&source)?;
+            Ok::<_, ErrorChain>(
+                summarize_database(&database, &mut |_| {}).keys.last.map_or(0, |last| last.main),
+            )
         });
-        Ok(read.await.map_err(error_text)?? + i64::try_from(self.bump).unwrap_or(0))
+        Ok(read.await?? + i64::try_from(self.bump).unwrap_or(0))
     }
 
     /// By the entries of the server's log.
-    async fn check_log_for_writes(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check_log_for_writes(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(match self.count_log_writes(driver).await? {
             Ok(log) if log.writes == 0 && log.other_voters > self.compared_voters.unwrap_or(0) => {
                 CheckResult::Unknown(format!(
@@ -249,37 +251,39 @@ impl OnlyOurWrites {
     }
 
     /// The inner error is what follows from a log that cannot be counted.
-    async fn count_log_writes(&self, driver: &LiveDriver) -> Result<Result<LogCount, CheckResult>, String> {
+    async fn count_log_writes(
+        &self,
+        driver: &LiveDriver,
+    ) -> Result<Result<LogCount, CheckResult>, ErrorChain> {
         let Some(at) = &self.at else { return Ok(Err(CheckResult::Unknown("it does not answer".into()))) };
         let host = driver.find_host(&at.host)?;
         let wal = at.log_dir();
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let names = host.list_dir(&wal, deadline).await.map_err(error_text)?;
+        let names = host.list_dir(&wal, deadline).await?;
         let mut files = names.iter().filter_map(|name| Some((name, parse_segment_name(name.to_str()?)?)));
         let (first, (sequence, first_index)) =
-            files.next().ok_or_else(|| format!("there is no log in {}", wal.display()))?;
+            files.next().with_context(|| format!("there is no log in {}", wal.display()))?;
         if sequence != 0 || files.next().is_some() {
             return Ok(Err(CheckResult::No(format!(
                 "the log in {} fills more than one file: clients have written, and going back would lose it",
                 wal.display()
             ))));
         }
-        let bytes =
-            host.read_head(&wal.join(first), LOG_HEAD_BYTES as u64, deadline).await.map_err(error_text)?;
+        let bytes = host.read_head(&wal.join(first), LOG_HEAD_BYTES as u64, deadline).await?;
         Ok(count_log(&[LogSegment { sequence, first_index, source: &bytes }], bytes.len(), self, &wal))
     }
 }
 
 /// What this run noted in a record; `None` when it noted nothing.
-async fn read_count(driver: &LiveDriver, record: Option<&Path>, of: &str) -> Result<Option<i64>, String> {
+async fn read_count(driver: &LiveDriver, record: Option<&Path>, of: &str) -> Result<Option<i64>, ErrorChain> {
     let Some(record) = record else { return Ok(None) };
     let host = driver.local_host()?;
     let text = match host.read_file(record, MAX_RECORD_BYTES, Deadline::after(QUERY_TIMEOUT)).await {
         Ok(text) => text,
         Err(HostError::NotFound(_)) => return Ok(None),
-        Err(error) => return Err(error_text(error)),
+        Err(error) => return Err(ErrorChain::from(error)),
     };
-    let found: serde_json::Value = serde_json::from_slice(&text).map_err(error_text)?;
+    let found: serde_json::Value = serde_json::from_slice(&text)?;
     Ok(found[of].as_i64())
 }
 

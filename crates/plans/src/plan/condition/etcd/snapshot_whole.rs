@@ -25,13 +25,13 @@ impl Condition for SnapshotWhole {
         Scope::Path(LOCAL_HOST, &self.path)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         if !self.path.exists() {
             return Ok(CheckResult::No(format!("{} does not exist", self.path.display())));
         }
         let found = driver.read_snapshot(&self.path).await;
         let whole = found.and_then(|found| check_revision(found.revision, self.min_revision));
-        Ok(whole.map_or_else(CheckResult::No, |()| CheckResult::Yes))
+        Ok(whole.map_or_else(|why| CheckResult::No(why.to_string()), |()| CheckResult::Yes))
     }
 
     #[cfg(test)]

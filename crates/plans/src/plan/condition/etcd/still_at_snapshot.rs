@@ -28,9 +28,9 @@ impl Condition for StillAtSnapshot {
         matches!(resource, Resource::Servers(_)) || resource.covers(LOCAL_HOST, &self.snapshot)
     }
 
-    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
+        let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await?;
         let saved = driver.read_snapshot(&self.snapshot).await?.revision;
         let same = status.cluster_id == self.cluster_id && status.revision as i64 == saved;
         Ok(met_or(same, || {

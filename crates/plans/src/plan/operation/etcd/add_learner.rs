@@ -32,7 +32,7 @@ impl Operation for AddLearner {
         vec![Resource::Member(&self.through)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let etcd = driver.etcd()?;
         driver.check_cluster_id(&self.through, &self.cluster_id).await?;
         let urls = [self.peer_url.clone()];
@@ -45,10 +45,10 @@ impl Operation for AddLearner {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         match model.listed.insert(self.peer_url.clone(), false) {
             None => Ok(()),
-            Some(_) => Err("it is a member already".into()),
+            Some(_) => Err(format_err!("it is a member already")),
         }
     }
 }

@@ -22,12 +22,12 @@ impl Operation for Compact {
         self.members.iter().map(|member| Resource::Member(&member.endpoint)).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         for member in &self.members {
             let deadline = Deadline::after(TRANSFER_TIMEOUT);
             let compact = driver.etcd()?.compact_history(consent, &member.endpoint, self.revision, deadline);
             let compacted = driver.watch_member(member, "is compacting", compact).await?;
-            compacted.map_err(|trouble| format!("{}: {trouble}", member.name))?;
+            compacted.with_context(|| format!("{}", member.name))?;
         }
         Ok(())
     }

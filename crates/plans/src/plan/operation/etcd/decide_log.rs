@@ -36,35 +36,35 @@ impl Operation for DecideLog {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let files = read_log(host, &self.from).await?;
         let segments = to_segments(&files);
         let scan = scan_member_log(&segments, &self.from, &self.member_id, &self.cluster_id)?;
         self.check_planned_entries(&segments, &scan)
-            .map_err(|why| format!("{}: {why}: roll back, and make a new plan", self.from.display()))?;
-        let alone = u64::from_str_radix(&self.alone_id, 16).map_err(error_text)?;
+            .map_err(|why| format_err!("{}: {why}: roll back, and make a new plan", self.from.display()))?;
+        let alone = u64::from_str_radix(&self.alone_id, 16)?;
         let decided = rewrite_as_committed(&segments, &scan, alone, self.applied)
-            .ok_or("the log has no entry to commit")?;
+            .context("the log has no entry to commit")?;
         let part = write_log(host, consent, &self.to, decided).await?;
         publish_dir(host, consent, &part, &self.to, None).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.create_path(&self.to, &self.alone_id)
     }
 }
 
 impl DecideLog {
     /// Entries that a plan lists are still there if the last one is, with its term.
-    fn check_planned_entries(&self, segments: &[LogSegment<'_>], scan: &LogScan) -> Result<(), String> {
+    fn check_planned_entries(&self, segments: &[LogSegment<'_>], scan: &LogScan) -> Result<(), ErrorChain> {
         let term = self.last_term;
         let index = self.last_index;
         if scan.find_term(index) != Some(term) {
-            return Err(format!("the log no longer has the entry of term {term} and index {index}"));
+            bail!("the log no longer has the entry of term {term} and index {index}");
         }
-        let own = u64::from_str_radix(&self.member_id, 16).map_err(error_text)?;
+        let own = u64::from_str_radix(&self.member_id, 16)?;
         let removes_member = |operation: &EntryOperation| match operation {
             EntryOperation::ConfChange { changes } => {
                 changes.iter().any(|one| one.change == ConfChangeKind::Remove && one.member == own)
@@ -75,7 +75,7 @@ impl DecideLog {
             .filter(|entry| entry.mark != EntryStatus::Overwritten);
         match later.find(|entry| removes_member(&entry.operation)) {
             Some(entry) => {
-                Err(format!("entry {}, which is newer than the plan, removes this member", entry.index))
+                Err(format_err!("entry {}, which is newer than the plan, removes this member", entry.index))
             }
             None => Ok(()),
         }
@@ -89,7 +89,7 @@ mod tests {
     use crate::format::etcd::wal::scan_segments;
 
     /// What becomes of a plan for a log of 3 entries of term 2, when `change` was written after it.
-    fn check(change: impl FnOnce(&mut LogWriter)) -> Result<(), String> {
+    fn check(change: impl FnOnce(&mut LogWriter)) -> Result<(), ErrorChain> {
         let mut log = LogWriter::new();
         log.write_state(2, 7, 0);
         (1..4).for_each(|index| log.write_put(index, 2, "/a"));
@@ -121,13 +121,16 @@ mod tests {
             log.write_state(3, 7, 0);
             log.write_put(3, 3, "/c");
         });
-        assert!(overwritten.is_err_and(|why| why.contains("no longer has the entry of term 2 and index 3")));
+        assert!(
+            overwritten
+                .is_err_and(|why| why.to_string().contains("no longer has the entry of term 2 and index 3"))
+        );
         let shorter = check(|log| {
             log.write_state(3, 7, 0);
             log.write_put(2, 3, "/c");
         });
         assert!(shorter.is_err());
         let removed = check(|log| log.write_removal(4, 2, 7));
-        assert!(removed.is_err_and(|why| why.contains("removes this member")));
+        assert!(removed.is_err_and(|why| why.to_string().contains("removes this member")));
     }
 }

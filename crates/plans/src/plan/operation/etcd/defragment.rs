@@ -36,7 +36,7 @@ impl Operation for Defragment {
         vec![Resource::Member(&self.member.endpoint)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let MemberRef { id, name, endpoint, .. } = &self.member;
         let mut size = self.wait_for_size(driver).await?;
         let before = size.max(self.size);
@@ -52,7 +52,7 @@ impl Operation for Defragment {
                 size = self.wait_for_size(driver).await?;
             }
             if size >= before {
-                answer.map_err(|trouble| format!("{name}: {trouble}"))?;
+                answer.with_context(|| format!("{name}"))?;
             }
         }
         driver.supervisor()?.notify(&format!(
@@ -66,7 +66,7 @@ impl Operation for Defragment {
 
 impl Defragment {
     /// The size of its file, when it serves and has caught up.
-    async fn wait_for_size(&self, driver: &LiveDriver) -> Result<u64, String> {
+    async fn wait_for_size(&self, driver: &LiveDriver) -> Result<u64, ErrorChain> {
         let mut catch_up = CatchUp::default();
         let look = async || {
             let facts = driver.observe_same_cluster().await?;
@@ -88,7 +88,7 @@ impl LiveDriver {
         member: &MemberRef,
         activity: &str,
         call: impl Future<Output = T>,
-    ) -> Result<T, String> {
+    ) -> Result<T, ErrorChain> {
         let etcd = self.etcd()?;
         let mut reminder = Reminder::new(self.supervisor()?);
         let is_silence = |trouble: &Trouble| is_unreachable(trouble) || trouble.kind == TroubleKind::NoAnswer;
@@ -106,7 +106,7 @@ impl LiveDriver {
         };
         tokio::select! {
             answer = call => Ok(answer),
-            trouble = lost => Err(format!("{} has stopped answering, and may still be at work: {trouble}", member.name)),
+            trouble = lost => Err(ErrorChain::from(trouble).context(format!("{} has stopped answering, and may still be at work", member.name))),
         }
     }
 }

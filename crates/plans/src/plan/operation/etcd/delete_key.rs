@@ -28,14 +28,18 @@ impl Operation for DeleteKey {
         vec![Resource::Member(&self.endpoint)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        driver.etcd()?.delete_key(consent, &self.endpoint, &self.key, deadline).await.map_err(error_text)
+        driver
+            .etcd()?
+            .delete_key(consent, &self.endpoint, &self.key, deadline)
+            .await
+            .map_err(ErrorChain::from)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.key = false;
         Ok(())
     }

@@ -26,15 +26,11 @@ impl Operation for DisarmLeftovers {
         vec![Resource::Member(&self.endpoint)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
         for member in find_leftover_alarms(driver, &self.endpoint).await? {
-            driver
-                .etcd()?
-                .disarm_alarms(consent, &self.endpoint, &member, deadline)
-                .await
-                .map_err(error_text)?;
+            driver.etcd()?.disarm_alarms(consent, &self.endpoint, &member, deadline).await?;
         }
         Ok(())
     }

@@ -22,7 +22,7 @@ impl Operation for DisarmNospace {
         self.members.iter().map(|member| Resource::Member(&member.endpoint)).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let look = async || {
             let facts = driver.observe_same_cluster().await?;
             check_members_serve(&facts.common, &self.members).map(|()| facts)
@@ -34,13 +34,13 @@ impl Operation for DisarmNospace {
             if let Some(Quota::Bytes(quota)) = member.quota(status).known()
                 && status.db_size >= *quota
             {
-                return Err(format!(
+                bail!(
                     "the file of {} still has {}, and its quota is {}: delete keys or raise --quota-backend-bytes, then \
                      run `quorate defrag` again",
                     member.label(),
                     format_bytes(status.db_size),
                     format_bytes(*quota)
-                ));
+                );
             }
         }
         let endpoint = driver.find_voter_endpoint().await?;
@@ -48,6 +48,6 @@ impl Operation for DisarmNospace {
             .etcd()?
             .disarm_nospace(consent, &endpoint, Deadline::after(SERVER_TIMEOUT))
             .await
-            .map_err(error_text)
+            .map_err(ErrorChain::from)
     }
 }

@@ -43,12 +43,12 @@ impl Operation for EndLocks {
         vec![Resource::Member(&self.endpoint), Resource::Path(LOCAL_HOST, &self.record)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
         let etcd = driver.etcd()?;
         let work = Deadline::after(SERVER_TIMEOUT);
         let ended = etcd.end_older_locks(consent, &self.endpoint, &self.key, self.epoch, work).await;
-        let found = serde_json::json!({ "writes": ended.map_err(error_text)? });
+        let found = serde_json::json!({ "writes": ended? });
         driver.write_record(&self.record, &found, consent).await
     }
 }

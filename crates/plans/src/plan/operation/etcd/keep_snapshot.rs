@@ -21,7 +21,7 @@ impl Operation for KeepSnapshot {
         self.save.resources()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
         if driver.local_host()?.rename(consent, &self.from, &self.save.to, deadline).await.is_ok() {
             return Ok(());

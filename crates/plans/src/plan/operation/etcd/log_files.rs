@@ -15,10 +15,10 @@ const SEGMENT_LIMIT: u64 = 256 << 20;
 const LOG_HEAD_BYTES: u64 = 4096;
 
 /// The files of a log on its host: number, index of the first entry, content.
-pub(super) async fn read_log(host: &dyn Host, log: &Path) -> Result<Vec<(u64, u64, Vec<u8>)>, String> {
+pub(super) async fn read_log(host: &dyn Host, log: &Path) -> Result<Vec<(u64, u64, Vec<u8>)>, ErrorChain> {
     let deadline = Deadline::after(TRANSFER_TIMEOUT);
     let mut files = Vec::new();
-    for name in host.list_dir(log, deadline).await.map_err(error_text)? {
+    for name in host.list_dir(log, deadline).await? {
         let Some((sequence, first_index)) = name.to_str().and_then(parse_segment_name) else { continue };
         let bytes = read_segment(host, &log.join(&name), deadline).await?;
         files.push((sequence, first_index, bytes));
@@ -28,21 +28,21 @@ pub(super) async fn read_log(host: &dyn Host, log: &Path) -> Result<Vec<(u64, u6
 }
 
 /// Of another host through a copy, for which the unused end is not transferred.
-async fn read_segment(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, String> {
+async fn read_segment(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, ErrorChain> {
     if host.is_local() {
-        return host.read_file(path, SEGMENT_LIMIT, deadline).await.map_err(error_text);
+        return host.read_file(path, SEGMENT_LIMIT, deadline).await.map_err(ErrorChain::from);
     }
-    let failed = |error: std::io::Error| format!("{}: {error}", path.display());
+    let failed = |error: std::io::Error| ErrorChain::from(error).context(format!("{}", path.display()));
     let mut copy = fetch_copy(host, path).await?;
     copy.rewind().map_err(failed)?;
     crate::trust::read_to_limit(copy, SEGMENT_LIMIT).map_err(failed)
 }
 
 /// Index of the last entry of a log.
-pub(super) async fn read_last_index(host: &dyn Host, log: &Path) -> Result<u64, String> {
+pub(super) async fn read_last_index(host: &dyn Host, log: &Path) -> Result<u64, ErrorChain> {
     let files = read_log(host, log).await?;
     let last = scan_segments(&to_segments(&files)).last;
-    last.map(|last| last.index).ok_or_else(|| format!("{} has no entry", log.display()))
+    last.map(|last| last.index).with_context(|| format!("{} has no entry", log.display()))
 }
 
 /// The files as the readers take them.
@@ -61,14 +61,14 @@ pub(super) fn scan_member_log(
     log: &Path,
     member_id: &str,
     cluster_id: &str,
-) -> Result<LogScan, String> {
+) -> Result<LogScan, ErrorChain> {
     let scan = scan_segments(segments);
     if let Some(damage) = scan.damages.first.first() {
-        return Err(format!("{} is damaged: {}: {}", log.display(), damage.at, damage.what));
+        bail!("{} is damaged: {}: {}", log.display(), damage.at, damage.what);
     }
     let own = scan.identity.map(|own| (format!("{:x}", own.member), format!("{:x}", own.cluster)));
     if own != Some((member_id.to_owned(), cluster_id.to_owned())) {
-        return Err(format!("{} is not the log of {member_id}", log.display()));
+        bail!("{} is not the log of {member_id}", log.display());
     }
     Ok(scan)
 }
@@ -79,13 +79,13 @@ pub(super) async fn write_log(
     consent: &Consent,
     to: &Path,
     files: RewrittenLog<'_, '_>,
-) -> Result<PathBuf, String> {
+) -> Result<PathBuf, ErrorChain> {
     let part = new_part_path(to)?;
-    host.make_dir(consent, &part, 0o700, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+    host.make_dir(consent, &part, 0o700, Deadline::after(QUERY_TIMEOUT)).await?;
     let deadline = Deadline::after(TRANSFER_TIMEOUT);
     for (name, bytes) in files {
         let content = FileContent::Bytes(&bytes);
-        host.write_new_file(consent, &part.join(name), content, 0o600, deadline).await.map_err(error_text)?;
+        host.write_new_file(consent, &part.join(name), content, 0o600, deadline).await?;
     }
     Ok(part)
 }
@@ -97,28 +97,31 @@ pub(super) async fn move_earlier_log(
     consent: &Consent,
     wal: &Path,
     cluster_id: &str,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     match read_log_identity(host, wal).await? {
         Some(own) if format!("{:x}", own.cluster) == cluster_id => host
             .rename(consent, wal, &new_part_path(wal)?, Deadline::after(QUERY_TIMEOUT))
             .await
-            .map_err(error_text),
+            .map_err(ErrorChain::from),
         _ => Ok(()),
     }
 }
 
 /// Whose log a directory holds, from its oldest file.
-pub(crate) async fn read_log_identity(host: &dyn Host, wal: &Path) -> Result<Option<LogIdentity>, String> {
+pub(crate) async fn read_log_identity(
+    host: &dyn Host,
+    wal: &Path,
+) -> Result<Option<LogIdentity>, ErrorChain> {
     let deadline = Deadline::after(QUERY_TIMEOUT);
-    if host.stat(wal, deadline).await.map_err(error_text)?.is_none() {
+    if host.stat(wal, deadline).await?.is_none() {
         return Ok(None);
     }
-    let names = host.list_dir(wal, deadline).await.map_err(error_text)?;
+    let names = host.list_dir(wal, deadline).await?;
     let first = names.iter().filter_map(|name| name.to_str()).find_map(|name| {
         parse_segment_name(name).map(|(sequence, first_index)| (name, sequence, first_index))
     });
     let Some((name, sequence, first_index)) = first else { return Ok(None) };
-    let bytes = host.read_head(&wal.join(name), LOG_HEAD_BYTES, deadline).await.map_err(error_text)?;
+    let bytes = host.read_head(&wal.join(name), LOG_HEAD_BYTES, deadline).await?;
     // The rest of the file is not there: what is read of it is only whose log it is.
     Ok(scan_segments(&[LogSegment { sequence, first_index, source: &bytes }]).identity)
 }

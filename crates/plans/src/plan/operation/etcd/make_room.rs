@@ -35,25 +35,25 @@ impl Operation for MakeRoom {
     }
 
     /// The quota counts the whole file, so old revisions are dropped and their pages given back.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
         let etcd = driver.etcd()?;
         let fetch_status = || etcd.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT));
         let work = Deadline::after(TRANSFER_TIMEOUT);
-        let before = fetch_status().await.map_err(error_text)?;
+        let before = fetch_status().await?;
         let compacted = etcd.compact_history(consent, &self.endpoint, before.revision, work).await;
-        compacted.map_err(error_text)?;
+        compacted?;
         // What a restore marked compacted is dropped by the server on its own account, after its start.
         let mut used = before.db_in_use;
         let mut stable = 0;
         while stable < STABLE_POLLS && !work.remaining().is_zero() {
             diagnostic::pause(POLL_INTERVAL).await;
-            let now = fetch_status().await.map_err(error_text)?.db_in_use;
+            let now = fetch_status().await?.db_in_use;
             stable = if now == used { stable + 1 } else { 0 };
             used = now;
         }
-        etcd.defragment(consent, &self.endpoint, work).await.map_err(error_text)?;
-        let after = fetch_status().await.map_err(error_text)?;
+        etcd.defragment(consent, &self.endpoint, work).await?;
+        let after = fetch_status().await?;
         let found =
             serde_json::json!({ "before": before.db_size, "after": after.db_size, "quota": after.quota });
         driver.write_record(&self.record, &found, consent).await

@@ -93,34 +93,36 @@ fn etcdctl(endpoint: &str, words: &[&str]) -> Vec<String> {
 
 impl LiveDriver {
     /// Nothing is ever done to another cluster than the one that is meant.
-    async fn check_cluster_id(&self, endpoint: &str, cluster_id: &str) -> Result<(), String> {
+    async fn check_cluster_id(&self, endpoint: &str, cluster_id: &str) -> Result<(), ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let status = self.etcd()?.fetch_status(endpoint, deadline).await.map_err(error_text)?;
+        let status = self.etcd()?.fetch_status(endpoint, deadline).await?;
         if status.cluster_id == cluster_id {
             return Ok(());
         }
-        Err(format!("{endpoint} belongs to cluster {}, not {cluster_id}", status.cluster_id))
+        Err(format_err!("{endpoint} belongs to cluster {}, not {cluster_id}", status.cluster_id))
     }
 }
 
 /// Asks again as long as the server says "not yet": its own rule of readiness is the only one that counts.
 pub(in crate::plan) async fn retry_until_ready<F: Future<Output = Result<(), MemberChangeError>>>(
     ask: impl Fn() -> F,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let deadline = Deadline::after(SERVER_TIMEOUT);
     let mut wait = None;
     loop {
         match ask().await {
             Ok(()) => return Ok(()),
-            Err(MemberChangeError::NotYet(why)) if deadline.remaining().is_zero() => return Err(why),
+            Err(MemberChangeError::NotYet(why)) if deadline.remaining().is_zero() => {
+                return Err(ErrorChain::msg(why));
+            }
             Err(MemberChangeError::NotYet(why)) => {
                 let reason = format!("etcd does not accept the change yet: {why}");
                 wait.get_or_insert_with(|| diagnostic::Wait::begin(&reason)).change_reason(&reason);
                 diagnostic::pause(POLL_INTERVAL / 2).await;
             }
-            Err(MemberChangeError::Refused(why)) => return Err(why),
+            Err(MemberChangeError::Refused(why)) => return Err(ErrorChain::msg(why)),
             Err(MemberChangeError::InDoubt(trouble) | MemberChangeError::NotAsked(trouble)) => {
-                return Err(error_text(trouble));
+                return Err(ErrorChain::from(trouble));
             }
         }
     }

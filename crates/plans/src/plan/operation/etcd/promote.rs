@@ -41,13 +41,13 @@ impl Operation for Promote {
         vec![Resource::Member(&self.through)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let etcd = driver.etcd()?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let (cluster, members) = etcd.fetch_members(&self.through, deadline).await.map_err(error_text)?;
+        let (cluster, members) = etcd.fetch_members(&self.through, deadline).await?;
         let member = members.iter().find(|member| member.peer_urls.contains(&self.peer_url));
         let Some(member) = member.filter(|_| cluster == self.cluster_id) else {
-            return Err(format!("{} is not a member of {}", self.peer_url, self.cluster_id));
+            bail!("{} is not a member of {}", self.peer_url, self.cluster_id);
         };
         let urls: Vec<&String> = members.iter().flat_map(|member| &member.peer_urls).collect();
         let starting = Deadline::after(LISTEN_TIME);
@@ -67,13 +67,13 @@ impl Operation for Promote {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         if !model.replicas.is_empty() && !model.has_leader(&self.peer_url) {
-            return Err("it has not caught up".into());
+            bail!("it has not caught up");
         }
         match model.listed.insert(self.peer_url.clone(), true) {
             Some(false) => Ok(()),
-            _ => Err("it is not a learner".into()),
+            _ => Err(format_err!("it is not a learner")),
         }
     }
 }

@@ -22,12 +22,11 @@ impl Operation for RaiseRevision {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), ErrorChain> {
         // The copy gets a new digest, which would hide damage of the original.
         let revision = driver.read_snapshot(&self.from).await?.revision;
-        let source = FileSource::open(&self.from).map_err(error_text)?;
-        let raised =
-            raise_revision(&Database::open(&source).map_err(error_text)?, self.bump).map_err(error_text)?;
+        let source = FileSource::open(&self.from)?;
+        let raised = raise_revision(&Database::open(&source)?, self.bump)?;
         seal_database(raised.open_reader(), &self.from, &self.to, revision.unsigned_abs() + 1)
     }
 }

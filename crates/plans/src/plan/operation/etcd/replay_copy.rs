@@ -60,7 +60,7 @@ impl Operation for ReplayCopy {
 
     /// Starts the server on the copy, waits until everything is applied and on disk, and ends it. A server that never had
     /// a quorum knows no clean end: it dies of the first signal.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         if let Some(volumes) = host.volumes() {
             let applied = self.replay_on_volume(volumes, consent).await?;
@@ -69,18 +69,18 @@ impl Operation for ReplayCopy {
                 .await;
         }
         if !host.is_local() {
-            return Err("a copy can only be replayed on this machine".into());
+            bail!("a copy can only be replayed on this machine");
         }
         self.stop_servers(host, consent).await?;
         let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
-        let port = find_free_port().map_err(error_text)?;
+        let port = find_free_port()?;
         let mut argv: Vec<OsString> = ["sh", "-c", GUARDED_RUN, "sh"].map(OsString::from).to_vec();
         argv.push(self.dir.clone().into_os_string());
         argv.extend(self.command(port).into_iter().map(OsString::from));
         let work = Deadline::after(TRANSFER_TIMEOUT);
         let mut server = host.run(consent, &argv, None, work);
         let applied = tokio::select! {
-            ended = &mut server => return Err(describe_early_exit(ended)),
+            ended = &mut server => return Err(ErrorChain::msg(describe_early_exit(ended))),
             applied = self.wait_until_applied(port, last_index, work) => applied,
         };
         let end = async move {
@@ -95,7 +95,7 @@ impl Operation for ReplayCopy {
         let (stopped, ended) = tokio::join!(self.stop_servers(host, consent), end);
         applied?;
         stopped?;
-        ended.map_err(error_text)?;
+        ended?;
         driver.write_record(&self.record, &self.read_result(last_index)?, consent).await
     }
 }
@@ -126,18 +126,18 @@ impl ReplayCopy {
     }
 
     /// The helper gives it no variables. The next step verifies the database.
-    async fn replay_on_volume(&self, host: &VolumeHost, consent: &Consent) -> Result<u64, String> {
+    async fn replay_on_volume(&self, host: &VolumeHost, consent: &Consent) -> Result<u64, ErrorChain> {
         // No usual port: the helper may have the network of the member's pod.
         const PORT: u16 = 23819;
         let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
         let work = Deadline::after(TRANSFER_TIMEOUT);
         let query = || Deadline::after(QUERY_TIMEOUT);
         let argv: Vec<OsString> = self.command(PORT).into_iter().skip(2).map(OsString::from).collect();
-        host.start_program(consent, &self.dir, &argv, query()).await.map_err(error_text)?;
+        host.start_program(consent, &self.dir, &argv, query()).await?;
         while !work.remaining().is_zero() {
             diagnostic::pause(POLL_INTERVAL).await;
             if let Some(ended) = host.poll_program(query()).await.transpose() {
-                return Err(describe_early_exit(ended));
+                return Err(ErrorChain::msg(describe_early_exit(ended)));
             }
             let page = host.fetch_page(PORT, "/metrics", query()).await.unwrap_or_default();
             if parse_applied_index(&String::from_utf8_lossy(&page))
@@ -145,32 +145,32 @@ impl ReplayCopy {
             {
                 // Whatever the limit of a batch is, etcd commits one every 100 ms.
                 diagnostic::pause(POLL_INTERVAL * 3).await;
-                return host.kill_program(query()).await.map(|()| last_index).map_err(error_text);
+                return host.kill_program(query()).await.map(|()| last_index).map_err(ErrorChain::from);
             }
         }
-        Err(format!("the copy did not apply entry {last_index} in time"))
+        Err(format_err!("the copy did not apply entry {last_index} in time"))
     }
 
-    fn read_result(&self, applied: u64) -> Result<serde_json::Value, String> {
-        let copy = offline::read_etcd_files(&self.dir, Some(&self.wal_dir)).map_err(error_text)?;
+    fn read_result(&self, applied: u64) -> Result<serde_json::Value, ErrorChain> {
+        let copy = offline::read_etcd_files(&self.dir, Some(&self.wal_dir))?;
         if let Some(damage) = copy.damage.first() {
-            return Err(format!("the copy is damaged: {} {}: {}", damage.file, damage.place, damage.what));
+            bail!("the copy is damaged: {} {}: {}", damage.file, damage.place, damage.what);
         }
-        let database = copy.database.ok_or("the copy has no database")?;
+        let database = copy.database.context("the copy has no database")?;
         Ok(serde_json::json!({ "applied": applied, "consistent_index": database.consistent_index,
             "revision": database.revision, "keys": database.keys, "status_hash": database.status_hash }))
     }
 
     /// Ends every server on the copy, of this run or one that was killed: in its own way, and the hard way when it does not.
-    async fn stop_servers(&self, host: &dyn Host, consent: &Consent) -> Result<(), String> {
+    async fn stop_servers(&self, host: &dyn Host, consent: &Consent) -> Result<(), ErrorChain> {
         let patience = Deadline::after(QUERY_TIMEOUT * 6);
         if !os::IS_LINUX {
             return self.wait_until_unlocked(host, patience).await;
         }
-        let user = host.user_id(patience).await.map_err(error_text)?;
+        let user = host.user_id(patience).await?;
         let mut signal = Signal::Term;
         loop {
-            let all = host.list_processes(&[], Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+            let all = host.list_processes(&[], Deadline::after(QUERY_TIMEOUT)).await?;
             let ours: Vec<&Process> =
                 all.iter().filter(|process| process.uid == user && self.is_server(process)).collect();
             if ours.is_empty() {
@@ -182,7 +182,7 @@ impl ReplayCopy {
             for process in ours {
                 match host.send_signal(consent, process.id, signal, Deadline::after(QUERY_TIMEOUT)).await {
                     Ok(()) | Err(HostError::NotFound(_)) => {}
-                    Err(error) => return Err(error_text(error)),
+                    Err(error) => return Err(ErrorChain::from(error)),
                 }
             }
             diagnostic::pause(POLL_INTERVAL).await;
@@ -190,11 +190,11 @@ impl ReplayCopy {
     }
 
     /// For a machine whose processes cannot be listed. The server of a killed run is ended by its watcher.
-    async fn wait_until_unlocked(&self, host: &dyn Host, patience: Deadline) -> Result<(), String> {
+    async fn wait_until_unlocked(&self, host: &dyn Host, patience: Deadline) -> Result<(), ErrorChain> {
         let database = self.dir.join("member/snap/db");
-        while host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)? {
+        while host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await? {
             if patience.remaining().is_zero() {
-                return Err(format!("a server is still using {}", database.display()));
+                bail!("a server is still using {}", database.display());
             }
             diagnostic::pause(POLL_INTERVAL).await;
         }
@@ -210,9 +210,14 @@ impl ReplayCopy {
 
     /// The server says what it has applied. Each of its writes is on disk by then, for it collects none; that a snapshot of
     /// the log notes the index in the database too is waited for a moment, because it may have no reason to make one.
-    async fn wait_until_applied(&self, port: u16, last_index: u64, deadline: Deadline) -> Result<(), String> {
-        let material = TlsMaterial::load(&TlsFiles::default()).map_err(error_text)?;
-        let http = HttpClient::new(&material).map_err(error_text)?;
+    async fn wait_until_applied(
+        &self,
+        port: u16,
+        last_index: u64,
+        deadline: Deadline,
+    ) -> Result<(), ErrorChain> {
+        let material = TlsMaterial::load(&TlsFiles::default())?;
+        let http = HttpClient::new(&material)?;
         let url = format!("http://127.0.0.1:{port}/metrics");
         let database = self.dir.join("member/snap/db");
         let mut noted = None;
@@ -229,7 +234,7 @@ impl ReplayCopy {
             }
             diagnostic::pause(POLL_INTERVAL).await;
         }
-        Err(format!("the copy did not apply entry {last_index} in time"))
+        Err(format_err!("the copy did not apply entry {last_index} in time"))
     }
 }
 
@@ -242,7 +247,7 @@ fn parse_applied_index(page: &str) -> Option<u64> {
 /// Why a server ended by itself.
 fn describe_early_exit(ended: Result<CommandOutput, HostError>) -> String {
     match ended {
-        Err(error) => error_text(error),
+        Err(error) => error.to_string(),
         Ok(output) => {
             let text = output.messages();
             let line = text

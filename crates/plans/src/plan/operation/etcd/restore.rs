@@ -62,7 +62,7 @@ impl Operation for Restore {
         dirs.into_iter().flatten().map(|dir| Resource::BuiltPath(&self.host, dir)).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let part = new_part_path(&self.dir)?;
         let wal_part = self.wal_dir.as_deref().map(new_part_path).transpose()?;
@@ -87,13 +87,13 @@ impl Operation for Restore {
         // What the tool made around the part is empty now.
         for above in self.part.ancestors().skip(1) {
             let removed = host.remove_empty_dir(consent, &join_part(&part, above), work).await;
-            removed.map_err(error_text)?;
+            removed?;
         }
         Ok(())
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         self.wal_dir.iter().try_for_each(|log| model.create_path(log, &self.cluster_id))?;
         model.copy_path(&self.snapshot, &self.dir)?;
         model.paths.insert(self.dir.clone(), self.cluster_id.clone());
@@ -114,16 +114,16 @@ impl Restore {
     }
 
     /// The new log must be that of the member and the cluster that the plan names.
-    async fn check_identity(&self, host: &dyn Host, wal: &Path) -> Result<(), String> {
+    async fn check_identity(&self, host: &dyn Host, wal: &Path) -> Result<(), ErrorChain> {
         let Some(found) = read_log_identity(host, wal).await? else {
-            return Err("the tool made no log".into());
+            bail!("the tool made no log");
         };
         let cluster = format!("{:x}", found.cluster);
         let member = format!("{:x}", found.member);
         if cluster == self.cluster_id && member == self.member_id {
             return Ok(());
         }
-        Err(format!("the tool made member {member} of cluster {cluster}"))
+        Err(format_err!("the tool made member {member} of cluster {cluster}"))
     }
 }
 
@@ -156,28 +156,28 @@ async fn run_to_success(
     consent: &Consent,
     argv: &[String],
     deadline: Deadline,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let argv: Vec<OsString> = argv.iter().map(OsString::from).collect();
-    let output = host.run(consent, &argv, None, deadline).await.map_err(error_text)?;
-    output.require_success(host, &argv).map(drop).map_err(error_text)
+    let output = host.run(consent, &argv, None, deadline).await?;
+    output.require_success(host, &argv).map(drop).map_err(ErrorChain::from)
 }
 
 /// Whether the digest behind a snapshot is that of its content.
-async fn check_digest(snapshot: &Path) -> Result<(), String> {
+async fn check_digest(snapshot: &Path) -> Result<(), ErrorChain> {
     let path = snapshot.to_owned();
     let read = tokio::task::spawn_blocking(move || {
-        let source = FileSource::open(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let source = FileSource::open(&path).with_context(|| format!("{}", path.display()))?;
         match read_digest(&source) {
             Ok((SnapshotDigest::Matches { .. }, _)) => Ok(()),
-            Ok((SnapshotDigest::Differs { .. }, _)) => Err(format!(
+            Ok((SnapshotDigest::Differs { .. }, _)) => Err(format_err!(
                 "{}: its content is not what its digest says: it changed after it was saved",
                 path.display()
             )),
-            Ok((SnapshotDigest::Absent, _)) => Err(format!("{} has no digest", path.display())),
-            Err(damage) => Err(format!("{}: {damage}", path.display())),
+            Ok((SnapshotDigest::Absent, _)) => Err(format_err!("{} has no digest", path.display())),
+            Err(damage) => Err(ErrorChain::from(damage).context(format!("{}", path.display()))),
         }
     });
-    read.await.map_err(error_text)?
+    read.await?
 }
 
 #[cfg(test)]
@@ -195,8 +195,14 @@ mod tests {
         check_digest(&path).await.expect("it is what was saved");
         bytes[100] ^= 1;
         std::fs::write(&path, &bytes).expect("written");
-        assert!(check_digest(&path).await.expect_err("it changed").contains("changed after it was saved"));
+        assert!(
+            check_digest(&path)
+                .await
+                .expect_err("it changed")
+                .to_string()
+                .contains("changed after it was saved")
+        );
         std::fs::write(&path, &bytes[..1000]).expect("written");
-        assert!(check_digest(&path).await.expect_err("it was cut").contains("has no digest"));
+        assert!(check_digest(&path).await.expect_err("it was cut").to_string().contains("has no digest"));
     }
 }

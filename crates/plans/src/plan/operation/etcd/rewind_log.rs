@@ -32,18 +32,18 @@ impl Operation for RewindLog {
         vec![Resource::BuiltPath(&self.host, &self.to), Resource::Path(LOCAL_HOST, &self.record)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let files = read_log(host, &self.from).await?;
         let segments = to_segments(&files);
         let scan = scan_member_log(&segments, &self.from, &self.member_id, &self.cluster_id)?;
         let rewound = rewrite_without_newer_snapshots(&segments, &scan, self.applied);
-        let part = write_log(host, consent, &self.to, rewound.ok_or("the log is incomplete")?).await?;
+        let part = write_log(host, consent, &self.to, rewound.context("the log is incomplete")?).await?;
         // An attempt that was killed before its record was written left a log with this name.
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        if host.stat(&self.to, deadline).await.map_err(error_text)?.is_some() {
+        if host.stat(&self.to, deadline).await?.is_some() {
             let other = new_part_path(&self.to)?;
-            host.rename(consent, &self.to, &other, deadline).await.map_err(error_text)?;
+            host.rename(consent, &self.to, &other, deadline).await?;
         }
         publish_dir(host, consent, &part, &self.to, self.owner).await?;
         let kept = scan.snapshots.iter().map(|mark| mark.index).filter(|index| *index <= self.applied);

@@ -35,7 +35,7 @@ impl Operation for SaveSnapshot {
     }
 
     /// Under another name until it is verified. What a killed attempt left is swept: it never had a name.
-    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), ErrorChain> {
         driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
         let dir = self.to.parent().unwrap_or(&self.to);
         remove_abandoned_files(dir);
@@ -44,33 +44,33 @@ impl Operation for SaveSnapshot {
         let receiving = async {
             let idle = driver.limits.idle;
             let stream = driver.etcd()?.open_snapshot(&self.endpoint, work.limited_to(idle), idle).await;
-            let mut stream = stream.map_err(error_text)?;
-            receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await.map_err(error_text)
+            let mut stream = stream?;
+            receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await.map_err(ErrorChain::from)
         };
-        let received = work.run(receiving).await.ok_or("the snapshot took too long")??;
+        let received = work.run(receiving).await.context("the snapshot took too long")??;
         check_revision(received.database.revision, self.min_revision)?;
-        let facts = received.save_at(&self.to).map_err(error_text)?;
+        let facts = received.save_at(&self.to)?;
         let recorded = driver.snapshots.record_verified(&self.to, SnapshotSummary::from_database(&facts));
-        recorded.map_err(|error| format!("{}: {error}", self.to.display()))
+        recorded.with_context(|| format!("{}", self.to.display()))
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&model.find_data_path(&self.endpoint), &self.to)
     }
 }
 
 /// A file that has the name and is no whole snapshot keeps existing under another one.
-fn set_unusable_aside(path: &Path) -> Result<(), String> {
+fn set_unusable_aside(path: &Path) -> Result<(), ErrorChain> {
     for number in 1..100 {
         let aside = with_suffix(path, &format!(".unusable-{number}"));
         match rename_without_replacing(path, &aside) {
             Err(rustix::io::Errno::NOENT) | Ok(()) => return Ok(()),
             Err(rustix::io::Errno::EXIST) => {}
-            Err(error) => return Err(format!("{}: {error}", path.display())),
+            Err(error) => return Err(ErrorChain::from(error).context(format!("{}", path.display()))),
         }
     }
-    Err(format!("too many unusable files beside {}", path.display()))
+    Err(format_err!("too many unusable files beside {}", path.display()))
 }
 
 fn rename_without_replacing(from: &Path, to: &Path) -> Result<(), rustix::io::Errno> {

@@ -33,28 +33,30 @@ impl Operation for SealDatabase {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), ErrorChain> {
         if !driver.is_local(&self.host) {
             let copy = self.fetch_database(driver.find_host(&self.host)?).await?;
             return seal_database(copy.as_file(), &self.from, &self.to, self.min_revision);
         }
-        let database =
-            trust::open_regular(&self.from).map_err(|error| format!("{}: {error}", self.from.display()))?;
+        let database = trust::open_regular(&self.from).with_context(|| format!("{}", self.from.display()))?;
         seal_database(database, &self.from, &self.to, self.min_revision)
     }
 }
 
 impl SealDatabase {
-    async fn fetch_database(&self, host: &dyn Host) -> Result<tempfile::NamedTempFile, String> {
+    async fn fetch_database(&self, host: &dyn Host) -> Result<tempfile::NamedTempFile, ErrorChain> {
         let deadline = Deadline::after(TRANSFER_TIMEOUT);
-        let mut copy =
-            tempfile::NamedTempFile::new_in(self.to.parent().unwrap_or(&self.to)).map_err(error_text)?;
-        host.fetch_file(&self.from, copy.as_file(), deadline).await.map_err(error_text)?;
+        let mut copy = tempfile::NamedTempFile::new_in(self.to.parent().unwrap_or(&self.to))?;
+        host.fetch_file(&self.from, copy.as_file(), deadline).await?;
         let both =
             tokio::try_join!(host.sha256(&self.from, deadline), LocalHost.sha256(copy.path(), deadline));
-        let (there, here) = both.map_err(error_text)?;
-        copy.rewind().map_err(error_text)?;
-        if there == here { Ok(copy) } else { Err(format!("{} changed during the copy", self.from.display())) }
+        let (there, here) = both?;
+        copy.rewind()?;
+        if there == here {
+            Ok(copy)
+        } else {
+            Err(format_err!("{} changed during the copy", self.from.display()))
+        }
     }
 }
 
@@ -64,11 +66,11 @@ pub(super) fn seal_database(
     from: &Path,
     to: &Path,
     min_revision: u64,
-) -> Result<(), String> {
+) -> Result<(), ErrorChain> {
     let part = to.with_extension("part");
     let name_path = |path: &Path| {
         let path = path.display().to_string();
-        move |error: io::Error| format!("{path}: {error}")
+        move |error: io::Error| ErrorChain::from(error).context(path)
     };
     let mut options = OpenOptions::new();
     let file = options.write(true).create(true).truncate(true).mode(0o600).open(&part);
@@ -85,7 +87,7 @@ pub(super) fn seal_database(
     }
     file.write_all(&hash.finalize()).and_then(|()| file.sync_all()).map_err(name_path(&part))?;
     check_revision(verify_snapshot(&part)?.revision, min_revision)?;
-    std::fs::rename(&part, to).map_err(error_text)?;
+    std::fs::rename(&part, to)?;
     let dir = to.parent().unwrap_or(to);
-    trust::open_directory(dir).and_then(|dir| dir.sync_all()).map_err(error_text)
+    trust::open_directory(dir).and_then(|dir| dir.sync_all()).map_err(ErrorChain::from)
 }

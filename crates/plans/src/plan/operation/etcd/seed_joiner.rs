@@ -67,7 +67,7 @@ impl Operation for SeedJoiner {
         dirs.chain([Resource::Member(&self.through)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         // The name of a new pod resolves late. A joiner that knows the leader publishes itself before a snapshot can reach it, gets that
         // entry inside the snapshot, and serves only after its next attempt, 7 s later.
         let is_pod = driver
@@ -79,7 +79,7 @@ impl Operation for SeedJoiner {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         self.new_log.iter().try_for_each(|log| model.create_path(log, &self.cluster_id))?;
         model.create_empty_replica(&self.dir, &self.cluster_id, 0)
     }
@@ -92,18 +92,17 @@ impl SeedJoiner {
         driver: &LiveDriver,
         consent: &Consent,
         known: fn(&[MemberEntry]) -> &[MemberEntry],
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        let (cluster, members) =
-            driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
+        let (cluster, members) = driver.etcd()?.fetch_members(&self.through, deadline).await?;
         if cluster != self.cluster_id {
-            return Err(format!("{} belongs to cluster {cluster}", self.through));
+            bail!("{} belongs to cluster {cluster}", self.through);
         }
         let member = members.iter().find(|member| member.peer_urls.contains(&self.peer_url));
-        let member = member.ok_or_else(|| format!("{} is not a member", self.peer_url))?;
+        let member = member.with_context(|| format!("{} is not a member", self.peer_url))?;
         let identity = LogIdentity { member: parse_id(&member.id)?, cluster: parse_id(&cluster)? };
         let log = build_first_segment(identity);
-        let database = build_member_database(&to_records(known(&members))?).map_err(error_text)?;
+        let database = build_member_database(&to_records(known(&members))?)?;
         let host = driver.find_host(&self.host)?;
         if let Some(wal) = &self.new_log {
             move_earlier_log(host, consent, wal, &cluster).await?;
@@ -135,7 +134,7 @@ impl SeedJoiner {
 
 /// The members as a database keeps them. Without them the joiner connects to no member until it has the leader's snapshot,
 /// and only then do the five seconds begin after which etcd takes the next member.
-fn to_records(members: &[MemberEntry]) -> Result<Vec<MemberRecord>, String> {
+fn to_records(members: &[MemberEntry]) -> Result<Vec<MemberRecord>, ErrorChain> {
     let known = members.iter().map(|member| {
         Ok(MemberRecord {
             id: parse_id(&member.id)?,
@@ -148,16 +147,16 @@ fn to_records(members: &[MemberEntry]) -> Result<Vec<MemberRecord>, String> {
     known.collect()
 }
 
-fn parse_id(hex: &str) -> Result<u64, String> {
-    u64::from_str_radix(hex, 16).map_err(|_| format!("{hex} is not an id"))
+fn parse_id(hex: &str) -> Result<u64, ErrorChain> {
+    u64::from_str_radix(hex, 16).map_err(|_| format_err!("{hex} is not an id"))
 }
 
-async fn make_dir(host: &dyn Host, consent: &Consent, dir: &Path) -> Result<(), String> {
-    host.make_dir(consent, dir, 0o700, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
+async fn make_dir(host: &dyn Host, consent: &Consent, dir: &Path) -> Result<(), ErrorChain> {
+    host.make_dir(consent, dir, 0o700, Deadline::after(QUERY_TIMEOUT)).await.map_err(ErrorChain::from)
 }
 
-async fn write_file(host: &dyn Host, consent: &Consent, path: &Path, bytes: &[u8]) -> Result<(), String> {
+async fn write_file(host: &dyn Host, consent: &Consent, path: &Path, bytes: &[u8]) -> Result<(), ErrorChain> {
     host.write_new_file(consent, path, FileContent::Bytes(bytes), 0o600, Deadline::after(QUERY_TIMEOUT))
         .await
-        .map_err(error_text)
+        .map_err(ErrorChain::from)
 }

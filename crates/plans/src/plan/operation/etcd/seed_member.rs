@@ -20,7 +20,7 @@ impl Operation for SeedMember {
         self.joiner.resources()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let joiner = SeedJoiner { through: driver.find_voter_endpoint().await?, ..self.joiner.clone() };
         joiner.make_directory(driver, consent, |_| &[]).await
     }

@@ -38,13 +38,13 @@ impl Operation for VerifyDirectory {
     }
 
     /// On another host only whose log it is can be read.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let wal = self.wal_dir.clone().unwrap_or_else(|| path_in_part(&self.dir, &self.part, "member/wal"));
         let found = if driver.is_local(&self.host) {
             self.compare_with_snapshot(driver, wal).await?
         } else {
             let identity = read_log_identity(driver.find_host(&self.host)?, &wal).await?;
-            let own = identity.ok_or("it has no log")?;
+            let own = identity.context("it has no log")?;
             serde_json::json!({ "identity": { "member": format!("{:x}", own.member),
                 "cluster": format!("{:x}", own.cluster) } })
         };
@@ -61,27 +61,27 @@ impl VerifyDirectory {
         &self,
         driver: &LiveDriver,
         wal: PathBuf,
-    ) -> Result<serde_json::Value, String> {
+    ) -> Result<serde_json::Value, ErrorChain> {
         let expected = driver.read_snapshot(&self.snapshot).await?;
         let db = self.database();
         let read = tokio::task::spawn_blocking(move || read_restored(&db, &wal));
-        let (restored, identity) = read.await.map_err(error_text)??;
+        let (restored, identity) = read.await??;
         let keys = restored.keys.live;
         let revision = restored.current_revision();
         if expected.keys != keys
             || expected.leases != restored.records.leases.len() as u64
             || revision < expected.revision
         {
-            return Err(format!(
+            bail!(
                 "it has {} at revision {revision}, but the snapshot has {} at {}",
                 format_count(keys, "key"),
                 expected.keys,
                 expected.revision
-            ));
+            );
         }
         let same_rows = expected.rows_hash == format!("{:08x}", restored.keys.hash);
         if !same_rows && !has_unfinished_compaction(&self.snapshot).await? {
-            return Err("its content differs from the snapshot: keys, values or history".into());
+            bail!("its content differs from the snapshot: keys, values or history");
         }
         Ok(serde_json::json!({ "keys": keys, "revision": revision,
             "status_hash": format!("{:x}", restored.status_hash), "snapshot_revision": expected.revision,
@@ -91,30 +91,30 @@ impl VerifyDirectory {
 }
 
 /// Whether a compaction was asked for and not finished: then the tool that restores may have finished it.
-async fn has_unfinished_compaction(snapshot: &Path) -> Result<bool, String> {
+async fn has_unfinished_compaction(snapshot: &Path) -> Result<bool, ErrorChain> {
     let path = snapshot.to_owned();
     let read = tokio::task::spawn_blocking(move || {
-        let source = FileSource::open(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-        let database = Database::open(&source).map_err(error_text)?;
+        let source = FileSource::open(&path).with_context(|| format!("{}", path.display()))?;
+        let database = Database::open(&source)?;
         let meta = summarize_database(&database, &mut |_| {}).records.meta;
         Ok(meta.scheduled_compaction > meta.finished_compaction)
     });
-    read.await.map_err(error_text)?
+    read.await?
 }
 
 /// Every page and record of the database, and the log. The database has no digest behind it that could be compared, so
 /// none is computed: it costs as much as all the rest.
-fn read_restored(db: &Path, wal: &Path) -> Result<(DatabaseSummary, Option<EtcdIdentity>), String> {
-    let source = FileSource::open(db).map_err(|error| format!("{}: {error}", db.display()))?;
-    let database = Database::open(&source).map_err(error_text)?;
+fn read_restored(db: &Path, wal: &Path) -> Result<(DatabaseSummary, Option<EtcdIdentity>), ErrorChain> {
+    let source = FileSource::open(db).with_context(|| format!("{}", db.display()))?;
+    let database = Database::open(&source)?;
     let survey = summarize_database(&database, &mut |_| {});
     let damages = [&survey.structure.damages, &survey.damages];
     if let Some(damage) = damages.iter().find_map(|damages| damages.first.first()) {
-        return Err(format!("it is damaged: {} {}: {}", db.display(), damage.at, damage.what));
+        bail!("it is damaged: {} {}: {}", db.display(), damage.at, damage.what);
     }
-    let log = offline::read_etcd_files(wal, None).map_err(error_text)?;
+    let log = offline::read_etcd_files(wal, None)?;
     match log.damage.first() {
-        Some(damage) => Err(format!("it is damaged: {} {}: {}", damage.file, damage.place, damage.what)),
+        Some(damage) => Err(format_err!("it is damaged: {} {}: {}", damage.file, damage.place, damage.what)),
         None => Ok((survey, log.identity)),
     }
 }

@@ -38,7 +38,7 @@ impl Operation for VerifyWhole {
     }
 
     /// Hashes of all members at the lowest revision that all have, once all of them serve.
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         self.wait_until_all_serve(driver).await?;
         let mut last = String::new();
         for _ in 0..HASH_ATTEMPTS {
@@ -52,21 +52,21 @@ impl Operation for VerifyWhole {
                     last = format!("the members have different data at revision {revision}");
                     // Where they differ only in what they have compacted, the next revision may be alike.
                     if hashes.windows(2).all(|pair| pair[0].compacted == pair[1].compacted) {
-                        return Err(last);
+                        return Err(ErrorChain::msg(last));
                     }
                 }
-                Err(why) => last = why,
+                Err(why) => last = why.to_string(),
             }
             diagnostic::pause(POLL_INTERVAL * 5).await;
         }
-        Err(last)
+        Err(ErrorChain::msg(last))
     }
 }
 
 impl VerifyWhole {
     /// A member that has joined may open its client port seconds after it got its vote: etcd first publishes the member's
     /// name through the log, and if that entry reaches it inside the leader's snapshot, it tries again after 7 s.
-    async fn wait_until_all_serve(&self, driver: &LiveDriver) -> Result<(), String> {
+    async fn wait_until_all_serve(&self, driver: &LiveDriver) -> Result<(), ErrorChain> {
         let limit = Deadline::after(SERVER_TIMEOUT);
         for endpoint in &self.endpoints {
             let _wait = diagnostic::Wait::begin(format!(
@@ -76,7 +76,7 @@ impl VerifyWhole {
                 driver.etcd()?.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT)).await
             {
                 if limit.remaining().is_zero() {
-                    return Err(format!("{endpoint}: {trouble}"));
+                    return Err(ErrorChain::from(trouble).context(format!("{endpoint}")));
                 }
                 diagnostic::pause(POLL_INTERVAL).await;
             }
@@ -84,19 +84,18 @@ impl VerifyWhole {
         Ok(())
     }
 
-    async fn fetch_hashes(&self, driver: &LiveDriver) -> Result<(u64, Vec<KvHash>), String> {
+    async fn fetch_hashes(&self, driver: &LiveDriver) -> Result<(u64, Vec<KvHash>), ErrorChain> {
         let etcd = driver.etcd()?;
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let asked = self.endpoints.iter().map(|endpoint| etcd.fetch_status(endpoint, deadline));
         let statuses: Result<Vec<_>, _> = join_all(asked).await.into_iter().collect();
-        let revisions = statuses.map_err(error_text)?.into_iter().map(|status| status.revision);
+        let revisions = statuses?.into_iter().map(|status| status.revision);
         let revision = revisions.min().unwrap_or(0);
         let limit = Deadline::after(SERVER_TIMEOUT);
         let asked = self.endpoints.iter().map(|endpoint| etcd.fetch_hash(endpoint, revision, limit));
         let answers = self.endpoints.iter().zip(join_all(asked).await);
-        let hashes: Result<Vec<_>, String> = answers
-            .map(|(endpoint, answer)| answer.map_err(|trouble| format!("{endpoint}: {trouble}")))
-            .collect();
+        let hashes: Result<Vec<_>, ErrorChain> =
+            answers.map(|(endpoint, answer)| answer.with_context(|| format!("{endpoint}"))).collect();
         Ok((revision, hashes?))
     }
 }

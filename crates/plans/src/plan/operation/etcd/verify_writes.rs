@@ -33,32 +33,30 @@ impl Operation for VerifyWrites {
         vec![Resource::Member(&self.endpoint), Resource::Path(LOCAL_HOST, &self.record)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
         // A login alone may take seconds on a busy machine.
         let deadline = Deadline::after(SERVER_TIMEOUT);
         let written = driver.etcd()?.verify_write(consent, &self.endpoint, &self.key, "1", deadline).await;
-        let version = written.map_err(|trouble| add_advice(&trouble))?;
-        let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
+        let version = written.map_err(add_advice)?;
+        let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await?;
         let found = serde_json::json!({ "cluster_id": status.cluster_id, "member_id": status.member_id,
             "version": status.version, "revision": status.revision, "scratch_writes": version });
         driver.write_record(&self.record, &found, consent).await
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.key = true;
         model.create_path(&self.record, "")
     }
 }
 
 /// With what to do about it.
-fn add_advice(trouble: &Trouble) -> String {
-    if EtcdError::NoSpace.is_cause_of(trouble) {
-        return format!(
-            "{trouble}: the keys themselves fill the quota; restart the server with a higher --quota-backend-bytes, and \
-             disarm the alarm: etcdctl alarm disarm"
-        );
+fn add_advice(trouble: Trouble) -> ErrorChain {
+    if EtcdError::NoSpace.is_cause_of(&trouble) {
+        return ErrorChain::from(trouble).advise(
+"The keys themselves fill the quota; restart the server with a higher --quota-backend-bytes, and disarm the alarm: etcdctl alarm disarm");
     }
-    trouble.to_string()
+    trouble.into()
 }

@@ -61,7 +61,7 @@ impl Operation for AwaitUnseal {
         record.chain([Resource::Member(&self.endpoint)]).collect()
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         self.wait(driver, consent).await?;
         match &self.record {
             Some(record) if !is_present(driver.local_host()?, record).await? => {
@@ -72,7 +72,7 @@ impl Operation for AwaitUnseal {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.unseal(&self.endpoint, &self.through)?;
         model.paths.extend(self.record.clone().map(|record| (record, String::new())));
         Ok(())
@@ -81,7 +81,7 @@ impl Operation for AwaitUnseal {
 
 impl AwaitUnseal {
     /// Where commands start a server, only its process shows the id.
-    async fn read_node_id(&self, driver: &LiveDriver) -> Result<Option<String>, String> {
+    async fn read_node_id(&self, driver: &LiveDriver) -> Result<Option<String>, ErrorChain> {
         let declared = driver.target.members.get(&self.name).filter(|_| driver.target.containers.is_none());
         let Some((spec, dir)) =
             declared.and_then(|member| member.host.as_ref().zip(member.data_dir.as_ref()))
@@ -89,10 +89,8 @@ impl AwaitUnseal {
             return Ok(None);
         };
         let (host, deadline) = (driver.find_host(&spec.name())?, Deadline::after(driver.limits.host));
-        let found = find_servers_of(&[driver.target.backend], host, spec, false, deadline)
-            .await
-            .map_err(error_text)?;
-        let dir = host.real_path(dir, deadline).await.map_err(error_text)?;
+        let found = find_servers_of(&[driver.target.backend], host, spec, false, deadline).await?;
+        let dir = host.real_path(dir, deadline).await?;
         let own =
             find_server_of_data(&dir, &found.servers, host, deadline).await.and_then(|server| server.vault);
         if own.is_none() {
@@ -128,7 +126,7 @@ impl AwaitUnseal {
         }
     }
 
-    async fn wait(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn wait(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let limit = Deadline::after(driver.supervisor().map_or(KEY_HOLDER_LIMIT, |_| driver.limits.ready));
         let mut server_limit = Deadline::after(driver.limits.ready);
         let mut quiet = Deadline::after(QUIET_TIME);
@@ -136,18 +134,18 @@ impl AwaitUnseal {
         loop {
             let (why, needs_keys) = match self.advance(driver, consent, &mut seen).await {
                 Ok(()) => return Ok(()),
-                Err(Wait::InVain(why)) => return Err(why),
+                Err(Wait::InVain(why)) => return Err(ErrorChain::msg(why)),
                 Err(Wait::ForKeys(why)) => (why, true),
                 Err(Wait::ForServer(why)) => (why, false),
             };
             if interrupt::is_requested() {
-                return Err(format!("interrupted while waiting: {why}"));
+                bail!("interrupted while waiting: {why}");
             }
             if needs_keys {
                 (server_limit, quiet) = (Deadline::after(driver.limits.ready), Deadline::after(QUIET_TIME));
             }
             if limit.remaining().min(server_limit.remaining()).is_zero() || driver.needs_member_back.get() {
-                return Err(why);
+                return Err(ErrorChain::msg(why));
             }
             if why != said && (needs_keys || quiet.remaining().is_zero()) {
                 driver.notify(&format!("waiting: {why}"));
@@ -163,7 +161,7 @@ impl AwaitUnseal {
         consent: &Consent,
         seen: &mut SeenJoiner,
     ) -> Result<(), Wait> {
-        let (vault, name) = (driver.vault().map_err(Wait::InVain)?, &self.name);
+        let (vault, name) = (driver.vault().map_err(|why| Wait::InVain(why.to_string()))?, &self.name);
         let fetch = |endpoint| vault.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT));
         let (own, others) =
             tokio::join!(fetch(&self.endpoint), join_all(self.through.iter().map(|url| fetch(url))));
@@ -173,7 +171,7 @@ impl AwaitUnseal {
         })?;
         let others: Vec<VaultServer> = others.into_iter().flatten().collect();
         if !seen.is_id_checked && !self.through.is_empty() {
-            let id = self.read_node_id(driver).await.map_err(Wait::InVain)?;
+            let id = self.read_node_id(driver).await.map_err(|why| Wait::InVain(why.to_string()))?;
             if let Some(id) = id.filter(|id| id != name) {
                 let cluster = driver.observe_members().await.common;
                 self.judge_node_id(

@@ -22,20 +22,20 @@ impl Operation for CopyVaultDatabase {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let (part, work) = (new_part_path(&self.to)?, Deadline::after(TRANSFER_TIMEOUT));
         // The copy of a link would lead the writes into the original.
-        let from = host.real_path(&self.from, work).await.map_err(error_text)?;
-        host.copy_tree(consent, &from, &part, work).await.map_err(error_text)?;
+        let from = host.real_path(&self.from, work).await?;
+        host.copy_tree(consent, &from, &part, work).await?;
         for patch in read_few_pages(host, &part, remove_raft_keys).await? {
-            host.write_range(consent, &part, patch.offset, &patch.bytes, work).await.map_err(error_text)?;
+            host.write_range(consent, &part, patch.offset, &patch.bytes, work).await?;
         }
-        host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
+        host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(ErrorChain::from)
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         model.copy_path(&self.from, &self.to)
     }
 }

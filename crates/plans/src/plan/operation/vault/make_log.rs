@@ -39,24 +39,22 @@ impl Operation for MakeVaultLog {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         let work = Deadline::after(TRANSFER_TIMEOUT);
         make_parent(host, consent, &self.to, self.owner).await?;
         let part = new_part_path(&self.to)?;
-        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        host.make_dir(consent, &part, 0o700, work).await?;
         let write = async |name: &str, bytes: &[u8]| {
             host.write_new_file(consent, &part.join(name), FileContent::Bytes(bytes), 0o600, work)
                 .await
-                .map_err(error_text)
+                .map_err(ErrorChain::from)
         };
         if let Some(from) = &self.from {
             self.copy_log(host, consent, from, &part).await?;
         } else if !self.voters.is_empty() {
             if self.log_store == ConsulLogStore::Wal {
-                host.make_dir(consent, &part.join(self.log_store.entry_name()), 0o700, work)
-                    .await
-                    .map_err(error_text)?;
+                host.make_dir(consent, &part.join(self.log_store.entry_name()), 0o700, work).await?;
             }
             write(self.log_store.database_path(), &build_empty_log(self.log_store, self.term)).await?;
         }
@@ -72,7 +70,7 @@ impl Operation for MakeVaultLog {
     }
 
     #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+    fn simulate(&self, model: &mut ModelState) -> Result<(), ErrorChain> {
         match &self.from {
             Some(from) => model.copy_path(from, &self.to)?,
             None => model.create_empty_replica(&self.to, crate::plan::model::OLD_CLUSTER, 0)?,
@@ -104,13 +102,13 @@ impl MakeVaultLog {
         consent: &Consent,
         from: &Path,
         to: &Path,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let applied = read_applied(host, &self.to).await?.index;
         if applied == 0 {
-            return Err(format!("the database beside {} has no data", self.to.display()));
+            bail!("the database beside {} has no data", self.to.display());
         }
         let files = open_consul_log(host, from).await?;
-        let copy = append_empty_command(&files.open_store().map_err(error_text)?, applied, Some(self.term))?;
+        let copy = append_empty_command(&files.open_store()?, applied, Some(self.term))?;
         write_log_copy(
             host,
             consent,

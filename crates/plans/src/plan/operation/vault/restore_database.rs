@@ -7,7 +7,6 @@ use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
 use crate::snapshot::WRITE_BYTES;
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::io::BufWriter;
 use tempfile::NamedTempFile;
 
@@ -42,7 +41,7 @@ impl Operation for RestoreVaultDatabase {
         vec![Resource::BuiltPath(&self.host, &self.to), Resource::Path(LOCAL_HOST, &self.record)]
     }
 
-    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let host = driver.find_host(&self.host)?;
         if !is_present(host, &self.to).await? {
             self.restore(host, consent).await?;
@@ -58,21 +57,17 @@ impl Operation for RestoreVaultDatabase {
 }
 
 impl RestoreVaultDatabase {
-    async fn restore(&self, host: &dyn Host, consent: &Consent) -> Result<(), String> {
-        let file = self
-            .build_file()
-            .map_err(|error| format!("{} was not restored: {error}", self.from.display()))?;
+    async fn restore(&self, host: &dyn Host, consent: &Consent) -> Result<(), ErrorChain> {
+        let file = self.build_file().with_context(|| format!("{} was not restored", self.from.display()))?;
         make_parent(host, consent, &self.to, self.owner).await?;
         let (part, work) = (new_part_path(&self.to)?, Deadline::after(TRANSFER_TIMEOUT));
-        host.write_new_file(consent, &part, FileContent::File(file.path()), 0o600, work)
-            .await
-            .map_err(error_text)?;
+        host.write_new_file(consent, &part, FileContent::File(file.path()), 0o600, work).await?;
         let owner =
             choose_owner(host, &self.to, self.owner).await?.map(|owner| Ownership { mode: 0o600, ..owner });
         publish_dir(host, consent, &part, &self.to, owner).await
     }
 
-    fn build_file(&self) -> Result<NamedTempFile, Box<dyn Error>> {
+    fn build_file(&self) -> Result<NamedTempFile, ErrorChain> {
         let servers = self.voters.clone().into_iter().map(|(id, address)| ConsulStoredServer {
             id,
             name: None,

@@ -101,9 +101,9 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
             && site.raft.log_store().is_some();
         let unread = match &site.raft.landmarks {
             Some(Err(UnusableData::Damaged(why))) => {
-                return Err(chosen.situation.refuse_damaged_survivor(member, site, why));
+                return Err(chosen.situation.refuse_damaged_survivor(member, site, &why.to_string()));
             }
-            Some(Err(UnusableData::Unread(why))) => Some(why.as_str()),
+            Some(Err(UnusableData::Unread(why))) => Some(why.to_string()),
             Some(Ok(_)) | None => None,
         };
         let Some(end) = end.filter(|_| has_files && unread.is_none()) else {
@@ -111,7 +111,7 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
                 RefusalRule::Undecided,
                 format!(
                     "the data of {name} in {dir} cannot be read: {}",
-                    site.disk.reason().or(unread).unwrap_or("a file is missing or damaged")
+                    site.disk.reason().or(unread.as_deref()).unwrap_or("a file is missing or damaged")
                 ),
                 format!(
                     "`quorate inspect` on {} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",

@@ -8,7 +8,8 @@ use crate::containers::pods::template::find_container;
 use crate::containers::pods::{StatefulSetPods, path_beside, read_name};
 use crate::deadline::Deadline;
 use crate::diagnostic;
-use crate::host::volumes::{BEFORE_ADVICE, HoldObstacle, ObstacleKind};
+use crate::error::{ErrorChain, ErrorContext, format_err};
+use crate::host::volumes::{HoldObstacle, ObstacleKind};
 use crate::kubernetes::{Method, describe_answer};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -34,25 +35,25 @@ pub(in crate::containers::pods) struct HelperFit {
 }
 
 impl StatefulSetPods {
-    pub(super) async fn fit_helpers(&self, deadline: Deadline) -> Result<&HelperFit, String> {
+    pub(super) async fn fit_helpers(&self, deadline: Deadline) -> Result<&HelperFit, ErrorChain> {
         self.helper_fit.get_or_try_init(|| self.read_rules(deadline)).await
     }
 
     pub(in crate::containers::pods) async fn check_helpers(
         &self,
         deadline: Deadline,
-    ) -> Result<Option<HoldObstacle>, String> {
+    ) -> Result<Option<HoldObstacle>, ErrorChain> {
         if let Err(why) = HelperSettings::read(&self.set) {
             let instead = "Correct it with `kubectl annotate --overwrite`, or remove it.".to_owned();
-            return Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why, instead }));
+            return Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why: why.to_string(), instead }));
         }
         let obstacle = self.fit_helpers(deadline).await?.obstacle.clone();
         if obstacle.is_some() || !self.has_exclusive_claims() {
             return Ok(obstacle);
         }
         let Err(refusal) = self.try_own_pod(deadline).await else { return Ok(None) };
-        let (why, instead) = refusal.rsplit_once(BEFORE_ADVICE).ok_or_else(|| refusal.clone())?;
-        Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why: why.to_owned(), instead: instead.to_owned() }))
+        let (why, Some(advice)) = refusal.split_advice() else { return Err(refusal) };
+        Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why, instead: advice.to_string() }))
     }
 
     /// `setting` is `KEY=VALUE`.
@@ -66,7 +67,7 @@ impl StatefulSetPods {
         ])
     }
 
-    async fn read_rules(&self, deadline: Deadline) -> Result<HelperFit, String> {
+    async fn read_rules(&self, deadline: Deadline) -> Result<HelperFit, ErrorChain> {
         let settings = HelperSettings::read(&self.set)?;
         let [ranges, quotas, services] =
             ["limitranges", "resourcequotas", "services"].map(|name| path_beside(&self.set, name));
@@ -77,7 +78,8 @@ impl StatefulSetPods {
             self.read_pods(deadline),
             self.list_helpers(|pod| !has_ended(pod), deadline),
         )?;
-        let member = &pods.iter().min_by_key(|pod| !pod.exists).ok_or("the StatefulSet has no pods")?.object;
+        let member =
+            &pods.iter().min_by_key(|pod| !pod.exists).context("the StatefulSet has no pods")?.object;
         let sizing = Sizing {
             member,
             resources: &find_container(member, &self.container)["resources"],
@@ -160,7 +162,7 @@ impl StatefulSetPods {
         object: &Value,
         wants_cpu: bool,
         deadline: Deadline,
-    ) -> Result<Value, String> {
+    ) -> Result<Value, ErrorChain> {
         let fit = self.fit_helpers(deadline).await?;
         let path = path_beside(&self.set, collection);
         let patience = deadline.limited_to(QUOTA_DELAY);
@@ -178,17 +180,17 @@ impl StatefulSetPods {
                 }
             }
             let answer = self.api.send(Method::POST, &path, Some(&object), deadline).await;
-            let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
+            let answer = answer.context("the API server")?;
             let why = describe_answer(&answer).detail;
             let is_about_size = ABOUT_SIZE.iter().any(|words| why.contains(words));
             if why.contains(OVER_QUOTA) {
                 over_quota.get_or_insert(size_at);
             }
-            let refuse = |advice: String| format!("its helper is not admitted: {why}{BEFORE_ADVICE}{advice}");
+            let refuse = |advice: String| format_err!("its helper is not admitted: {why}").advise(advice);
             let may_wait = patience.remaining() > POLL * 10;
             match (answer.status, over_quota) {
                 (200..=202, _) => {
-                    return serde_json::from_slice(&answer.body).map_err(|error| error.to_string());
+                    return serde_json::from_slice(&answer.body).map_err(ErrorChain::from);
                 }
                 // Requests at the same time have changed the status of a quota.
                 (409, _) if may_wait => diagnostic::pause(POLL).await,
@@ -205,7 +207,7 @@ impl StatefulSetPods {
                         self.format_annotation("labels=KEY=VALUE")
                     )));
                 }
-                _ => return Err(why),
+                _ => return Err(ErrorChain::msg(why)),
             }
         }
     }

@@ -9,7 +9,8 @@ use crate::containers::pods::template::find_container;
 use crate::containers::pods::{StatefulSetPods, find_named, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::diagnostic;
-use crate::host::volumes::{BEFORE_ADVICE, find_helper_program, make_random_name};
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
+use crate::host::volumes::{find_helper_program, make_random_name};
 use serde_json::{Value, json};
 
 /// An ephemeral container cannot be removed, so it has to end by itself: without the program, or when that is no longer used.
@@ -30,7 +31,7 @@ impl StatefulSetPods {
         member: &MemberPod,
         reason: Exclusion,
         deadline: Deadline,
-    ) -> Result<Option<Helper>, String> {
+    ) -> Result<Option<Helper>, ErrorChain> {
         let (reason, otherwise) = match reason {
             Exclusion::AccessMode => ("its claim is ReadWriteOncePod", String::new()),
             Exclusion::Selinux => (
@@ -42,9 +43,12 @@ impl StatefulSetPods {
             ),
         };
         if has_sub_path(&member.object, &self.container) {
-            return Err(format!(
-                "{reason}, and an ephemeral container cannot mount a subPath{BEFORE_ADVICE}Set securityContext.seLinuxOptions.level in the StatefulSet, and delete the pods.{otherwise}"
-            ));
+            let advice = format!(
+                "Set securityContext.seLinuxOptions.level in the StatefulSet, and delete the pods.{otherwise}"
+            );
+            return Err(
+                format_err!("{reason}, and an ephemeral container cannot mount a subPath").advise(advice)
+            );
         }
         let own = find_container(&member.object, &self.container);
         let mounts: Vec<Value> = list_durable_mounts(&member.object, &self.container)
@@ -53,7 +57,7 @@ impl StatefulSetPods {
         let other_image = self.fit_helpers(deadline).await?.settings.image.as_deref();
         // Only a volume can take the program from one container to another.
         let dir = match other_image {
-            Some(_) => read_text(&mounts.first().ok_or("its pod has no volume")?["mountPath"]),
+            Some(_) => read_text(&mounts.first().context("its pod has no volume")?["mountPath"]),
             None => "/tmp",
         };
         let program = format!("{dir}/.quorate-helper-{:08x}", checksum_programs());
@@ -78,8 +82,9 @@ impl StatefulSetPods {
                 self.format_annotation("image=busybox")
             ),
         };
-        let advise = |why: String| {
-            format!("{reason}, and no helper starts in its pod: {why}{BEFORE_ADVICE}{advice}{otherwise}")
+        let advise = |why: ErrorChain| {
+            why.context(format!("{reason}, and no helper starts in its pod"))
+                .advise(format!("{advice}{otherwise}"))
         };
         let Some(mut container) = self.add_container(member, with_shell, deadline).await.map_err(advise)?
         else {
@@ -107,7 +112,7 @@ impl StatefulSetPods {
     }
 
     /// `None` if it has been deleted or replaced.
-    async fn read_again(&self, member: &MemberPod, deadline: Deadline) -> Result<Option<Value>, String> {
+    async fn read_again(&self, member: &MemberPod, deadline: Deadline) -> Result<Option<Value>, ErrorChain> {
         let pod = self.read_object(&self.object_path("pods", &member.name), deadline).await?;
         Ok(pod.filter(|pod| {
             pod["metadata"]["uid"] == member.object["metadata"]["uid"]
@@ -121,7 +126,7 @@ impl StatefulSetPods {
         member: &MemberPod,
         mut container: Value,
         deadline: Deadline,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, ErrorChain> {
         let name = make_random_name()?;
         container["name"] = name.as_str().into();
         while let Some(pod) = self.read_again(member, deadline).await? {
@@ -149,19 +154,19 @@ impl StatefulSetPods {
         member: &MemberPod,
         name: &str,
         deadline: Deadline,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, ErrorChain> {
         while let Some(pod) = self.read_again(member, deadline).await? {
             let state = find_state(&pod, name);
             if state["running"].is_object() {
                 return Ok(true);
             }
             if state.to_string().contains("executable file not found") {
-                return Err("the image has no shell".into());
+                bail!("the image has no shell");
             }
             let ended = state["terminated"]["reason"].as_str().map(str::to_owned);
             let late = (deadline.remaining() <= POLL * 20).then(|| "it has not started in time".to_owned());
             if let Some(why) = ended.or(explain_waiting(state)).or(late) {
-                return Err(format!("the container {name} does not run ({why})"));
+                bail!("the container {name} does not run ({why})");
             }
             diagnostic::pause(deadline.poll_interval(POLL)).await;
         }
@@ -174,7 +179,7 @@ impl StatefulSetPods {
         container: &str,
         path: &str,
         deadline: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let ask = PodCommand { pod: &member.name, container, argv: &["uname", "-m"], input: &[] };
         let input = find_helper_program(match self.read_output(ask, deadline).await?.trim() {
             "x86_64" => "amd64",

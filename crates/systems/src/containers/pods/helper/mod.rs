@@ -18,6 +18,7 @@ use super::pod::MemberPod;
 use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::host::volumes::{HELPER_LABEL, HELPER_PROGRAMS, HelperStream};
 use crate::kubernetes::{Method, encode};
 use futures_util::future::join_all;
@@ -109,7 +110,7 @@ impl StatefulSetPods {
         &self,
         member: &str,
         deadline: Deadline,
-    ) -> Result<Box<dyn HelperStream>, String> {
+    ) -> Result<Box<dyn HelperStream>, ErrorChain> {
         let earlier = self.lock_helpers().get(member).cloned();
         let mut usable = None;
         if let Some(helper) = earlier {
@@ -128,7 +129,7 @@ impl StatefulSetPods {
         self.connect(helper, deadline).await
     }
 
-    async fn connect(&self, helper: Helper, deadline: Deadline) -> Result<Box<dyn HelperStream>, String> {
+    async fn connect(&self, helper: Helper, deadline: Deadline) -> Result<Box<dyn HelperStream>, ErrorChain> {
         let request = format!(
             "exec?container={}&stdin=true&stdout=true&command={}&command=serve",
             encode(&helper.container),
@@ -136,7 +137,7 @@ impl StatefulSetPods {
         );
         let opened = self.api.open_channels(&self.pod_path(&helper.pod, &request), deadline).await;
         let channels =
-            opened.map_err(|trouble| format!("no exec in the pod {}: {}", helper.pod, trouble.detail))?;
+            opened.map_err(|trouble| format_err!("no exec in the pod {}: {}", helper.pod, trouble.detail))?;
         Ok(Box::new(ExecStream { channels, is_ended: helper.is_ended }))
     }
 
@@ -145,7 +146,7 @@ impl StatefulSetPods {
         &self,
         member: &MemberPod,
         deadline: Deadline,
-    ) -> Result<BTreeMap<String, Value>, String> {
+    ) -> Result<BTreeMap<String, Value>, ErrorChain> {
         let mut claims = BTreeMap::new();
         for name in member.list_claims().collect::<Vec<_>>() {
             let claim = self.read_object(&self.object_path("persistentvolumeclaims", name), deadline).await?;
@@ -154,13 +155,13 @@ impl StatefulSetPods {
         Ok(claims)
     }
 
-    async fn start_helper(&self, name: &str, deadline: Deadline) -> Result<Helper, String> {
+    async fn start_helper(&self, name: &str, deadline: Deadline) -> Result<Helper, ErrorChain> {
         let is_held = is_held(&self.read_set(deadline).await?);
         let [scheduling, handover] = [SCHEDULE_TIMEOUT, HANDOVER_TIMEOUT].map(Deadline::after);
         loop {
             let member = self.read_pod(name, deadline).await?;
             if self.is_node_lost(&member) {
-                return Err(format!("the node {} does not report", member.find_node().unwrap_or_default()));
+                bail!("the node {} does not report", member.find_node().unwrap_or_default());
             }
             let claims = self.read_claims(&member, deadline).await?;
             let reason = match member.find_node() {
@@ -182,7 +183,7 @@ impl StatefulSetPods {
                 match self.start_in_pod(&member, reason, deadline).await? {
                     Some(helper) => return Ok(helper),
                     None if is_late => {
-                        return Err(format!("the pod {name} does not end, and keeps its claim"));
+                        bail!("the pod {name} does not end, and keeps its claim");
                     }
                     None => {}
                 }
@@ -197,10 +198,10 @@ impl StatefulSetPods {
         &self,
         is_meant: impl Fn(&Value) -> bool + Send,
         deadline: Deadline,
-    ) -> Result<Vec<Value>, String> {
+    ) -> Result<Vec<Value>, ErrorChain> {
         let selector = format!("{HELPER_LABEL}={}", self.name_helper_owner());
         let found = self.api.list(&path_beside(&self.set, "pods"), &selector, is_meant, deadline).await;
-        found.map_err(|trouble| format!("the API server: {trouble}"))
+        found.context("the API server")
     }
 
     /// For a member that is about to get a node. Returns the node on which it has to start, because its helper has its volumes there.
@@ -209,7 +210,7 @@ impl StatefulSetPods {
         &self,
         member: &MemberPod,
         deadline: Deadline,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, ErrorChain> {
         let own = self.lock_helpers().get(&member.name).cloned().unwrap_or_default();
         let is_labelled = match &own.node {
             // A helper that does not answer is of no use either.
@@ -260,7 +261,7 @@ impl StatefulSetPods {
         &self,
         is_meant: impl Fn(&Value) -> bool + Send,
         deadline: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorChain> {
         let found = self.list_helpers(is_meant, deadline).await?;
         join_all(found.iter().map(|pod| self.delete_helper(read_name(pod), deadline)))
             .await
@@ -268,7 +269,7 @@ impl StatefulSetPods {
             .collect()
     }
 
-    async fn delete_helper(&self, name: &str, deadline: Deadline) -> Result<(), String> {
+    async fn delete_helper(&self, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {
         self.change(Method::DELETE, &self.object_path("pods", name), &json!({}), deadline).await.map(drop)
     }
 }

@@ -7,6 +7,7 @@ use crate::containers::pods::pod::MemberPod;
 use crate::containers::pods::{StatefulSetPods, read_list, read_name, read_text, template};
 use crate::deadline::Deadline;
 use crate::diagnostic;
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::host::volumes::{HELPER_LABEL, HELPER_PROGRAMS, make_random_name};
 use base64::Engine;
 use serde_json::{Value, json};
@@ -46,7 +47,7 @@ impl StatefulSetPods {
         claims: &BTreeMap<String, Value>,
         is_held: bool,
         deadline: Deadline,
-    ) -> Result<Helper, String> {
+    ) -> Result<Helper, ErrorChain> {
         let limits = json!(self.fit_helpers(deadline).await?.settings.limits).to_string();
         let purpose =
             format!("{} {:08x}", member.name, crc32c::crc32c_append(checksum_programs(), limits.as_bytes()));
@@ -69,7 +70,7 @@ impl StatefulSetPods {
         purpose: &str,
         unbound: &[String],
         deadline: Deadline,
-    ) -> Result<Helper, String> {
+    ) -> Result<Helper, ErrorChain> {
         // The node may be unknown before the pod is placed, and its label may not be readable: then the other program is tried too.
         let expected = self.guess_architecture(member);
         let mut programs = HELPER_PROGRAMS;
@@ -89,16 +90,21 @@ impl StatefulSetPods {
             self.end_helpers(|helper| helper.runs_in(read_name(&pod)), deadline).await;
             match pod["status"]["message"].as_str() {
                 Some(_) if wants_cpu && pod["status"]["reason"] == "OutOfcpu" => wants_cpu = false,
-                Some(why) => return Err(format!("the pod of its helper does not run: {why}")),
+                Some(why) => bail!("the pod of its helper does not run: {why}"),
                 None => _ = programs.next(),
             }
             ending = pod["status"]["containerStatuses"][0]["state"]["terminated"].clone();
         }
         let why = ending["message"].as_str().unwrap_or("its node must have the architecture amd64 or arm64");
-        Err(format!("the pod of its helper has ended at once ({}): {why}", read_text(&ending["reason"])))
+        Err(format_err!("the pod of its helper has ended at once ({}): {why}", read_text(&ending["reason"])))
     }
 
-    fn make_own_pod(&self, member: &MemberPod, purpose: &str, unbound: &[String]) -> Result<Value, String> {
+    fn make_own_pod(
+        &self,
+        member: &MemberPod,
+        purpose: &str,
+        unbound: &[String],
+    ) -> Result<Value, ErrorChain> {
         let container = &member.container;
         let variables = template::describe_container(&member.object, container, &self.referenced).command.env;
         let owner = self.name_helper_owner();
@@ -107,16 +113,16 @@ impl StatefulSetPods {
     }
 
     /// Asks whether such a pod would be admitted, and creates nothing.
-    pub(super) async fn try_own_pod(&self, deadline: Deadline) -> Result<(), String> {
+    pub(super) async fn try_own_pod(&self, deadline: Deadline) -> Result<(), ErrorChain> {
         let pod =
-            self.make_own_pod(self.list_pods().first().ok_or("the StatefulSet has no pods")?, "", &[])?;
+            self.make_own_pod(self.list_pods().first().context("the StatefulSet has no pods")?, "", &[])?;
         self.create_admitted("pods?dryRun=All", &pod, false, deadline).await?;
         let map = json!({ "metadata": { "name": read_name(&pod) } });
         self.create_admitted("configmaps?dryRun=All", &map, false, deadline).await.map(drop)
     }
 
     fn guess_architecture<'a>(&'a self, member: &'a MemberPod) -> Option<&'a str> {
-        let read_label = |node: &'a Result<Value, String>| {
+        let read_label = |node: &'a Result<Value, ErrorChain>| {
             node.as_ref().ok()?["metadata"]["labels"][ARCHITECTURE].as_str()
         };
         let own = member.find_node().and_then(|name| read_label(self.nodes.get(name)?));
@@ -130,7 +136,7 @@ impl StatefulSetPods {
         member: &MemberPod,
         purpose: &str,
         deadline: Deadline,
-    ) -> Result<Option<Helper>, String> {
+    ) -> Result<Option<Helper>, ErrorChain> {
         for pod in self.list_helpers(|pod| is_for_member(pod, &member.name), deadline).await? {
             let helper = describe_pod(&pod);
             if helper.is_running(&pod)
@@ -151,7 +157,7 @@ impl StatefulSetPods {
         program: &[u8],
         wants_cpu: bool,
         deadline: Deadline,
-    ) -> Result<Value, String> {
+    ) -> Result<Value, ErrorChain> {
         let name = read_name(pod);
         let created = self.create_admitted("pods", pod, wants_cpu, deadline).await?;
         // It is deleted with its pod.
@@ -160,19 +166,19 @@ impl StatefulSetPods {
         let program = base64::engine::general_purpose::STANDARD.encode(program);
         let map = json!({ "metadata": { "name": name, "ownerReferences": owners }, "immutable": true, "binaryData": { "helper": program } });
         self.create_admitted("configmaps", &map, false, deadline).await?;
-        self.wait_for_pod(name, deadline)
-            .await
-            .map_err(|why| format!("the pod {name} for it does not run: {why}"))
+        self.wait_for_pod(name, deadline).await.with_context(|| format!("the pod {name} for it does not run"))
     }
 
-    async fn wait_for_pod(&self, name: &str, deadline: Deadline) -> Result<Value, String> {
+    async fn wait_for_pod(&self, name: &str, deadline: Deadline) -> Result<Value, ErrorChain> {
         let patience = Deadline::after(SCHEDULE_TIMEOUT);
         let mut first_trial = None;
         while deadline.remaining() > POLL * 20 {
-            let pod =
-                self.read_object(&self.object_path("pods", name), deadline).await?.ok_or("it was deleted")?;
+            let pod = self
+                .read_object(&self.object_path("pods", name), deadline)
+                .await?
+                .context("it was deleted")?;
             if let Some(why) = explain_failure(&pod, patience.remaining().is_zero()) {
-                return Err(why);
+                return Err(ErrorChain::msg(why));
             }
             if has_ended(&pod) {
                 return Ok(pod);
@@ -190,6 +196,6 @@ impl StatefulSetPods {
             }
             diagnostic::pause(patience.poll_interval(POLL)).await;
         }
-        Err("it has not started in time; the events of the namespace say why".into())
+        Err(format_err!("it has not started in time; the events of the namespace say why"))
     }
 }

@@ -8,6 +8,7 @@ use crate::containers::pods::pod::MemberPod;
 use crate::containers::pods::template::find_container;
 use crate::containers::pods::{StatefulSetPods, read_text};
 use crate::deadline::Deadline;
+use crate::error::ErrorChain;
 use crate::host::volumes::{CONTEXT_FILE, read_security_context};
 use serde_json::Value;
 use std::sync::PoisonError;
@@ -39,7 +40,7 @@ impl StatefulSetPods {
         node: &str,
         helper: Option<&Helper>,
         deadline: Deadline,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, ErrorChain> {
         if member.list_claims().next().is_none() || names_level(&member.object, &member.container) {
             return Ok(false);
         }
@@ -64,7 +65,11 @@ impl StatefulSetPods {
     }
 
     /// If its container does not run or has no `cat`, a pod like it tells, which mounts no claim.
-    async fn read_member_context(&self, member: &MemberPod, deadline: Deadline) -> Result<String, String> {
+    async fn read_member_context(
+        &self,
+        member: &MemberPod,
+        deadline: Deadline,
+    ) -> Result<String, ErrorChain> {
         let cat = PodCommand {
             pod: &member.name,
             container: &member.container,
@@ -95,7 +100,7 @@ impl StatefulSetPods {
         context
     }
 
-    async fn read_helper_context(&self, helper: &Helper, deadline: Deadline) -> Result<String, String> {
+    async fn read_helper_context(&self, helper: &Helper, deadline: Deadline) -> Result<String, ErrorChain> {
         read_security_context(self.connect(helper.clone(), deadline).await?, deadline).await
     }
 }

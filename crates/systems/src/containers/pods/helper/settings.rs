@@ -2,6 +2,7 @@
 //! a colleague who takes a run over.
 
 use crate::containers::pods::quantity::parse_quantity;
+use crate::error::{ErrorChain, bail, format_err};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -20,12 +21,13 @@ pub(super) struct HelperSettings {
 }
 
 impl HelperSettings {
-    pub(super) fn read(set: &Value) -> Result<HelperSettings, String> {
+    pub(super) fn read(set: &Value) -> Result<HelperSettings, ErrorChain> {
         let mut settings = HelperSettings::default();
         for (name, value) in set["metadata"]["annotations"].as_object().into_iter().flatten() {
             let Some(key) = name.strip_prefix(ANNOTATION) else { continue };
             let text = value.as_str().unwrap_or_default().trim();
-            let explain = |wanted: &str| format!("the annotation {name} is `{text}`, but must be {wanted}");
+            let explain =
+                |wanted: &str| format_err!("the annotation {name} is `{text}`, but must be {wanted}");
             let read_amount = |least: f64, wanted: &str| {
                 parse_quantity(&text.into()).filter(|amount| *amount >= least).ok_or_else(|| explain(wanted))
             };
@@ -46,9 +48,9 @@ impl HelperSettings {
                 "image" => settings.image = Some(text.to_owned()),
                 "selinux" => settings.selinux = Some(text.parse().map_err(|_| explain("true or false"))?),
                 _ => {
-                    return Err(format!(
+                    bail!(
                         "the annotation {name} is unknown: its name must end with cpu, memory, labels, image or selinux"
-                    ));
+                    );
                 }
             }
         }
@@ -86,7 +88,7 @@ mod tests {
             ("selinux", "no"),
             ("mem", "1Gi"),
         ] {
-            assert!(read(key, value).is_err_and(|why| why.contains(key)), "{key}={value}");
+            assert!(read(key, value).is_err_and(|why| why.to_string().contains(key)), "{key}={value}");
         }
     }
 }

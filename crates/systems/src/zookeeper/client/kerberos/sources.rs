@@ -1,6 +1,7 @@
 //! `krb5.conf`, the keytab, and the ticket cache of `kinit`. They are only read.
 
 use super::error::KerberosError;
+use crate::error::{ErrorChain, bail, format_err};
 use crate::input::{self, InputPurpose};
 use crate::target::{KerberosLogin, TicketCache};
 use crate::trust;
@@ -94,10 +95,10 @@ fn read_cache(
             let primary = trust::read_text(dir.join("primary"));
             read_cache_file(&dir.join(primary.as_deref().map_or("tkt", str::trim)), owner)
         }
-        Ok(daemon) => daemon.read().map_err(|error| error.to_string()),
+        Ok(daemon) => daemon.read().map_err(ErrorChain::from),
         Err(_) => return Err(KerberosError::CacheKind(name)),
     };
-    let tickets = tickets.map_err(unusable)?;
+    let tickets = tickets.map_err(|error| unusable(error.to_string()))?;
     let owner = &tickets.principal;
     if let Some(wanted) = wanted.filter(|wanted| wanted.to_string() != owner.to_string()) {
         return Err(unusable(format!("it has the tickets of {owner}, not of {wanted}")));
@@ -112,11 +113,11 @@ fn read_cache(
         .ok_or_else(|| unusable("it has no ticket-granting ticket with an AES key".to_owned()))
 }
 
-fn read_cache_file(path: &Path, owner: Option<u32>) -> Result<CCache, String> {
-    let file = trust::open_regular(path).map_err(|error| error.to_string())?;
+fn read_cache_file(path: &Path, owner: Option<u32>) -> Result<CCache, ErrorChain> {
+    let file = trust::open_regular(path)?;
     if owner.is_some() && file.metadata().ok().map(|about| about.uid()) != owner {
-        return Err("it belongs to another user".to_owned());
+        bail!("it belongs to another user");
     }
-    let bytes = trust::read_to_limit(file, MAX_CACHE_BYTES).map_err(|error| error.to_string())?;
-    CCache::decode(&bytes).map_err(|_| "it is not a ticket cache, or it is damaged".to_owned())
+    let bytes = trust::read_to_limit(file, MAX_CACHE_BYTES)?;
+    CCache::decode(&bytes).map_err(|_| format_err!("it is not a ticket cache, or it is damaged"))
 }
