@@ -84,6 +84,7 @@ class Trial:
                 try:
                     if number < 0:
                         self.try_sound(files, facts, home)
+                        self.tally["undamaged"] += 1
                         continue
                     if self.options.mode == "old-tops":
                         case = etcd.OldTopCase(number, files, facts)
