@@ -20,7 +20,7 @@ from clients import WRITERS
 SECRET = b"do-not-show-this-value"
 # These do not depend on how busy the machine of the test is.
 CAUSES_OF_LOAD = {"write-load", "client-load", "memory-use", "restarts"}
-LOGBACK = Path(__file__).absolute().parents[1] / "elections" / "logback.xml"
+LOGBACK = Path(__file__).absolute().parents[1] / "clusters" / "logback.xml"
 OPTIONS = {"zookeeper": [f"--server-arg=-Dlogback.configurationFile={LOGBACK}"]}
 
 

@@ -31,7 +31,7 @@ class InstalledZookeeper(Zookeeper):
     heap = "256m"
 
     def configure(self, address, home):
-        shutil.copy(ROOT / "tests/elections/logback.xml", self.dir)
+        shutil.copy(ROOT / "tests/clusters/logback.xml", self.dir)
         java, _, *rest = super().configure(address, home)
         rest.remove("-XX:-UsePerfData")
         return [java, f"-Xmx{self.heap}", f"-Dlogback.configurationFile={self.dir}/logback.xml", *rest]
