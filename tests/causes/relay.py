@@ -2,8 +2,9 @@
 
 import contextlib
 import socket
-import threading
 import time
+
+from clusters import network
 
 
 def copy_slowly(source, sink):
@@ -26,21 +27,9 @@ def copy_without_resets(source, sink):
         sink.shutdown(socket.SHUT_WR)
 
 
-def in_background(function, *arguments):
-    threading.Thread(target=function, args=arguments, daemon=True).start()
-
-
-def accept_all(listener, target, copy):
-    while True:
-        client, _ = listener.accept()
-        try:
-            server = socket.create_connection(target)
-        except OSError:
-            client.close()
-            continue
-        in_background(copy, client, server)
-        in_background(copy, server, client)
-
-
 def start_relay(address, target, copy):
-    in_background(accept_all, socket.create_server(address), target, copy)
+    def connect(_):
+        with contextlib.suppress(OSError):
+            return socket.create_connection(target)
+
+    network.start_relay(socket.create_server(address), connect, copy)

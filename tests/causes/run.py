@@ -14,10 +14,11 @@ import time
 
 import grading
 import harness
+from clusters.namespaces import ROOT, build_sandbox_command, mount_root, shell
 
 HERE = pathlib.Path(__file__).resolve().parent
 # Every address of 10.77.0.0/24 is this machine, and nothing else can be reached.
-MACHINE = "ip link set lo up && ip addr add 10.77.0.1/24 dev lo && hostname node && mount -t tmpfs -o mode=755 tmpfs /srv"
+MACHINE = "ip link set lo up && ip addr add 10.77.0.1/24 dev lo && hostname node"
 
 
 def inspect_log(program, log):
@@ -39,13 +40,13 @@ def read_end(log):
 
 def provoke(args, name):
     cause, _, function = harness.PROVOCATIONS[name]
-    harness.shell(MACHINE)
-    harness.shell(f"mkdir {harness.SERVER} && mount --bind -o ro {args.server} {harness.SERVER}")
+    shell(MACHINE)
+    mount_root(args.server)
     steps = function()
     log = next(steps)
     # A line of `serves` hides a fault between peers until the server logs it again.
     for _ in range(20):
-        shown = shutil.copy(log, harness.ROOT / "provoked.txt")
+        shown = shutil.copy(log, ROOT / "provoked.txt")
         provoked = inspect_log(args.program, shown)
         if grading.find_malfunction(provoked) or provoked["causes"]:
             break
@@ -55,7 +56,7 @@ def provoke(args, name):
     problem = grading.judge_provoked(cause, provoked)
     assert not problem, f"{problem}:\n{read_end(shown)}"
     assert next(steps, None) is None
-    shown = shutil.copy(log, harness.ROOT / "cured.txt")
+    shown = shutil.copy(log, ROOT / "cured.txt")
     if args.keep:
         shutil.copy(shown, args.keep / f"{name}.cured.log")
     cured = inspect_log(args.program, shown)
@@ -92,11 +93,10 @@ def main():
         names = [name for name in names if not (args.keep / f"{name}.json").exists()]
         if not names:
             return print(f"{args.keep} has all these logs")
-    machine = ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
     options = ["--inside", f"--program={args.program}", f"--server={args.server}"] + [f"--keep={args.keep}"] * bool(args.keep)
     failed = []
     for name in names:
-        code = subprocess.run([*machine, sys.executable, "-B", __file__, *options, args.system, name]).returncode
+        code = subprocess.run(build_sandbox_command(__file__, *options, args.system, name)).returncode
         print("FAILED" if code else "right", name, flush=True)
         failed += [name] * bool(code)
     print(f"{len(names) - len(failed)} of {len(names)} right", *failed)

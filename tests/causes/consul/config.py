@@ -2,7 +2,8 @@
 
 import socket
 
-from harness import NOBODY, ROOT, provokes, shell
+from clusters.namespaces import ROOT, shell
+from harness import NOBODY, provokes
 
 from .server import CONSUL, correct, single
 

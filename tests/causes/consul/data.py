@@ -5,7 +5,9 @@ import json
 import os
 import re
 
-from harness import NOBODY, mount_small_disk, provokes, shell, wait
+from clusters.namespaces import shell
+from clusters.waiting import wait
+from harness import NOBODY, mount_small_disk, provokes
 
 from .server import cluster, single, stopped_single
 

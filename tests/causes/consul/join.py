@@ -3,7 +3,9 @@
 import json
 import shutil
 
-from harness import ROOT, provokes, shell, wait
+from clusters.namespaces import ROOT, shell
+from clusters.waiting import wait
+from harness import provokes
 
 from .server import Server, cluster, correct, joiner, single
 

@@ -3,7 +3,8 @@
 import json
 import os
 
-from harness import NOBODY, provokes, shell
+from clusters.namespaces import shell
+from harness import NOBODY, provokes
 
 from .server import cluster, joiner, single, stopped_single
 

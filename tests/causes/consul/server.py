@@ -2,14 +2,15 @@
 
 import json
 import os
-import urllib.request
 import uuid
 
-from harness import ROOT, SERVER, Process, shell, wait
+from clusters import consul
+from clusters.namespaces import ROOT, SERVER, shell
+from clusters.process import Process
+from clusters.waiting import wait
 
 CONSUL = SERVER / "consul"
 SERVES = "Synced node info|cluster leadership acquired"
-DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Server(Process):
@@ -17,31 +18,25 @@ class Server(Process):
 
     def __init__(self, number, **settings):
         self.name = f"n{number}"
-        super().__init__(self.name)
+        super().__init__(ROOT / f"{self.name}.log", ROOT)
         self.address = f"10.77.0.{number}"
         self.data = ROOT / self.name / "data"
         self.config = ROOT / f"{self.name}.json"
         self.user = None
-        self.settings = {
-            "server": True,
-            "node_name": self.name,
-            "data_dir": str(self.data),
-            "bind_addr": self.address,
-            "client_addr": self.address,
+        self.settings = consul.build_settings(self.name, self.data, self.address) | {
             "retry_interval": "500ms",
             "performance": {"raft_multiplier": 1},
-            "disable_update_check": True,
             "log_json": bool(os.environ.get("LOG_JSON")),
         }
         self.configure(**settings)
 
     def configure(self, **settings):
         self.settings |= settings
-        self.config.write_text(json.dumps({key: value for key, value in self.settings.items() if value is not None}, indent=1))
+        consul.write_config(self.config, self.settings, indent=1)
         return self
 
     def start(self, *flags, wrapper=()):
-        return self.spawn([*wrapper, CONSUL, "agent", f"-config-file={self.config}", *flags], user=self.user, env={})
+        return self.spawn([*wrapper, *consul.build_command(SERVER, self.config), *flags], user=self.user, env={})
 
     def fail_to_start(self, *flags, wrapper=()):
         return self.start(*flags, wrapper=wrapper).wait_for_exit().log
@@ -59,10 +54,8 @@ class Server(Process):
 
     def request(self, path, body=None):
         """The body of the response, or None if the request fails."""
-        request = urllib.request.Request(f"http://{self.address}:8500/v1/{path}", body, method="GET" if body is None else "PUT")
         try:
-            with DIRECT.open(request, timeout=10) as response:
-                return response.read()
+            return consul.Client(self.address, 8500, 10).read("GET" if body is None else "PUT", f"/v1/{path}", body)
         except OSError:
             return None
 
@@ -71,7 +64,7 @@ class Server(Process):
         key = f"kv/{uuid.uuid4()}"
 
         def writes():
-            assert self.child.poll() is None, self.log.read_text(errors="replace")[-3000:]
+            self.assert_running()
             return self.request(key, b"written")
 
         wait(f"{self.name} accepts a write", writes)

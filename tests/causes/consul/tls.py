@@ -2,7 +2,9 @@
 
 import re
 
-from harness import NOBODY, ROOT, provokes, shell, wait
+from clusters.namespaces import ROOT, shell
+from clusters.waiting import wait
+from harness import NOBODY, provokes
 
 from .server import SERVES, Server, correct, joiner, single
 

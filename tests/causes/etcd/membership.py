@@ -1,6 +1,7 @@
 """The first start of a member, and members that the cluster does not accept."""
 
-from harness import provokes, shell
+from clusters.namespaces import shell
+from harness import provokes
 
 from .server import Member, plan_cluster, replace, set_data_aside, start_cluster, start_wrongly
 

@@ -2,7 +2,8 @@
 
 import socket
 
-from harness import NOBODY, provokes, shell
+from clusters.namespaces import shell
+from harness import NOBODY, provokes
 
 from .server import Member, plan_cluster, start_wrongly, use_own_resolver
 

@@ -5,9 +5,12 @@ import os
 import re
 import subprocess
 
-from harness import ROOT, SERVER, Process, shell, wait
+from clusters import etcd
+from clusters.namespaces import ROOT, SERVER, shell
+from clusters.process import Process
+from clusters.waiting import wait
 
-READY = rb"ready to serve client requests|serving client traffic"
+READY = r"ready to serve client requests|serving client traffic"
 
 
 def minor_version():
@@ -19,7 +22,7 @@ class Member(Process):
 
     def __init__(self, number=1, scheme="http"):
         self.name = f"n{number}"
-        super().__init__(self.name)
+        super().__init__(ROOT / f"{self.name}.log", ROOT)
         self.address = f"10.77.0.1{number}"
         self.peer_url = f"{scheme}://{self.address}:2380"
         self.client_url = f"http://{self.address}:2379"
@@ -29,28 +32,13 @@ class Member(Process):
         self.command = [SERVER / "etcd"]
         self.user = None
         self.env = {}
-        self.flags = {
-            "name": self.name,
-            "data_dir": self.data,
-            "listen_peer_urls": self.peer_url,
-            "initial_advertise_peer_urls": self.peer_url,
-            "listen_client_urls": self.client_url,
-            "advertise_client_urls": self.client_url,
-            "initial_cluster": f"{self.name}={self.peer_url}",
-            "heartbeat_interval": 50,
-            "election_timeout": 500,
-        }
+        self.flags = etcd.build_flags(self.name, self.data, self.client_url, {self.name: self.peer_url})
+        self.flags |= {"heartbeat_interval": 50, "election_timeout": 500}
 
     def start(self, *words, **flags):
         """The arguments count for this run only. None leaves a flag out."""
-        flags = {name.replace("_", "-"): value for name, value in (self.flags | flags).items() if value is not None}
-        argv = [*self.command, *(f"--{name}={value}" for name, value in flags.items()), *words]
+        argv = [*self.command, *etcd.format_flags(self.flags | flags), *words]
         return self.spawn(argv, user=self.user, env={"PATH": os.environ["PATH"], **self.env})
-
-    def shut_down(self):
-        """Unlike stop(), this leaves every write in the database file."""
-        self.child.terminate()
-        return self.wait_for_exit()
 
     def etcdctl(self, *words, text=None):
         argv = [SERVER / "etcdctl", f"--endpoints={self.client_url}", *words]
@@ -61,7 +49,7 @@ class Member(Process):
         outputs = []
 
         def succeeds():
-            assert self.child.poll() is None, f"{self.name} has exited:\n{self.log.read_text()[-3000:]}"
+            self.assert_running()
             done = self.etcdctl(*words, text=text)
             outputs.append(done.stdout)
             return done.returncode == 0
@@ -70,10 +58,7 @@ class Member(Process):
         return outputs[-1]
 
     def write(self, key="key", value="value"):
-        wait(
-            f"{self.name} is ready",
-            lambda: self.child.poll() is not None or re.search(READY, self.log.read_bytes()[self.run_began :]),
-        )
+        wait(f"{self.name} is ready", lambda: self.has_exited() or re.search(READY, self.read_run()))
         self.insist("put", key, text=value)
         return self
 
@@ -95,7 +80,7 @@ class Member(Process):
 def plan_cluster(size, scheme="http", **flags):
     members = [Member(number, scheme) for number in range(1, size + 1)]
     for member in members:
-        member.flags |= flags | {"initial_cluster": ",".join(f"{peer.name}={peer.peer_url}" for peer in members)}
+        member.flags |= flags | {"initial_cluster": etcd.format_initial_cluster({peer.name: peer.peer_url for peer in members})}
     return members
 
 

@@ -2,7 +2,8 @@
 
 import json
 
-from harness import NOBODY, ROOT, provokes, shell
+from clusters.namespaces import ROOT, shell
+from harness import NOBODY, provokes
 
 from .server import Member, start_wrongly
 

@@ -6,7 +6,9 @@ import json
 import os
 import pathlib
 
-from harness import NOBODY, ROOT, SERVER, mount_small_disk, provokes, shell, wait
+from clusters.namespaces import ROOT, SERVER, shell
+from clusters.waiting import wait
+from harness import NOBODY, mount_small_disk, provokes
 
 from .server import Member, minor_version, overwrite, replace, start_cluster, start_wrongly
 

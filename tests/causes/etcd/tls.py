@@ -3,7 +3,8 @@
 import http.server
 import threading
 
-from harness import NOBODY, ROOT, SERVER, provokes, shell
+from clusters.namespaces import ROOT, SERVER, shell
+from harness import NOBODY, provokes
 
 from .server import Member, plan_cluster, start_wrongly, use_own_resolver
 

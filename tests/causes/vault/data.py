@@ -4,7 +4,8 @@ import fcntl
 import json
 import signal
 
-from harness import NOBODY, mount_small_disk, provokes, shell
+from clusters.namespaces import shell
+from harness import NOBODY, mount_small_disk, provokes
 
 from .server import Server, cluster, correct, stopped_single
 

@@ -1,6 +1,7 @@
 """The config file and myid."""
 
-from harness import NOBODY, provokes, shell
+from clusters.namespaces import shell
+from harness import NOBODY, provokes
 
 from .server import Server, listen, serve_all, server_line
 

@@ -2,7 +2,8 @@
 
 import struct
 
-from harness import ROOT, provokes
+from clusters.namespaces import ROOT
+from harness import provokes
 
 from .server import Server, overwrite, stopped_member
 

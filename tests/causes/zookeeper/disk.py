@@ -2,7 +2,8 @@
 
 import contextlib
 
-from harness import NOBODY, ROOT, mount_small_disk, provokes, shell
+from clusters.namespaces import ROOT, shell
+from harness import NOBODY, mount_small_disk, provokes
 
 from .server import NO_LEADER, Server
 

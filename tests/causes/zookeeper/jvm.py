@@ -2,7 +2,8 @@
 
 import contextlib
 
-from harness import ROOT, SERVER, provokes, shell
+from clusters.namespaces import ROOT, SERVER, shell
+from harness import provokes
 
 from .server import Server
 

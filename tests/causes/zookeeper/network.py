@@ -2,9 +2,12 @@
 
 import contextlib
 
-from harness import NOBODY, provokes, shell, wait
+from clusters.namespaces import shell
+from clusters.waiting import wait
+from clusters.zookeeper import NETTY
+from harness import NOBODY, provokes
 
-from .server import NETTY, NO_LEADER, Server, listen, serve_all, server_line, set_hosts
+from .server import NO_LEADER, Server, listen, serve_all, server_line, set_hosts
 
 ELSEWHERE = "10.78.0.1"
 

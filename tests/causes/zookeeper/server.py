@@ -1,43 +1,29 @@
-"""A ZooKeeper server for the provocations, and as much of a client as they need."""
+"""A ZooKeeper server for the provocations."""
 
+import shutil
 import socket
-import struct
 
-from harness import ROOT, SERVER, Process, shell, wait
+from clusters import zookeeper
+from clusters.namespaces import ROOT, SERVER, shell
+from clusters.process import Process
+from clusters.waiting import wait
 
-MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
-CHEAP_JVM = [
-    "-Xmx128m",
-    "-Xmn8m",
-    "-XX:+UseSerialGC",
-    "-XX:TieredStopAtLevel=1",
-    "-XX:CompileThresholdScaling=10",
-    "-XX:-UsePerfData",
-    "-Djavax.net.ssl.trustStore=NONE",
-]
-# The layout and the level of a release.
-LOGBACK = """<configuration>
-  <appender name="OUT" class="ch.qos.logback.core.ConsoleAppender">
-    <encoder><pattern>%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n</pattern></encoder>
-  </appender>
-  <root level="INFO"><appender-ref ref="OUT"/></root>
-</configuration>
-"""
-NETTY = "org.apache.zookeeper.server.NettyServerCnxnFactory"
+CHEAP_JVM = ["-Xmx128m", "-Xmn8m", *zookeeper.CHEAP_JVM, "-XX:CompileThresholdScaling=10", "-Djavax.net.ssl.trustStore=NONE"]
 NO_LEADER = "Notification time out"
-CREATE, EXISTS = 1, 3
+SESSION_TIMEOUT_MS = 600_000
 
 
 def server_line(number):
-    return f"10.77.0.{number}:2888:3888"
+    return zookeeper.format_peer(f"10.77.0.{number}")
 
 
 class Server(Process):
     """Member `number` of the voters 1 to `voters`. With no voters it is standalone. A setting of None is left out."""
 
     def __init__(self, number=1, voters=1):
-        super().__init__(f"n{number}")
+        super().__init__(ROOT / f"n{number}.log", ROOT)
         self.address = f"10.77.0.{number}"
+        self.client = zookeeper.Client(self.address, 2181)
         self.home = ROOT / f"n{number}"
         self.data = self.home / "data"
         self.files = self.data / "version-2"
@@ -50,25 +36,22 @@ class Server(Process):
             "tickTime": 1000,
             "initLimit": 30,
             "syncLimit": 15,
-            "dataDir": self.data,
-            "clientPort": 2181,
-            "clientPortAddress": self.address,
             "preAllocSize": 64,
             "admin.enableServer": "false",
             "standaloneEnabled": "false" if voters else "true",
-        } | {f"server.{voter}": server_line(voter) for voter in range(1, voters + 1)}
+        } | zookeeper.build_settings(self.data, self.address, ((voter, f"10.77.0.{voter}") for voter in range(1, voters + 1)))
         self.data.mkdir(parents=True, exist_ok=True)
         self.myid.write_text(f"{number}\n")
-        (self.home / "logback.xml").write_text(LOGBACK)
+        shutil.copyfile(zookeeper.LOGBACK, self.home / "logback.xml")
 
     def set(self, settings):
         self.settings |= settings
         return self
 
     def start(self, limits=(), config=None):
-        self.config.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items() if value is not None))
+        zookeeper.write_config(self.config, self.settings)
         logging = f"-Dlogback.configurationFile={self.home}/logback.xml"
-        java = ["java", *CHEAP_JVM, logging, *self.jvm, "-cp", self.class_path, MAIN, config or self.config]
+        java = zookeeper.build_command(self.class_path, config or self.config, [*CHEAP_JVM, logging, *self.jvm])
         return self.spawn(["prlimit", *limits, *java], user=self.user)
 
     def fail_to_start(self, **options):
@@ -79,16 +62,11 @@ class Server(Process):
         return self.wait_for_line("(?s)" + ".*".join(patterns)).log
 
     def connect(self):
-        return socket.create_connection((self.address, 2181), timeout=30)
+        return self.client.connect()
 
     def is_serving(self):
-        assert self.child.poll() is None, f"{self.log.name} ends with:\n{self.log.read_text(errors='replace')[-3000:]}"
-        try:
-            with self.connect() as connection:
-                connection.sendall(b"srvr")
-                return b"Mode: " in connection.makefile("rb").read()
-        except OSError:
-            return False
+        self.assert_running()
+        return self.client.is_serving()
 
     def wait_until_serving(self):
         wait(f"{self.address} serves", self.is_serving)
@@ -102,16 +80,15 @@ class Server(Process):
 
     def write(self, count=5, size=10):
         """Creates /k0, /k1 and so on."""
-        anyone = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
-        with Session(self) as session:
+        with self.client.open_session(SESSION_TIMEOUT_MS) as session:
             for number in range(count):
-                assert session.call(CREATE, sized(b"/k%d" % number) + sized(b"x" * size) + anyone + bytes(4)) == 0
+                assert session.create(f"/k{number}", b"x" * size)
         return self
 
     def assert_has_data(self, count=5):
-        with Session(self) as session:
+        with self.client.open_session(SESSION_TIMEOUT_MS) as session:
             for number in range(count):
-                assert session.call(EXISTS, sized(b"/k%d" % number) + b"\0") == 0, f"/k{number} is lost"
+                assert session.exists(f"/k{number}"), f"/k{number} is lost"
 
     def list_files(self, kind):
         """The snapshots or logs, oldest first."""
@@ -121,35 +98,6 @@ class Server(Process):
         """What `then = "replace"` stands for. The other members must have a quorum."""
         self.stop().files.rename(self.data / "version-2.old")
         self.serve().assert_has_data(count)
-
-
-def sized(data):
-    return struct.pack(">i", len(data)) + data
-
-
-class Session:
-    def __init__(self, server):
-        self.connection = server.connect()
-        self.answers = self.connection.makefile("rb")
-        self.exchange(struct.pack(">iqiq", 0, 0, 600_000, 0) + sized(bytes(16)) + b"\0")
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.answers.close()
-        self.connection.close()
-
-    def exchange(self, request):
-        self.connection.sendall(sized(request))
-        length = self.answers.read(4)
-        if len(length) < 4:
-            raise ConnectionResetError
-        return self.answers.read(int.from_bytes(length, "big"))
-
-    def call(self, operation, body):
-        """Returns the error code."""
-        return struct.unpack_from(">iqi", self.exchange(struct.pack(">ii", 1, operation) + body))[2]
 
 
 def serve_all(*servers):

@@ -1,9 +1,11 @@
 """TLS between members, and on the client port."""
 
-from harness import ROOT, provokes, shell
+from clusters.namespaces import ROOT, shell
+from clusters.zookeeper import NETTY
+from harness import provokes
 from relay import copy_without_resets, start_relay
 
-from .server import NETTY, NO_LEADER, Server, serve_all, server_line
+from .server import NO_LEADER, Server, serve_all, server_line
 
 NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 KEY_STORE = "ssl.quorum.keyStore.location"
