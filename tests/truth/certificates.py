@@ -1,6 +1,7 @@
 """The certificates of all layouts, and those with a flaw. All but the CAs have the key in key.pem."""
 
-from world import ROOT, SERVER_NAME, shell
+from clusters.namespaces import ROOT, shell
+from world import SERVER_NAME
 
 CURVE = "ec_paramgen_curve:P-256"
 # Python refuses a CA without it.

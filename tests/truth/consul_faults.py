@@ -6,7 +6,7 @@ import re
 from faults import Fault
 from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, exits_or_hangs, fill_disk, rejoin, runs, write_through
 from systems import OPTIONS, WRAPPER
-from world import wait
+from clusters.waiting import wait
 
 OTHER_KEY = base64.b64encode(b"b" * 32).decode()
 RPC = "tls.internal_rpc."

@@ -6,7 +6,7 @@ import time
 from faults import Fault
 from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, overwrite, rejoin, runs, write_through
 from systems import OPTIONS, WRAPPER
-from world import wait
+from clusters.waiting import wait
 
 EMPTY = "rm -r member"
 JOINS = {"initial-cluster-state": "existing"}

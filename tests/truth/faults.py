@@ -7,7 +7,7 @@ import socket
 import time
 from collections.abc import Callable
 
-from world import wait
+from clusters.waiting import wait
 
 
 def stop(victim, _):

@@ -22,7 +22,9 @@ import grading
 from certificates import make_certificates
 from grading import STANDPOINTS
 from systems import SYSTEMS
-from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, forward, make_machines, shell, wait
+from clusters.namespaces import ROOT, build_sandbox_command, mount_root, shell
+from clusters.waiting import wait
+from world import LAYOUTS, SERVER_NAME, forward, make_machines
 
 TRUTH = {3: "healthy", 2: "at-risk", 1: "lost", 0: "lost"}
 
@@ -252,11 +254,10 @@ def main():
         if not faults:
             return print(f"{args.keep} has all these rounds")
     if not args.inside:
-        namespaces = ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
-        os.execvp("unshare", [*namespaces, sys.executable, "-B", __file__, "--inside", *sys.argv[1:]])
+        os.execvp("unshare", build_sandbox_command(__file__, "--inside", *sys.argv[1:]))
     os.umask(0o022)
-    shell(f"ip link set lo up && hostname operator && mount -t tmpfs -o mode=755 tmpfs {ROOT} && mount -t tmpfs tmpfs /run")
-    shell(f"mkdir {SERVER} && mount --bind -o ro {args.server} {SERVER}")
+    shell("ip link set lo up && hostname operator && mount -t tmpfs tmpfs /run")
+    mount_root(args.server)
     chance = random.Random(f"{args.order} {args.system} {args.layout}")
     trial = Trial(args)
     for fault in sorted(chance.sample(faults, len(faults)), key=lambda fault: (fault != "none", not trial.faults[fault].needs_first_id)):

@@ -7,7 +7,8 @@ import uuid
 
 from faults import Fault, start_in_vain
 from systems import WRAPPER
-from world import ROOT, wait
+from clusters.namespaces import ROOT
+from clusters.waiting import wait
 
 AS_NOBODY = {WRAPPER: "setpriv --reuid=65534 --regid=65534 --clear-groups"}
 GIVE_TO_NOBODY = "chown -R 65534 ."

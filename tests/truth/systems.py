@@ -2,14 +2,15 @@
 
 import base64
 import functools
-import http.client
 import json
 import re
 import shlex
 import ssl
-import struct
 
-from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, wait
+from clusters import consul, etcd, zookeeper
+from clusters.namespaces import ROOT, SERVER
+from clusters.waiting import wait
+from world import LAYOUTS, SERVER_NAME
 
 SECRET = "aaaaaaaa-1111-2222-3333-444444444444"
 GOSSIP_KEY = base64.b64encode(b"a" * 32).decode()
@@ -23,8 +24,8 @@ def apply_changes(settings, changes):
     return {key: value for key, value in (settings | changes).items() if value is not None and key not in (WRAPPER, OPTIONS)}
 
 
-def build_command(changes, program, before_options, after_options=()):
-    return [*shlex.split(changes.get(WRAPPER, "")), program, *before_options, *shlex.split(changes.get(OPTIONS, "")), *after_options]
+def build_command(changes, before_options, after_options=()):
+    return [*shlex.split(changes.get(WRAPPER, "")), *before_options, *shlex.split(changes.get(OPTIONS, "")), *after_options]
 
 
 def nest(settings):
@@ -72,31 +73,19 @@ class System:
     def wait_until_leaderless(self, machine):
         """Until a survivor has stopped naming its dead leader, where a write fails before that."""
 
-    def connect(self, machine):
-        connection = machine.connect(self.port)
-        if not self.has_tls:
-            return connection
-        return ssl.create_default_context(cafile=ROOT / "ca.pem").wrap_socket(connection, server_hostname=SERVER_NAME)
-
-    def request(self, machine, method, path, body=None, headers=()):
-        connection = http.client.HTTPConnection("localhost")
-        connection.sock = self.connect(machine)
-        with connection.sock:
-            connection.request(method, path, body, dict(headers))
-            answer = connection.getresponse()
-            if answer.status != 200:
-                raise OSError(answer.read())
-            return answer.read()
+    def make_client(self, machine, **options):
+        tls = ssl.create_default_context(cafile=ROOT / "ca.pem") if self.has_tls else None
+        return self.client_class("127.0.0.1", self.port, 5, tls=tls, server_name=SERVER_NAME, open_socket=machine.open_socket, **options)
 
     def succeeds(self, call, *arguments):
         try:
             return call(*arguments)
-        except (OSError, http.client.HTTPException):
+        except OSError:
             return False
 
 
 class Etcd(System):
-    backend, port = "etcd", 2379
+    backend, port, client_class = "etcd", 2379, etcd.Client
     vital_files = "member/snap/db"
     wrong_setting = {"election-timeout": "soon"}
     refusal = '{"level":"warn","msg":"prober detected unhealthy status","error":"x509: certificate is valid for a, not b"}'
@@ -110,16 +99,11 @@ class Etcd(System):
         return f"{self.peer_scheme}://{machine.peer_host}:2380"
 
     def configure(self, machine, changes):
-        initial = ",".join(f"{self.name(peer)}={self.peer_url(peer)}" for peer in self.machines)
+        peer_urls = {self.name(peer): self.peer_url(peer) for peer in self.machines}
         advertised = "127.0.0.1" if self.layout == "loopback" else machine.host
-        flags = {
-            "name": self.name(machine),
-            "data-dir": machine.data,
+        flags = etcd.build_flags(self.name(machine), machine.data, self.url(f"{advertised}:2379"), peer_urls) | {
             "listen-client-urls": self.url(f"{machine.listens_on}:2379"),
-            "advertise-client-urls": self.url(f"{advertised}:2379"),
             "listen-peer-urls": f"{self.peer_scheme}://{machine.peer_ip}:2380",
-            "initial-advertise-peer-urls": self.peer_url(machine),
-            "initial-cluster": initial,
             "election-timeout": 2000,
             "bcrypt-cost": 4,
         }
@@ -127,41 +111,39 @@ class Etcd(System):
             flags |= {"cert-file": ROOT / "cert.pem", "key-file": ROOT / "key.pem"}
         if self.has_peer_tls:
             flags |= {"peer-cert-file": ROOT / "peer.pem", "peer-key-file": ROOT / "key.pem", "peer-trusted-ca-file": ROOT / "ca.pem"}
-        machine.install(build_command(changes, SERVER / "etcd", [f"--{name}={value}" for name, value in apply_changes(flags, changes).items()]))
+        words = etcd.format_flags(flags | changes | {WRAPPER: None, OPTIONS: None})
+        machine.install(build_command(changes, [SERVER / "etcd", *words]))
 
     def call(self, machine, path, body):
-        headers = {}
+        client = self.make_client(machine)
         if self.is_locked:
-            login = json.dumps({"name": "root", "password": SECRET})
-            headers["Authorization"] = json.loads(self.request(machine, "POST", "/v3/auth/authenticate", login))["token"]
-        return json.loads(self.request(machine, "POST", f"/v3/{path}", json.dumps(body), headers))
+            client.log_in("root", SECRET)
+        return client.post(path, **body)
 
     def after_first_start(self):
         if self.has_login:
-            self.call(self.machines[0], "auth/user/add", {"name": "root", "password": SECRET})
-            self.call(self.machines[0], "auth/user/grant", {"user": "root", "role": "root"})
-            self.call(self.machines[0], "auth/enable", {})
+            self.make_client(self.machines[0]).enable_auth(SECRET)
             self.is_locked = True
 
     def write(self, machine, key):
-        return self.call(machine, "kv/put", {"key": base64.b64encode(key.encode()).decode()})
+        return self.call(machine, "kv/put", {"key": etcd.encode(key)})
 
     def has(self, machine, key):
-        return "kvs" in self.call(machine, "kv/range", {"key": base64.b64encode(key.encode()).decode()})
+        return "kvs" in self.call(machine, "kv/range", {"key": etcd.encode(key)})
 
     def knows_peers(self, machine):
-        return b"\netcd_server_is_leader 1" in (self.succeeds(self.request, machine, "GET", "/metrics") or b"")
+        return b"\netcd_server_is_leader 1" in (self.succeeds(self.make_client(machine).read, "GET", "/metrics") or b"")
 
     def wait_until_settled(self, running, ignored=()):
         def has_noticed(machine):
-            page = self.request(machine, "GET", "/metrics").decode()
+            page = self.make_client(machine).read("GET", "/metrics").decode()
             return len(re.findall(r"(?m)^etcd_network_active_peers.* [1-9]$", page)) >= len(running) - 1
 
         wait("the streams between peers", lambda: all(self.succeeds(has_noticed, machine) for machine in running))
 
 
 class Consul(System):
-    backend, port = "consul", 8500
+    backend, port, client_class = "consul", 8500, consul.Client
     wrong_setting = {"bootstrap_expect": "many"}
     refusal = "[WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n9': Member 'n9' part of wrong datacenter 'dc2'"
     vital_files = "raft/raft.db"
@@ -169,18 +151,13 @@ class Consul(System):
     login_setting = f'auth = {{ token_file = "{ROOT}/secret" }}'
 
     def configure(self, machine, changes):
-        settings = {
-            "server": True,
-            "node_name": self.name(machine),
-            "data_dir": str(machine.data),
-            "bind_addr": machine.peer_ip,
+        settings = consul.build_settings(self.name(machine), machine.data, machine.peer_ip) | {
             "client_addr": machine.listens_on,
             "bootstrap_expect": 3,
             "retry_join": [peer.peer_host for peer in self.machines],
             "retry_interval": "500ms",
             "performance": {"raft_multiplier": 2},
             "autopilot": {"server_stabilization_time": "1s", "last_contact_threshold": "1s", "min_quorum": 3},
-            "disable_update_check": True,
         }
         if self.has_tls:
             settings |= {"ports.http": -1, "ports.https": 8500}
@@ -192,11 +169,11 @@ class Consul(System):
         if self.has_login:
             settings |= {"acl.enabled": True, "acl.default_policy": "deny"}
             settings |= {"acl.tokens.initial_management": SECRET, "acl.tokens.agent": SECRET}
-        (machine.home / "consul.json").write_text(json.dumps(nest(apply_changes(settings, changes))))
-        machine.install(build_command(changes, SERVER / "consul", ["agent", f"-config-file={machine.home}/consul.json"]))
+        consul.write_config(machine.home / "consul.json", nest(apply_changes(settings, changes)))
+        machine.install(build_command(changes, consul.build_command(SERVER, machine.home / "consul.json")))
 
     def call(self, machine, method, path):
-        return self.request(machine, method, f"/v1/{path}", headers={"X-Consul-Token": SECRET} if self.has_login else {})
+        return self.make_client(machine, token=SECRET if self.has_login else None).read(method, f"/v1/{path}")
 
     def write(self, machine, key):
         return self.call(machine, "PUT", f"kv/{key}")
@@ -225,12 +202,8 @@ JAAS = f'QuorumServer {{ {DIGEST} user_peer="right"; }};\nQuorumLearner {{ {DIGE
 REQUIRE_SASL = {f"quorum.auth.{key}": "true" for key in ("enableSasl", "learnerRequireSasl", "serverRequireSasl")}
 
 
-def sized(data):
-    return struct.pack(">i", len(data)) + data
-
-
 class Zookeeper(System):
-    backend, port = "zookeeper", 2181
+    backend, port, client_class = "zookeeper", 2181, zookeeper.Client
     layouts = list(LAYOUTS)
     wrong_setting = {"tickTime": "soon"}
     refusal = "ERROR [QuorumPeer] - Failed to verify host: SSLPeerUnverifiedException: Certificate for <b> doesn't match"
@@ -247,46 +220,33 @@ class Zookeeper(System):
             "tickTime": 1000,
             "initLimit": 30,
             "syncLimit": 10,
-            "dataDir": machine.data,
             "preAllocSize": 64,
             "admin.enableServer": "false",
             "4lw.commands.whitelist": "srvr,mntr,conf",
-        } | {self.name(peer): f"{peer.peer_host}:2888:3888" for peer in self.machines}
+        } | zookeeper.build_settings(machine.data, machine.listens_on, ((peer.number, peer.peer_host) for peer in self.machines))
         if self.has_tls:
-            settings |= {
-                "secureClientPort": 2181,
-                "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
-                "ssl.keyStore.location": ROOT / "cert-store.pem",
-                "ssl.clientAuth": "none",
-            }
-        else:
-            settings |= {"clientPort": 2181, "clientPortAddress": machine.listens_on}
+            settings |= zookeeper.build_tls_settings(ROOT / "cert-store.pem") | {"ssl.clientAuth": "none"}
         if self.has_peer_tls:
             stores = {"ssl.quorum.keyStore.location": ROOT / "peer-store.pem", "ssl.quorum.trustStore.location": ROOT / "ca.pem"}
             # In FIPS mode, the default, peers do not check the names in certificates.
             settings |= {"sslQuorum": "true", "fips-mode": "false", "ssl.quorum.hostnameVerification": "true", **stores}
         if self.has_login:
             settings |= {"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}
-        jvm = ["-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
+        jvm = ["-Xmx128m", *zookeeper.CHEAP_JVM]
         if self.layout == "peer-sasl":
             settings |= REQUIRE_SASL | {"fips-mode": "false"}
             (machine.home / "jaas.conf").write_text(JAAS)
             jvm += [f"-Djava.security.auth.login.config={machine.home}/jaas.conf"]
-        (machine.home / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in apply_changes(settings, changes).items()))
-        pattern = "<encoder><pattern>%d{ISO8601} - %-5p [%t:%C{1}@%L] - %m%n</pattern></encoder>"
-        appender = f'<appender name="OUT" class="ch.qos.logback.core.ConsoleAppender">{pattern}</appender>'
-        root = '<root level="INFO"><appender-ref ref="OUT"/></root>'
-        (ROOT / "logback.xml").write_text(f"<configuration>{appender}{root}</configuration>")
+        zookeeper.write_config(machine.home / "zoo.cfg", apply_changes(settings, changes))
+        (ROOT / "logback.xml").write_text(zookeeper.LOGBACK.read_text().replace(" [myid:%X{myid}]", ""))
         machine.data.mkdir(exist_ok=True)
         (machine.data / "myid").write_text(f"{machine.number}\n")
-        main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
         logging = f"-Dlogback.configurationFile={ROOT}/logback.xml"
-        machine.install(build_command(changes, "java", [*jvm, logging, "-cp", f"{SERVER}/lib/*"], [main, machine.home / "zoo.cfg"]))
+        *java, main, config = zookeeper.build_command(f"{SERVER}/lib/*", machine.home / "zoo.cfg", [*jvm, logging])
+        machine.install(build_command(changes, java, [main, config]))
 
     def reports(self, machine, metric):
-        with self.connect(machine) as connection, connection.makefile("rb") as answer:
-            connection.sendall(b"mntr")
-            return metric in answer.read().decode()
+        return metric in self.make_client(machine).ask("mntr")
 
     def knows_peers(self, machine):
         return self.succeeds(self.reports, machine, "zk_server_state\tleader")
@@ -304,24 +264,20 @@ class Zookeeper(System):
             if machine not in (*running, *ignored):
                 wait("the follower's own timeout", lambda: not self.succeeds(self.reports, machine, "zk_server_state\tfollower"))
 
-    def call(self, machine, *requests):
-        """Returns whether the last request succeeded."""
-        with self.connect(machine) as connection, connection.makefile("rb") as answers:
-            session = struct.pack(">iqiq", 0, 0, 4000, 0) + sized(bytes(16)) + b"\0"
-            login = struct.pack(">iii", -4, 100, 0) + sized(b"digest") + sized(f"root:{SECRET}".encode())
-            for request in (session, *[login] * self.has_login, *(struct.pack(">ii", 1, code) + body for code, body in requests)):
-                connection.sendall(sized(request))
-                answer = answers.read(int.from_bytes(answers.read(4), "big"))
-                if not answer:
-                    raise ConnectionResetError
-            return struct.unpack_from(">iqi", answer)[2] == 0
+    def open_session(self, machine):
+        session = self.make_client(machine).open_session(4000)
+        if self.has_login:
+            session.log_in("root", SECRET)
+        return session
 
     def write(self, machine, key, size=0):
-        anyone = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
-        return self.call(machine, (1, sized(f"/{key}".encode()) + sized(bytes(size)) + anyone + bytes(4)))
+        with self.open_session(machine) as session:
+            return session.create(f"/{key}", bytes(size))
 
     def has(self, machine, key):
-        return self.call(machine, (9, sized(b"/")), (3, sized(f"/{key}".encode()) + b"\0"))
+        with self.open_session(machine) as session:
+            session.call(zookeeper.SYNC, "/")
+            return session.exists(f"/{key}")
 
 
 SYSTEMS = {system.backend: system for system in (Etcd, Zookeeper, Consul)}

@@ -1,6 +1,7 @@
 """Three machines of namespaces, and the ways to them. The process that makes them is the operator's own machine."""
 
 import concurrent.futures
+import contextlib
 import ctypes
 import itertools
 import os
@@ -8,13 +9,12 @@ import pathlib
 import shlex
 import socket
 import subprocess
-import threading
-import time
 
-ROOT = pathlib.Path("/srv")
-SERVER = ROOT / "server"
+from clusters.namespaces import ROOT, shell
+from clusters.network import Endpoint, start_relay
+from clusters.waiting import TIMEOUT_SECONDS, wait
+
 SERVER_NAME = "cluster.test"
-PATIENCE = 120
 
 # What differs from `plain`, in which every port of every member can be dialled from everywhere.
 LAYOUTS = {
@@ -29,18 +29,6 @@ LAYOUTS = {
     "published": "the operator reaches only published ports",
     "inside-names": "members advertise names that only they resolve",
 }
-
-
-def shell(line):
-    done = subprocess.run(line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE)
-    assert done.returncode == 0, f"{line}\n{done.stdout}{done.stderr}"
-
-
-def wait(what, holds):
-    end = time.monotonic() + PATIENCE
-    while not holds():
-        assert time.monotonic() < end, f"not in time: {what}"
-        time.sleep(0.2)
 
 
 class Machine:
@@ -76,7 +64,7 @@ class Machine:
         return ["nsenter", "--target", self.pid, "--net", "--mount", "--uts", "--pid", f"--wd={ROOT}"]
 
     def shell(self, line):
-        subprocess.run([*self.enter(), "sh", "-c", line], check=True, timeout=PATIENCE)
+        subprocess.run([*self.enter(), "sh", "-c", line], check=True, timeout=TIMEOUT_SECONDS)
 
     def install(self, argv):
         """Writes the commands of its service."""
@@ -120,12 +108,6 @@ class Machine:
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
             return thread.submit(make).result()
 
-    def connect(self, port):
-        connection = self.open_socket()
-        connection.settimeout(5)
-        connection.connect(("127.0.0.1", port))
-        return connection
-
 
 def make_machines(layout):
     for bridge in ("br77", "br88"):
@@ -151,21 +133,13 @@ def forward(machines, port):
         except OSError:
             pass
 
-    def serve(client, first):
-        with client:
-            for machine in machines[first:] + machines[:first]:
-                try:
-                    server = machine.connect(port)
-                except OSError:
-                    continue
-                with server:
-                    server.settimeout(None)
-                    threading.Thread(target=copy, args=(client, server), daemon=True).start()
-                    return copy(server, client)
+    def connect(_):
+        first = next(turns)
+        for machine in machines[first:] + machines[:first]:
+            with contextlib.suppress(OSError):
+                server = Endpoint("127.0.0.1", port, 5, open_socket=machine.open_socket).connect()
+                server.settimeout(None)
+                return server
 
-    def accept():
-        while True:
-            threading.Thread(target=serve, args=(listener.accept()[0], next(turns)), daemon=True).start()
-
-    threading.Thread(target=accept, daemon=True).start()
+    start_relay(listener, connect, copy)
     return f"127.0.0.1:{listener.getsockname()[1]}"

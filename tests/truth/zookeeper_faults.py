@@ -5,7 +5,7 @@ import time
 from faults import Fault
 from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, overwrite, rejoin, runs, write_through
 from systems import JAAS, OPTIONS, REQUIRE_SASL, WRAPPER
-from world import wait
+from clusters.waiting import wait
 
 NO_LEADER = "Notification time out"
 OWN, LEADER, FOLLOWER = "server.{own.number}", "server.{peer.number}", "server.{third.number}"
