@@ -6,12 +6,15 @@ import os
 import socket
 import subprocess
 import sys
-import threading
-import time
+
+from clusters import waiting
+from clusters.namespaces import build_sandbox_command
+from clusters.network import start_relay
 
 SERVERS, BALANCER = "10.90.0.0/24", "10.90.0.100"
 # The servers stand for other machines: what keeps the runner busy does not take their processor.
 SERVER_NICENESS = -15
+TRANSIENT_ERRORS = (OSError, subprocess.SubprocessError)
 
 
 def find_address(number):
@@ -23,22 +26,13 @@ def sh(script):
 
 
 def until(what, condition, seconds=90):
-    end, error = time.monotonic() + seconds, None
-    while time.monotonic() < end:
-        try:
-            if found := condition():
-                return found
-        except (OSError, subprocess.SubprocessError) as raised:
-            error = raised
-        time.sleep(0.2)
-    raise AssertionError(f"not within {seconds} s: {what} ({error})")
+    return waiting.wait(what, condition, seconds, ignoring=TRANSIENT_ERRORS)
 
 
 def enter_namespaces():
     """Starts this program again. Everything that it starts ends with it."""
     if os.getpid() != 1:
-        command = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        os.execvp("unshare", [*command, sys.executable, "-B", *sys.argv])
+        os.execvp("unshare", build_sandbox_command(*sys.argv))
 
 
 def add_addresses():
@@ -83,18 +77,14 @@ def start_balancer(port, addresses, is_healthy):
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_WR)
 
-    def accept():
-        while True:
-            client, _ = listener.accept()
-            for address in itertools.islice(turns, len(addresses)):
-                with contextlib.suppress(OSError):
-                    if address in healthy:
-                        server = socket.create_connection((address, port))
-                        for source, sink in (client, server), (server, client):
-                            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                            threading.Thread(target=copy, args=(source, sink), daemon=True).start()
-                        break
-            client = server = source = sink = None
+    def connect(client):
+        for address in itertools.islice(turns, len(addresses)):
+            with contextlib.suppress(OSError):
+                if address in healthy:
+                    server = socket.create_connection((address, port))
+                    for link in client, server:
+                        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    return server
 
     def probe():
         nonlocal healthy
@@ -102,14 +92,8 @@ def start_balancer(port, addresses, is_healthy):
 
     probe()
     repeat(probe, 1)
-    threading.Thread(target=accept, daemon=True).start()
+    start_relay(listener, connect, copy)
 
 
 def repeat(action, pause):
-    def loop():
-        while True:
-            with contextlib.suppress(OSError, subprocess.SubprocessError):
-                action()
-            time.sleep(pause)
-
-    threading.Thread(target=loop, daemon=True).start()
+    waiting.repeat(action, pause, TRANSIENT_ERRORS)

@@ -6,6 +6,8 @@ import socket
 import ssl
 import struct
 
+from clusters.zookeeper import ANY_VERSION, encode_node, pack
+
 
 class Client:
     def __init__(self, cluster, address, source):
@@ -137,44 +139,35 @@ class ZookeeperClient(Client):
     NO_NODE = -101
     timeout_ms, zxid, session, password = 30_000, 0, 0, bytes(16)
 
-    @staticmethod
-    def pack(data):
-        data = data.encode() if isinstance(data, str) else data
-        return struct.pack(">i", len(data)) + data
-
     def read_packet(self):
         return self.receive(int.from_bytes(self.receive(4), "big"))
 
     def connect(self):
         """It asks for its earlier session, as the real client does."""
         self.link = self.dial()
-        self.link.sendall(self.pack(struct.pack(">iqiq", 0, self.zxid, self.timeout_ms, self.session) + self.pack(self.password)))
+        self.link.sendall(pack(struct.pack(">iqiq", 0, self.zxid, self.timeout_ms, self.session) + pack(self.password)))
         timeout_ms, self.session, self.password = struct.unpack_from(">4xiq4x16s", self.read_packet())
         if not timeout_ms:
             raise OSError("the session has expired")
 
     def exchange(self, operation, body, number=1):
         """Returns the error code."""
-        self.link.sendall(self.pack(struct.pack(">ii", number, operation) + body))
+        self.link.sendall(pack(struct.pack(">ii", number, operation) + body))
         return struct.unpack_from(">12xi", self.read_packet())[0]
 
-    def encode_creation(self, path, value):
-        open_to_all = struct.pack(">ii", 1, 31) + self.pack("world") + self.pack("anyone")
-        return self.pack(path) + self.pack(value) + open_to_all + bytes(4)
-
     def put(self, key, value):
-        if self.send(self.SET, self.pack(key) + self.pack(value) + struct.pack(">i", -1)) == self.NO_NODE:
-            if self.send(self.CREATE, self.encode_creation(key, value)) == self.NO_NODE:
+        if self.send(self.SET, pack(key) + pack(value) + ANY_VERSION) == self.NO_NODE:
+            if self.send(self.CREATE, pack(key) + encode_node(value)) == self.NO_NODE:
                 self.put(key.rpartition("/")[0], b"")
                 self.put(key, value)
 
     def get(self, key):
-        self.send(self.GET, self.pack(key) + b"\0")
+        self.send(self.GET, pack(key) + b"\0")
 
     def put_many(self, keys, value):
         """New keys with one parent."""
         self.put(keys[0].rpartition("/")[0], b"")
-        parts = (struct.pack(">i?i", self.CREATE, False, -1) + self.encode_creation(key, value) for key in keys)
+        parts = (struct.pack(">i?i", self.CREATE, False, -1) + pack(key) + encode_node(value) for key in keys)
         self.send(self.MULTI, b"".join(parts) + struct.pack(">i?i", -1, True, -1))
 
     def leave(self):
@@ -194,7 +187,7 @@ class HttpClient(Client):
     def exchange(self, method, path, body=None):
         token = self.token or self.cluster.token
         data = body if body is None or isinstance(body, bytes) else json.dumps(body)
-        self.link.request(method, f"/v1{path}", data, {self.cluster.token_header: token} if token else {})
+        self.link.request(method, f"/v1{path}", data, {self.cluster.client_class.token_header: token} if token else {})
         answer = self.link.getresponse().read()
         if not self.link.sock:
             # It would connect again by itself, from another address.

@@ -10,13 +10,14 @@ import shutil
 import signal
 import struct
 import subprocess
-import threading
 import time
 from dataclasses import dataclass
 from pathlib import Path
 
+from clusters.waiting import repeat
+from clusters.zookeeper import CHEAP_JVM, LOGBACK
 from network import sh, until
-from systems import ROOT, Consul, Etcd, Vault, Zookeeper
+from systems import Consul, Etcd, Vault, Zookeeper
 
 from incidents.clients import CLIENTS
 
@@ -31,10 +32,10 @@ class InstalledZookeeper(Zookeeper):
     heap = "256m"
 
     def configure(self, address, home):
-        shutil.copy(ROOT / "tests/clusters/logback.xml", self.dir)
-        java, _, *rest = super().configure(address, home)
-        rest.remove("-XX:-UsePerfData")
-        return [java, f"-Xmx{self.heap}", f"-Dlogback.configurationFile={self.dir}/logback.xml", *rest]
+        shutil.copy(LOGBACK, self.dir)
+        cheap = [option for option in CHEAP_JVM if option != "-XX:-UsePerfData"]
+        self.jvm = [f"-Xmx{self.heap}", f"-Dlogback.configurationFile={self.dir}/logback.xml", *cheap]
+        return super().configure(address, home)
 
 
 SYSTEMS = {"etcd": Etcd, "zookeeper": InstalledZookeeper, "consul": Consul, "vault": Vault}
@@ -99,7 +100,7 @@ class Scene:
                 client.put(f"/shop/carts/{number % 100}", b"x" * 200)
                 client.get(f"/shop/carts/{number % 100}")
 
-            start_loop(shop, 1.8 / len(self.cluster.addresses) / 2, threading.Event())
+            start_loop(shop, 1.8 / len(self.cluster.addresses) / 2)
 
     def name(self, address):
         return f"server.{address[-1]}" if self.cluster.name == "zookeeper" else f"n{address[-1]}"
@@ -125,10 +126,7 @@ class Scene:
 
     def repeat(self, action, pause):
         """While the fault lasts. The action gets the number of its turn."""
-        ended = threading.Event()
-        thread = start_loop(action, pause, ended)
-        self.fault.callback(thread.join)
-        self.fault.callback(ended.set)
+        self.fault.callback(start_loop(action, pause))
 
     def load(self, action, pause, clients=1, address=None):
         """The same by clients of the culprit, which the action gets first."""
@@ -180,7 +178,7 @@ class Scene:
             os.write(device, packet)
 
         for action in take, deliver:
-            start_loop(action, 0, threading.Event())
+            start_loop(action, 0)
         for port in PEER_PORTS[self.cluster.name]:
             self.route_port(port, "lookup 50", to)
 
@@ -206,14 +204,6 @@ class Scene:
         return data
 
 
-def start_loop(action, pause, ended):
-    def loop():
-        for number in itertools.count():
-            with contextlib.suppress(OSError):
-                action(number)
-            if ended.wait(pause):
-                return
-
-    thread = threading.Thread(target=loop, daemon=True)
-    thread.start()
-    return thread
+def start_loop(action, pause):
+    turns = itertools.count()
+    return repeat(lambda: action(next(turns)), pause, ignoring=(OSError,))

@@ -69,7 +69,7 @@ def audit_disk_is_full(scene):
 def audit_device_is_slow(scene):
     os.mkfifo("/mnt/audit.pipe")
     reader, pause = os.open("/mnt/audit.pipe", os.O_RDWR), [0.0]
-    start_loop(lambda _: (os.read(reader, 4096), time.sleep(pause[0])), 0, threading.Event())
+    start_loop(lambda _: (os.read(reader, 4096), time.sleep(pause[0])), 0)
     configure(scene, "sys/audit/pipe", {"type": "file", "options": {"file_path": "/mnt/audit.pipe"}})
     pause[0] = 0.15
     scene.fault.callback(pause.__setitem__, 0, 0.0)

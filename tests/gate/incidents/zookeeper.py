@@ -3,6 +3,8 @@
 import struct
 import time
 
+from clusters.zookeeper import pack
+
 from incidents.scene import CULPRIT, incident
 
 
@@ -54,7 +56,7 @@ def client_has_seen_a_later_zxid(scene):
 @incident("zookeeper", "refused-credentials")
 def unknown_login_scheme(scene):
     def log_in(client, _):
-        client.send(client.LOGIN, bytes(4) + client.pack("token") + client.pack("old"), number=-4)
+        client.send(client.LOGIN, bytes(4) + pack("token") + pack("old"), number=-4)
         client.close()
 
     scene.load(log_in, 0.5)
@@ -65,7 +67,7 @@ def unknown_login_scheme(scene):
 def leaked_watches(scene):
     def watch(client, turn):
         for number in range(40):
-            client.send(client.EXISTS, client.pack(f"/tasks/{turn}-{number}") + b"\1")
+            client.send(client.EXISTS, pack(f"/tasks/{turn}-{number}") + b"\1")
 
     scene.load(watch, 0.2)
     return [CULPRIT]
@@ -86,7 +88,7 @@ def logs_are_never_purged(scene):
 def polling_in_a_loop(scene):
     def poll(client, _):
         client.get("/shop")
-        client.link.sendall(client.pack(struct.pack(">ii", 1, client.EXISTS) + client.pack("/shop") + b"\0") * 200)
+        client.link.sendall(pack(struct.pack(">ii", 1, client.EXISTS) + pack("/shop") + b"\0") * 200)
         for _ in range(200):
             client.read_packet()
 
