@@ -1,6 +1,5 @@
 """etcd: records the last commits of a real server, damages its files, and holds the salvage against the true history."""
 
-import base64
 import contextlib
 import http.client
 import json
@@ -9,8 +8,12 @@ import subprocess
 import time
 
 import damage
+from clusters import etcd
+from clusters.etcd import decode, encode
+from clusters.network import find_port
+from clusters.process import find_server
 from files import PAGE, File, read_buckets, read_directory, read_message, select, write_directory
-from servers import Server, find_port, find_server, until
+from servers import HttpServer, until
 
 DATABASE = "member/snap/db"
 LAST_COMMITS = 15
@@ -18,43 +21,34 @@ LAST_COMMITS = 15
 LIVES = ["usual", "compacting", "users", "uncompacted", "young", "restored", "three", "aged"]
 
 
-def encode(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-def decode(text):
-    return base64.b64decode(text).decode()
-
-
-class Etcd(Server):
+class Etcd(HttpServer):
     def __init__(self, version, home, name="m1"):
-        super().__init__(home)
+        super().__init__(home, etcd.Client)
         self.tools, self.name, self.peer = find_server(f"etcd@{version}"), name, f"http://127.0.0.1:{find_port()}"
-        self.cluster = f"{name}={self.peer}"
+        self.peers = {name: self.peer}
 
-    def identify(self):
-        return [f"--name={self.name}", f"--data-dir={self.data}", f"--initial-cluster={self.cluster}", f"--initial-advertise-peer-urls={self.peer}"]
+    def build_flags(self):
+        return etcd.build_flags(self.name, self.data, f"http://127.0.0.1:{self.port}", self.peers)
 
     def start(self, *more):
-        url = f"http://127.0.0.1:{self.port}"
         options = ["--snapshot-count=100", "--max-request-bytes=3000000", "--backend-batch-interval=1h", "--bcrypt-cost=4"]
-        self.spawn([self.tools / "etcd", *self.identify(), f"--listen-peer-urls={self.peer}", f"--listen-client-urls={url}", f"--advertise-client-urls={url}", *options, *more])
+        self.spawn([self.tools / "etcd", *etcd.format_flags(self.build_flags()), *options, *more])
 
     def wait(self):
         """False if it has ended."""
-        until(lambda: self.process.poll() is not None or self.request("GET", "/health")["health"] == "true", "etcd")
-        return self.process.poll() is None
+        until(lambda: self.has_exited() or self.request("GET", "/health")["health"] == "true", "etcd")
+        return not self.has_exited()
 
     def restore(self, snapshot, *options):
         tool = next(path for path in (self.tools / "etcdutl", self.tools / "etcdctl") if path.exists())
-        subprocess.run([tool, "snapshot", "restore", snapshot, *self.identify(), *options], check=True, capture_output=True)
+        identity = etcd.format_flags(self.build_flags() | etcd.NOT_FOR_RESTORE)
+        subprocess.run([tool, "snapshot", "restore", snapshot, *identity, *options], check=True, capture_output=True)
 
     def call(self, path, **body):
         return self.request("POST", f"/v3/{path}", body)
 
     def log_in(self, name, password="secret"):
-        self.headers = {}
-        self.headers = {"Authorization": self.call("auth/authenticate", name=name, password=password)["token"]}
+        self.client.log_in(name, password)
 
     def read_keys(self):
         answer = self.call("kv/range", key="AA==", range_end="AA==")
@@ -140,7 +134,7 @@ class Client:
         link = http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=60)
         first = self.events[-1][1] + 1 if self.events else 2
         watch = {"create_request": {"key": "AA==", "range_end": "AA==", "start_revision": max(first, getattr(self, "raised", 0))}}
-        link.request("POST", "/v3/watch", json.dumps(watch), self.server.headers)
+        link.request("POST", "/v3/watch", json.dumps(watch), self.server.client.build_login_header())
         stream = link.getresponse()
         while not self.events or self.events[-1][1] < self.revision:
             for event in json.loads(stream.readline())["result"].get("events", []):
@@ -179,7 +173,7 @@ class Client:
         self.server.log_in("app")
         self.send("kv/deleterange", key=encode("/registry/secrets/"), range_end=encode("/registry/secrets0"))
         self.work(10)
-        self.server.headers = {}
+        self.server.client.token = None
         self.send("kv/put", key=encode("/anonymous"), value=encode("denied"))
         self.server.log_in("root")
 
@@ -188,7 +182,7 @@ def record(version, life, home, seed):
     with contextlib.ExitStack() as stack:
         servers = [stack.enter_context(Etcd(version, home / name, name)) for name in ["m1", "m2", "m3"][: 3 if life == "three" else 1]]
         for server in servers:
-            server.cluster = ",".join(f"{one.name}={one.peer}" for one in servers)
+            server.peers = {one.name: one.peer for one in servers}
             server.start()
         assert all(server.wait() for server in servers)
         server, client = servers[0], Client(servers[0], randomness.Random(seed))
@@ -206,7 +200,7 @@ def record(version, life, home, seed):
         if life == "restored":
             client.note_events()
             server.save(home / "saved.db")
-            server.kill()
+            server.stop()
             server.data.rename(home / "before")
             server.restore(home / "saved.db", *[] if version < "3.5" else ["--bump-revision=1000", "--mark-compacted"])
             client.raised = client.revision + 1 + (version > "3.5") * 1000
@@ -239,7 +233,7 @@ def record(version, life, home, seed):
         for one in servers:
             one.commit()
         for one in servers:
-            one.kill()
+            one.stop()
             own = read_directory(one.data)
             files |= {f"{one.name}/{name}": file for name, file in own.items() if not (is_purged and "/0000000000000000-" in name)}
     assert fold(client.events, client.revision) == final

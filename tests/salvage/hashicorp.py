@@ -9,8 +9,12 @@ import time
 import types
 
 import damage
+from clusters import consul as consul_server
+from clusters import vault as vault_server
+from clusters.network import find_port
+from clusters.process import find_server
 from files import File, read_buckets, read_directory, read_message, read_varint, select, write_directory
-from servers import Server, find_port, find_server, until
+from servers import HttpServer, until
 
 LOG = "raft/raft.db"
 LAST_COMMITS = 8
@@ -72,21 +76,21 @@ class RaftCase:
         assert any("without a trace" in limit for limit in report["cannot_know"])
 
 
-class Consul(Server):
+class Consul(HttpServer):
     def __init__(self, version, home):
-        super().__init__(home)
-        self.program = find_server(f"consul@{version}") / "consul"
+        super().__init__(home, consul_server.Client)
+        self.programs = find_server(f"consul@{version}")
 
     def start(self):
         ports = {"http": self.port, "server": find_port(), "serf_lan": find_port(), "serf_wan": -1, "dns": -1, "grpc": -1, "grpc_tls": -1}
-        settings = {"server": True, "bootstrap": True, "bind_addr": "127.0.0.1", "data_dir": str(self.data), "ports": ports, "node_name": "m1"}
-        settings |= {"performance": {"raft_multiplier": 1}, "raft_trailing_logs": 60, "disable_update_check": True}
-        (self.home / "consul.json").write_text(json.dumps(settings | {"limits": {"kv_max_value_size": 2 * LARGE}}))
-        self.spawn([self.program, "agent", f"-config-file={self.home}/consul.json"])
+        settings = consul_server.build_settings("m1", self.data, "127.0.0.1") | {"bootstrap": True, "ports": ports}
+        settings |= {"performance": {"raft_multiplier": 1}, "raft_trailing_logs": 60, "limits": {"kv_max_value_size": 2 * LARGE}}
+        consul_server.write_config(self.home / "consul.json", settings)
+        self.spawn(consul_server.build_command(self.programs, self.home / "consul.json"))
         until(lambda: self.request("GET", "/v1/catalog/nodes"), "Consul")
 
     def run(self, *arguments):
-        subprocess.run([self.program, "snapshot", arguments[0], f"-http-addr=127.0.0.1:{self.port}", *arguments[1:]], check=True, capture_output=True)
+        subprocess.run([self.programs / "consul", "snapshot", arguments[0], f"-http-addr=127.0.0.1:{self.port}", *arguments[1:]], check=True, capture_output=True)
 
     def read_keys(self):
         found = self.request("GET", "/v1/kv/app/?recurse") or []
@@ -151,28 +155,27 @@ class ConsulCase(RaftCase):
             assert server.read_keys() in self.possible, "Consul serves other keys"
 
 
-class Vault(Server):
+class Vault(HttpServer):
     def __init__(self, version, home):
-        super().__init__(home)
-        self.program, self.peer_port = find_server(f"vault@{version}") / "vault", find_port()
+        super().__init__(home, vault_server.Client)
+        self.programs, self.peer_port = find_server(f"vault@{version}"), find_port()
 
     def start(self, trailing_logs=10000):
-        address, peer = f"127.0.0.1:{self.port}", f"127.0.0.1:{self.peer_port}"
-        storage = {"path": str(self.data), "node_id": "m1", "performance_multiplier": 1, "trailing_logs": trailing_logs, "snapshot_threshold": 20, "snapshot_interval": "1s"}
-        settings = {"disable_mlock": True, "api_addr": f"http://{address}", "cluster_addr": f"https://{peer}", "storage": {"raft": storage}}
-        (self.home / "vault.json").write_text(json.dumps(settings | {"listener": {"tcp": {"address": address, "cluster_address": peer, "tls_disable": True}}}))
+        storage = {"performance_multiplier": 1, "trailing_logs": trailing_logs, "snapshot_threshold": 20, "snapshot_interval": "1s"}
+        settings = vault_server.build_settings("m1", self.data, "127.0.0.1", storage, self.port, self.peer_port)
+        settings["listener"][0]["tcp"]["cluster_address"] = f"127.0.0.1:{self.peer_port}"
+        (self.home / "vault.json").write_text(json.dumps(settings))
         self.data.mkdir(exist_ok=True)
-        self.spawn([self.program, "server", f"-config={self.home}/vault.json"])
+        self.spawn(vault_server.build_command(self.programs, self.home / "vault.json"))
         until(lambda: self.request("GET", "/v1/sys/seal-status"), "Vault")
 
     def initialize(self):
-        answer = self.request("PUT", "/v1/sys/init", {"secret_shares": 1, "secret_threshold": 1})
-        login = [answer["keys"][0], answer["root_token"]]
-        self.unseal(*login)
-        return login
+        (key,), token = self.client.initialize()
+        self.unseal(key, token)
+        return [key, token]
 
     def unseal(self, key, token):
-        self.headers = {"X-Vault-Token": token}
+        self.client.token = token
         until(lambda: self.request("PUT", "/v1/sys/unseal", {"key": key}) and "data" in (self.request("GET", "/v1/sys/mounts") or {}), "the unsealed Vault")
 
     def read_secrets(self):
@@ -233,7 +236,7 @@ class VaultCase(RaftCase):
             server.initialize()
             server.request("POST", "/v1/sys/storage/raft/snapshot-force", path.read_bytes())
             until(lambda: server.request("GET", "/v1/sys/seal-status")["sealed"], "the restore")
-            server.kill()
+            server.stop()
             server.start()
             server.unseal(*self.facts["login"])
             assert server.read_secrets() == self.facts["secrets"], "Vault serves other secrets"

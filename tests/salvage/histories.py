@@ -5,8 +5,9 @@ import json
 import tempfile
 from pathlib import Path
 
+from clusters.etcd import encode
 from damage import list_used_pages
-from etcd import DATABASE, Etcd, encode, read_store
+from etcd import DATABASE, Etcd, read_store
 from files import PAGE, File
 from servers import until
 
@@ -31,7 +32,7 @@ def restore(server):
     server.save(saved)
     put(server, "/only-before", "1")
     server.commit()
-    server.kill()
+    server.stop()
     server.data.rename(server.home / "before")
     server.restore(saved)
     start(server)
@@ -88,7 +89,7 @@ def try_backup_with_log(version, run_quorate):
         server.save(home / "backup.db")
         put(server, "/new", "1")
         keys = server.read_keys()
-        server.kill()
+        server.stop()
         (server.data / DATABASE).write_bytes(b"")
         ran = run_quorate(home, "snapshot", "salvage", server.data, home / "backup.db", home / "out")
         assert ran.returncode == 0, ran.stdout + ran.stderr
@@ -109,7 +110,7 @@ def try_separate_log(version, run_quorate):
         server.commit()
         put(server, "/logged", "1")
         keys = server.read_keys()
-        server.kill()
+        server.stop()
         lose_metas(server)
         ran = run_quorate(home, "snapshot", "salvage", server.data, home / "without")
         assert ran.returncode == 1 and "--wal-dir" in ran.stdout, ran.stdout + ran.stderr
@@ -125,11 +126,11 @@ def try_follower_with_sent_database(version, run_quorate):
         servers = [stack.enter_context(Etcd(version, home / name, name)) for name in ("m1", "m2", "m3")]
         first, _, late = servers
         for server in servers:
-            server.cluster = ",".join(f"{one.name}={one.peer}" for one in servers)
+            server.peers = {one.name: one.peer for one in servers}
             server.start()
         assert all(server.wait() for server in servers)
         put(late, "/deleted", "1")
-        late.kill()
+        late.stop()
         until(lambda: "header" in first.call("kv/deleterange", key=encode("/deleted")), "a leader")
         # A leader keeps 5,000 entries for followers.
         for number in range(5300):
@@ -142,7 +143,7 @@ def try_follower_with_sent_database(version, run_quorate):
         # With the next entry, which writes nothing, its log records that this one is committed.
         late.call("maintenance/alarm", action="GET")
         keys = late.read_keys()
-        late.kill()
+        late.stop()
         assert any(text in (late.home / "log").read_text() for text in ("applied snapshot", "finished applying incoming snapshot"))
         inspected = run_quorate(home, "inspect", late.data)
         assert inspected.returncode == 0, inspected.stdout
@@ -162,7 +163,7 @@ def try_misleading_damage(version, run_quorate):
         server.commit()
         for number in range(5):
             put(server, f"/late/{number}", "v" * 100)
-        server.kill()
+        server.stop()
         database = bytearray((server.data / DATABASE).read_bytes())
         for number in list_used_pages(File(database)):
             if not any(database[(number + 1) * PAGE - 16 : (number + 1) * PAGE]):
@@ -188,7 +189,7 @@ def start_three(version, home, stack):
     """The leader is the first of them."""
     servers = [stack.enter_context(Etcd(version, home / name, name)) for name in ("m1", "m2", "m3")]
     for server in servers:
-        server.cluster = ",".join(f"{one.name}={one.peer}" for one in servers)
+        server.peers = {one.name: one.peer for one in servers}
         server.start("--election-timeout=3000")
     assert all(server.wait() for server in servers)
     return sorted(servers, key=lambda one: (status := one.call("maintenance/status"))["leader"] != status["header"]["member_id"])
@@ -203,9 +204,9 @@ def try_unconfirmed_deletion(version, run_quorate):
         leader.commit()
         keys = leader.read_keys()
         for follower in followers:
-            follower.kill()
+            follower.stop()
         assert "header" not in leader.call("kv/deleterange", key=encode("/kept"))
-        leader.kill()
+        leader.stop()
         lose_metas(leader)
         ran = run_quorate(home, "snapshot", "salvage", leader.data, home / "out")
         assert ran.returncode == 1 and "/kept" in ran.stdout and "--confirmed-only" in ran.stdout, ran.stdout + ran.stderr
@@ -225,7 +226,7 @@ def try_log_alone(version, run_quorate):
             put(server, key, value)
         create(server, "/new", "refused")
         server.call("kv/deleterange", key=encode("/deleted"))
-        server.kill()
+        server.stop()
         (server.data / DATABASE).write_bytes(b"")
         ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")
         assert ran.returncode == 1 and json.loads(ran.stdout)["proven"]["keys"] == 0, ran.stdout + ran.stderr
@@ -252,7 +253,7 @@ def try_foreign_backup(version, run_quorate):
         other.save(home / "other.db")
         server.commit()
         keys = server.read_keys()
-        server.kill()
+        server.stop()
         lose_metas(server)
         for name, step in ("one", 1), ("other-way", -1):
             ran = run_quorate(home, "snapshot", "salvage", *[server.data, home / "other.db"][::step], home / f"{name}.db")
@@ -276,7 +277,7 @@ def try_backup_of_a_given_up_history(version, run_quorate):
         server.call("kv/compaction", revision=241, physical=True)
         server.call("maintenance/defragment")
         server.save(home / "newer.db")
-        server.kill()
+        server.stop()
         server.data.rename(home / "before")
         server.restore(home / "older.db")
         start(server)
@@ -284,7 +285,7 @@ def try_backup_of_a_given_up_history(version, run_quorate):
             put(server, f"/new/{number}", str(number))
         server.commit()
         keys = server.read_keys()
-        server.kill()
+        server.stop()
         ran = run_quorate(home, "snapshot", "salvage", home / "newer.db", server.data, home / "out")
         assert ran.returncode == 1 and read_result(home / "out") == keys, ran.stdout + ran.stderr
 
@@ -298,10 +299,10 @@ def try_lagging_member(version, run_quorate):
             put(leader, f"/early/{number}", f"early-{number}")
         until(lambda: len(lagging.read_keys()) == 10, "the follower to have the keys")
         lagging.commit()
-        lagging.kill()
+        lagging.stop()
         for number in range(10):
             put(leader, f"/late/{number}", "late")
-        leader.kill()
+        leader.stop()
         (leader.data / DATABASE).write_bytes(b"")
         [segment] = leader.data.glob("member/wal/*.wal")
         with segment.open("r+b") as file:
@@ -324,7 +325,7 @@ def try_deep_transaction(version, run_quorate):
         for _ in range(55):
             request = {"success": [{"request_txn": request}]}
         assert server.call("kv/txn", **request)["succeeded"]
-        server.kill()
+        server.stop()
         (server.data / DATABASE).write_bytes(before)
         ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")
         assert json.loads(ran.stdout)["loss"]["later_writes"], ran.stdout
@@ -359,8 +360,8 @@ def try_all(version, run_quorate):
             home = Path(home)
             start(server)
             history(server)
-            keys, has_login = server.read_keys(), bool(server.headers)
-            server.kill()
+            keys, has_login = server.read_keys(), bool(server.client.token)
+            server.stop()
             inspected = run_quorate(home, "inspect", server.data)
             assert inspected.returncode == 0, f"{history.__name__}: {inspected.stdout}"
             ran = run_quorate(home, "snapshot", "salvage", server.data, home / "out", "-o", "json")

@@ -20,8 +20,8 @@ import etcd
 import hashicorp
 import histories
 import zookeeper
+from clusters.process import find_server
 from files import load_recording, save_recording, select, write_directory
-from servers import find_server
 
 RECORDED = Path(__file__).parent / "recorded"
 FAILED = Path(__file__).parents[2] / "target" / "failed-recordings"

@@ -1,20 +1,17 @@
 """ZooKeeper: the salvage must have a snapshot and records of the server, byte for byte, and no gap between them."""
 
 import random as randomness
-import socket
 import struct
 import time
 
 import damage
+from clusters import zookeeper
+from clusters.process import find_server
+from clusters.zookeeper import ANY_VERSION, CREATE, DELETE, GET, SET, encode_node, pack
 from files import read_directory, select, write_directory
-from servers import Server, find_server, until
+from servers import Server, until
 
 LIVES = ["young", "purged"]
-CREATE, DELETE, GET, SET, CHILDREN = 1, 2, 4, 5, 8
-
-
-def pack(data):
-    return struct.pack(">i", len(data)) + data
 
 
 class Zookeeper(Server):
@@ -23,40 +20,27 @@ class Zookeeper(Server):
         self.jars = next(path for path in find_server(f"zookeeper@{version}").rglob("zookeeper-*.jar")).parent
 
     def start(self):
-        settings = f"dataDir={self.data}\nclientPortAddress=127.0.0.1\nclientPort={self.port}\nsnapCount=100\npreAllocSize=256\n"
-        (self.home / "zoo.cfg").write_text(f"{settings}tickTime=2000\nadmin.enableServer=false\n")
-        self.spawn(["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", f"{self.jars}/*", "org.apache.zookeeper.server.ZooKeeperServerMain", self.home / "zoo.cfg"])
-        until(lambda: self.process.poll() is not None or self.connect(), "ZooKeeper")
-        assert self.process.poll() is None, "ZooKeeper does not start"
-
-    def connect(self):
-        self.link = socket.create_connection(("127.0.0.1", self.port), 5).makefile("rwb")
-        return self.exchange(struct.pack(">iqiq", 0, 0, 40000, 0) + pack(bytes(16)))
-
-    def exchange(self, message):
-        self.link.write(pack(message))
-        self.link.flush()
-        return self.link.read(int.from_bytes(self.link.read(4), "big"))
-
-    def call(self, operation, path, rest):
-        answer = self.exchange(struct.pack(">ii", 1, operation) + pack(path.encode()) + rest)
-        return *struct.unpack_from(">qi", answer, 4), answer[16:]
+        settings = zookeeper.build_settings(self.data, "127.0.0.1", port=self.port)
+        zookeeper.write_config(self.home / "zoo.cfg", settings | {"snapCount": 100, "preAllocSize": 256, "tickTime": 2000, "admin.enableServer": "false"})
+        jvm = ["-Xmx128m", "-XX:TieredStopAtLevel=1"]
+        self.spawn(zookeeper.build_command(f"{self.jars}/*", self.home / "zoo.cfg", jvm, zookeeper.STANDALONE_MAIN))
+        client = zookeeper.Client("127.0.0.1", self.port, 5)
+        self.session = until(lambda: self.assert_running() or client.open_session(40000), "ZooKeeper")
 
     def read_nodes(self, paths):
-        answers = {path: self.call(GET, path, b"\0") for path in paths}
+        answers = {path: self.session.call(GET, path, b"\0") for path in paths}
         return {path: body[4 : 4 + int.from_bytes(body[:4], "big")].decode() for path, (_, error, body) in answers.items() if not error}
 
 
 def record(version, life, home, seed):
     random, events = randomness.Random(seed), []
-    anybody = struct.pack(">ii", 1, 31) + pack(b"world") + pack(b"anyone") + bytes(4)
     with Zookeeper(version, home) as server:
         server.start()
         for number in range(500):
-            path, value, version_any = f"/n{random.randrange(120)}", f"{number:05}." * random.randint(1, 60), b"\xff" * 4
+            path, value = f"/n{random.randrange(120)}", f"{number:05}." * random.randint(1, 60)
             operation = random.choice([CREATE, CREATE, SET, DELETE]) if number else CREATE
-            rest = {CREATE: pack(value.encode()) + anybody, SET: pack(value.encode()) + version_any, DELETE: version_any}[operation]
-            zxid, error, _ = server.call(operation, path, rest)
+            rest = {CREATE: encode_node(value), SET: pack(value) + ANY_VERSION, DELETE: ANY_VERSION}[operation]
+            zxid, error, _ = server.session.call(operation, path, rest)
             events.append([path if not error else None, zxid, None if operation == DELETE else value])
         time.sleep(1)
     files = read_directory(server.data)
