@@ -1,19 +1,20 @@
 """Real Vault servers that quorate has not set up, their key holders, and a writer that notes what was acknowledged."""
 
-import contextlib
-import http.client
 import json
 import os
 import random
 import re
+import shlex
 import shutil
 import signal
 import subprocess
 import tempfile
-import threading
-import time
 import unittest
 from pathlib import Path
+
+from clusters import vault
+from clusters.process import find_server
+from clusters.waiting import repeat, wait
 
 ROOT = Path(__file__).resolve().parents[2]
 QUORATE = os.environ.get("QUORATE", str(ROOT / "target/debug/quorate"))
@@ -21,18 +22,11 @@ PATIENCE = 120
 
 
 def find_vault():
-    line = subprocess.check_output([ROOT / "scripts/servers", "--list", "vault"], text=True).splitlines()[0]
-    program = Path(line.split("\t")[2]) / "vault"
-    assert program.exists(), "Vault is missing: scripts/servers vault"
-    return program
+    return find_server("vault", installs=False) / "vault"
 
 
 def until(what, condition):
-    end = time.monotonic() + PATIENCE
-    while not (found := condition()):
-        assert time.monotonic() < end, f"not in time: {what}"
-        time.sleep(0.1)
-    return found
+    return wait(what, condition, PATIENCE, pause=0.1)
 
 
 def choose_network():
@@ -49,44 +43,29 @@ class Server:
         self.data.mkdir(parents=True)
         pid = f"$(cat {self.dir}/pid)"
         runs = f"[ -e /proc/{pid}/exe ]"
+        command = shlex.join(vault.build_command(find_vault().parent, self.dir / "vault.json"))
         self.service = {
-            "start": f"setsid {find_vault()} server -config={self.dir}/vault.json >>{self.dir}/log 2>&1 </dev/null & "
-            f"echo $! >{self.dir}/pid",
+            "start": f"setsid {command} >>{self.dir}/log 2>&1 </dev/null & echo $! >{self.dir}/pid",
             # Vault can hang in its shutdown after its followers have stopped. Its systemd unit also kills it after 30 s.
             "stop": f"if {runs}; then kill {pid}; fi; n=0; while {runs}; do sleep 0.05; [ $((n += 1)) != 600 ] || kill -9 {pid}; done",
             "status": f"{runs} || exit 3",
         }
 
     def configure(self, storage, **more):
-        fast = {"performance_multiplier": "2", "autopilot_reconcile_interval": "500ms", "autopilot_update_interval": "200ms"}
-        raft = {"path": str(self.data), "node_id": self.name} | fast | storage
-        settings = {
-            "disable_mlock": True,
-            "api_addr": self.url,
-            "cluster_addr": f"https://{self.host}:8201",
-            "listener": [{"tcp": {"address": f"{self.host}:8200", "tls_disable": True}}],
-            "storage": {"raft": {name: value for name, value in raft.items() if value is not None}},
-        }
+        settings = vault.build_settings(self.name, self.data, self.host, {"performance_multiplier": "2"} | vault.FAST_AUTOPILOT | storage)
         (self.dir / "vault.json").write_text(json.dumps(settings | more))
 
-    def send(self, method, path, body=None, token=None, timeout=30):
-        """The status, the headers and the body. The status is 0 without an answer."""
-        with contextlib.closing(http.client.HTTPConnection(self.host, 8200, timeout=timeout)) as connection:
-            try:
-                headers = {"X-Vault-Token": token} if token else {}
-                connection.request(method, f"/v1/{path}", None if body is None else json.dumps(body), headers)
-                answer = connection.getresponse()
-                return answer.status, answer.headers, answer.read()
-            except (OSError, http.client.HTTPException):
-                return 0, {}, b""
+    def make_client(self, token=None, timeout=30):
+        return vault.Client(self.host, 8200, timeout, token=token)
+
+    def send(self, method, path, body=None, token=None):
+        return self.make_client(token).send(method, f"/v1/{path}", body)
 
     def ask(self, path, body=None, token=None, timeout=30):
-        """None unless it has succeeded."""
-        status, _, text = self.send("GET" if body is None else "PUT", path, body, token, timeout)
-        return json.loads(text or '{"done": true}') if status in (200, 204) else None
+        return self.make_client(token, timeout).ask(path, body)
 
     def health(self):
-        return self.send("GET", "sys/health", timeout=2)[0]
+        return self.make_client(timeout=2).read_health()
 
     def runs(self):
         return subprocess.call(self.service["status"], shell=True, stderr=subprocess.DEVNULL) == 0
@@ -146,16 +125,7 @@ class Operator(unittest.TestCase):
 class VaultTest(Operator):
     def repeat(self, action):
         """In a thread, until the test ends."""
-        ended = threading.Event()
-
-        def loop():
-            while not ended.wait(0.1):
-                action()
-
-        thread = threading.Thread(target=loop)
-        thread.start()
-        self.addCleanup(thread.join)
-        self.addCleanup(ended.set)
+        self.addCleanup(repeat(action, 0.1))
 
     def add_server(self, name, number):
         server = Server(self.dir, name, f"{self.network}.{number}")
@@ -166,11 +136,11 @@ class VaultTest(Operator):
         self.transit = self.add_server("transit", 99)
         self.transit.configure({})
         self.transit.start()
-        made = self.transit.ask("sys/init", {"secret_shares": 1, "secret_threshold": 1})
-        self.transit.ask("sys/unseal", {"key": made["keys"][0]})
-        until("transit is mounted", lambda: self.transit.ask("sys/mounts/transit", {"type": "transit"}, made["root_token"]))
-        assert self.transit.ask("transit/keys/unseal", {}, made["root_token"])
-        return {"transit": {"address": self.transit.url, "token": made["root_token"], "key_name": "unseal", "mount_path": "transit/"}}
+        keys, token = self.transit.make_client().initialize()
+        self.transit.make_client().unseal(keys)
+        until("transit is mounted", lambda: self.transit.ask("sys/mounts/transit", {"type": "transit"}, token))
+        assert self.transit.ask("transit/keys/unseal", {}, token)
+        return {"transit": {"address": self.transit.url, "token": token, "key_name": "unseal", "mount_path": "transit/"}}
 
     def start_cluster(self, count=3, transit=False, retry_join=False, **storage):
         """Two of three keys unseal it. quorate gets a token with the policies of the runbook."""
@@ -182,11 +152,11 @@ class VaultTest(Operator):
         for server in self.servers:
             server.configure(storage, **seal)
             server.start()
-        first, kind = self.servers[0], "recovery" if transit else "secret"
-        made = first.ask("sys/init", {f"{kind}_shares": 3, f"{kind}_threshold": 2}, timeout=PATIENCE)
-        self.keys, self.root = made["keys"][:2], made["root_token"]
+        first = self.servers[0]
+        keys, self.root = first.make_client().initialize(3, 2, has_auto_unseal=transit)
+        self.keys = [] if transit else keys
         self.repeat(self.unseal_all)
-        self.administer("sys/storage/raft/autopilot/configuration", {"server_stabilization_time": "1s"})
+        until("autopilot is set", lambda: self.find_active().make_client(self.root).shorten_stabilization())
         self.administer("sys/mounts/secret", {"type": "kv"})
         self.administer("sys/mounts/quorate", {"type": "kv", "options": {"version": "2"}})
         policies = re.findall(r"```hcl\n(path .*?)```", (ROOT / "runbooks/vault-hardening.md").read_text(), re.DOTALL)
@@ -211,8 +181,7 @@ class VaultTest(Operator):
     def unseal_all(self):
         for server in self.servers:
             if self.holds_keys and server.health() == 503:
-                for key in self.keys:
-                    server.ask("sys/unseal", {"key": key})
+                server.make_client().unseal(self.keys)
 
     def find_active(self):
         return until("a server is active", lambda: next((server for server in self.servers if server.health() == 200), None))
@@ -233,7 +202,7 @@ class VaultTest(Operator):
         until("all have the write", lambda: all(map(has_it, self.servers)))
 
     def count_voters(self):
-        return sum(server["voter"] for server in self.administer("sys/storage/raft/configuration")["data"]["config"]["servers"])
+        return until("the voters", lambda: self.find_active().make_client(self.root).count_voters())
 
     def assert_whole(self, servers=None):
         """By Vault's own word: one cluster, of these voters, with each acknowledged write."""

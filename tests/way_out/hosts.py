@@ -7,10 +7,11 @@ import re
 import shutil
 import subprocess
 import sys
-import time
 import types
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+from clusters.waiting import wait
 
 ROOT = Path(__file__).resolve().parents[2]
 QUORATE = os.environ.get("QUORATE", str(ROOT / "target/debug/quorate"))
@@ -24,11 +25,7 @@ importlib.machinery.SourceFileLoader("bench", bench.__file__).exec_module(bench)
 
 
 def until(what, condition, seconds=60):
-    end = time.monotonic() + seconds
-    while not (found := condition()):
-        assert time.monotonic() < end, f"not within {seconds} s: {what}"
-        time.sleep(0.2)
-    return found
+    return wait(what, condition, seconds)
 
 
 def on_each(hosts, action):

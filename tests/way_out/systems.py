@@ -4,37 +4,23 @@
 system's own client.
 """
 
-import base64
-import contextlib
-import http.client
 import json
 import logging
 import re
 import shutil
-import socket
 import subprocess
-import sys
 import time
 from pathlib import Path
 
 import kazoo.client
 import kazoo.exceptions
 import kazoo.handlers.threading
-from hosts import ROOT, list_variables, on_each, until
+from clusters import consul, etcd, vault, zookeeper
+from clusters.process import find_server
+from hosts import list_variables, on_each, until
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)
 UNITS = "/usr/lib/systemd/system"
-
-
-def send(host, port, method, path, body=None, headers=None, timeout=2):
-    """The status and the body. The status is 0 without an answer."""
-    with contextlib.closing(http.client.HTTPConnection(host.address, port, timeout=timeout)) as connection:
-        try:
-            connection.request(method, path, None if body is None else json.dumps(body), headers or {})
-            answer = connection.getresponse()
-            return answer.status, answer.read()
-        except (OSError, http.client.HTTPException):
-            return 0, b""
 
 
 def overwrite(pattern):
@@ -75,18 +61,15 @@ class Etcd(System):
     damage = overwrite("/var/lib/etcd/member/snap/db /var/lib/etcd/member/wal/*.wal")
 
     def configure(self, host, cluster):
-        client, peer = f"http://{host.address}:2379", f"http://{host.address}:2380"
-        peers = ",".join(f"{name}=http://{address}:2380" for name, _, address in cluster)
-        host.write_file(
-            f"{UNITS}/etcd.service",
-            f"[Service]\nType=notify\nRestart=always\nRestartSec=3\nExecStart=/opt/share/etcd --name {host.name} "
-            f"--data-dir /var/lib/etcd --listen-client-urls {client} --advertise-client-urls {client} --listen-peer-urls {peer} "
-            f"--initial-advertise-peer-urls {peer} --initial-cluster {peers}\n[Install]\nWantedBy=default.target\n",
-        )
+        peer_urls = {name: f"http://{address}:2380" for name, _, address in cluster}
+        flags = etcd.build_flags(host.name, "/var/lib/etcd", self.endpoint.format(host.address), peer_urls)
+        command = " ".join(["/opt/share/etcd", *etcd.format_flags(flags, separator=" ")])
+        unit = f"[Service]\nType=notify\nRestart=always\nRestartSec=3\nExecStart={command}\n[Install]\nWantedBy=default.target\n"
+        host.write_file(f"{UNITS}/etcd.service", unit)
 
     def ask(self, host, verb, **words):
-        body = {name: base64.b64encode(word.encode()).decode() for name, word in words.items()}
-        status, text = send(host, 2379, "POST", f"/v3/kv/{verb}", body)
+        body = {name: etcd.encode(word) for name, word in words.items()}
+        status, _, text = etcd.Client(host.address, 2379, 2).send("POST", f"/v3/kv/{verb}", body)
         return json.loads(text) if status == 200 else None
 
     def write(self, host, key):
@@ -94,7 +77,7 @@ class Etcd(System):
 
     def read(self, host):
         page = self.ask(host, "range", key="data/", range_end="data0")
-        return page and {base64.b64decode(pair["value"]).decode() for pair in page.get("kvs", [])}
+        return page and {etcd.decode(pair["value"]) for pair in page.get("kvs", [])}
 
     def list_keys(self, host):
         return set(self.call("etcdctl", f"--endpoints={host.address}:2379", "get", "--prefix", "data/", "--print-value-only").split())
@@ -113,19 +96,14 @@ class Zookeeper(System):
 
     def configure(self, host, cluster):
         """Default settings: no reconfiguration, no super user, and no four-letter word but srvr."""
-        lines = "".join(f"server.{number}={address}:2888:3888\n" for _, number, address in cluster)
+        lines = "".join(f"server.{number}={zookeeper.format_peer(address)}\n" for _, number, address in cluster)
         host.run(f"""
             sed -i /^server/d /etc/zookeeper/zoo.cfg; printf '{lines}' >>/etc/zookeeper/zoo.cfg
             grep -q RestartSec {UNITS}/zookeeper.service || echo RestartSec=3 >>{UNITS}/zookeeper.service
         """)
 
     def ask(self, host, action):
-        try:
-            with socket.create_connection((host.address, 2181), timeout=1) as connection:
-                connection.sendall(b"srvr")
-                if b"Mode" not in connection.makefile("rb").read():
-                    return None
-        except OSError:
+        if not zookeeper.Client(host.address, 2181, 1).is_serving():
             return None
         client = kazoo.client.KazooClient(f"{host.address}:2181", timeout=4)
         try:
@@ -180,10 +158,10 @@ END
         """)
 
     def write(self, host, key):
-        return send(host, 8500, "PUT", f"/v1/kv/data/{key}", key)[0] == 200
+        return consul.Client(host.address, 8500, 2).send("PUT", f"/v1/kv/data/{key}", key).status == 200
 
     def read(self, host):
-        status, text = send(host, 8500, "GET", "/v1/kv/data/?keys&consistent")
+        status, _, text = consul.Client(host.address, 8500, 2).send("GET", "/v1/kv/data/?keys&consistent")
         return {key[5:] for key in json.loads(text or "[]")} if status in (200, 404) else None
 
     def list_keys(self, host):
@@ -202,59 +180,47 @@ class Vault(System):
     def __init__(self, machines):
         super().__init__(machines)
         self.keys, self.token = [], ""
-        sys.path.append(str(ROOT / "tests/vault"))
-        from harness import find_vault
-
-        shutil.copy(find_vault(), Path(machines.memory, "share"))
+        shutil.copy(find_server("vault", installs=False) / "vault", Path(machines.memory, "share"))
 
     def configure(self, host, cluster):
         joins = [{"leader_api_addr": self.endpoint.format(address)} for _, _, address in cluster]
-        raft = {"path": "/var/lib/vault", "node_id": host.name, "retry_join": joins, "performance_multiplier": "1"}
-        settings = {
-            "disable_mlock": True,
-            "api_addr": self.endpoint.format(host.address),
-            "cluster_addr": f"https://{host.address}:8201",
-            "listener": [{"tcp": {"address": f"{host.address}:8200", "tls_disable": True}}],
-            "storage": {"raft": raft | {"autopilot_reconcile_interval": "500ms", "autopilot_update_interval": "200ms"}},
-        }
+        storage = {"retry_join": joins, "performance_multiplier": "1"} | vault.FAST_AUTOPILOT
+        settings = vault.build_settings(host.name, "/var/lib/vault", host.address, storage)
         host.write_file("/etc/vault.d/vault.json", json.dumps(settings))
         # The time to stop is that of HashiCorp's unit. A server that hangs in its unseal needs all of it.
         unit = "[Service]\nType=notify\nUser=daemon\nRestart=on-failure\nRestartSec=3\nTimeoutStopSec=30\n"
         host.write_file(f"{UNITS}/vault.service", f"{unit}ExecStart=/opt/share/vault server -config=/etc/vault.d/vault.json\n")
         host.run("install -d -o daemon -g daemon /var/lib/vault")
 
-    def send(self, host, method, path, body=None, timeout=2):
-        return send(host, 8200, method, f"/v1/{path}", body, {"X-Vault-Token": self.token}, timeout)
+    def make_client(self, host, timeout=2):
+        return vault.Client(host.address, 8200, timeout, token=self.token)
 
     def form(self, hosts):
         super().form(hosts)
         first = hosts[0]
-        until("Vault answers", lambda: self.send(first, "GET", "sys/health")[0])
-        made = json.loads(self.send(first, "PUT", "sys/init", {"secret_shares": 3, "secret_threshold": 2}, timeout=60)[1])
-        self.keys, self.token = made["keys"][:2], made["root_token"]
+        self.keys, self.token = self.make_client(first).initialize(3, 2)
         token = Path(self.machines.directory, "token")
         token.touch(0o600)
         token.write_text(self.token)
         self.unseal(first)
-        stabilization = {"server_stabilization_time": "1s"}
-        until("Vault is active", lambda: self.send(first, "PUT", "sys/storage/raft/autopilot/configuration", stabilization)[0] == 204)
-        assert self.send(first, "PUT", "sys/mounts/secret", {"type": "kv"}, timeout=30)[0] == 204
+        until("Vault is active", self.make_client(first).shorten_stabilization)
+        assert self.make_client(first, 30).ask("sys/mounts/secret", {"type": "kv"})
         on_each(hosts, lambda host: until(f"{host.name} has joined", lambda: self.unseal(host) in (200, 429)))
 
     def unseal(self, host):
         """Returns the status of its health page before."""
-        status = self.send(host, "GET", "sys/health")[0]
-        for key in self.keys if status == 503 else []:
-            self.send(host, "PUT", "sys/unseal", {"key": key}, timeout=30)
+        status = self.make_client(host).read_health()
+        if status == vault.SEALED:
+            self.make_client(host, 30).unseal(self.keys)
         return status
 
     def write(self, host, key):
-        return self.send(host, "PUT", f"secret/{key}", {"value": key})[0] == 204
+        return self.make_client(host).send("PUT", f"/v1/secret/{key}", {"value": key}).status == 204
 
     def read(self, host):
-        status, text = self.send(host, "GET", "secret/?list=true")
+        status, _, text = self.make_client(host).send("GET", "/v1/secret/?list=true")
         # A new cluster would not know the token.
-        if status in (403, 404) and self.send(host, "GET", "sys/health")[0] == 200:
+        if status in (403, 404) and self.make_client(host).read_health() == vault.ACTIVE:
             return set()
         return set(json.loads(text)["data"]["keys"]) if status == 200 else None
 
@@ -263,5 +229,4 @@ class Vault(System):
         return set(json.loads(page or "[]"))
 
     def count_voters(self, host):
-        status, text = self.send(host, "GET", "sys/storage/raft/configuration")
-        return status == 200 and sum(server["voter"] for server in json.loads(text)["data"]["config"]["servers"])
+        return self.make_client(host).count_voters()

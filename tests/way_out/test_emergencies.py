@@ -8,11 +8,11 @@ QUORATE_SEED chooses among the variants of an emergency. With any seed, the four
 import os
 import re
 import subprocess
-import threading
 import time
 import unittest
 from pathlib import Path
 
+from clusters.waiting import repeat
 from hosts import Host, QUORATE, bench, forget_neighbours, list_variables, on_each, until, write_config
 from systems import Consul, Etcd, Vault, Zookeeper
 from typist import Knowledge, Operator
@@ -150,23 +150,11 @@ class Emergencies:
 
     def repeat(self, action):
         """In a thread, until the test ends or the returned function is called."""
-        ended, errors = threading.Event(), []
-
-        def loop():
-            try:
-                while not ended.wait(0.3):
-                    action()
-            except Exception as error:
-                errors.append(error)
-                raise
+        end_loop = repeat(action, 0.3)
 
         def stop():
-            ended.set()
-            thread.join()
-            self.assertEqual(errors, [])
+            self.assertEqual(end_loop(), [])
 
-        thread = threading.Thread(target=loop)
-        thread.start()
         self.addCleanup(stop)
         return stop
 
