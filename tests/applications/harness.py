@@ -1,6 +1,5 @@
 """A lab under an application, the ways to lose its quorum, and the recoveries that every application has to survive."""
 
-import json
 import logging
 import os
 import re
@@ -12,12 +11,14 @@ import tempfile
 import time
 import tomllib
 import unittest
-import urllib.error
-import urllib.request
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import psutil
+from clusters import waiting
+from clusters.process import find_server
+from clusters.web import HttpClient
 from kazoo.client import KazooClient
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)
@@ -34,36 +35,20 @@ def show(*words):
 
 
 def wait(what, condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"{what}: not after {TIMEOUT_S} s")
-        time.sleep(1)
+    result = waiting.wait(what, condition, TIMEOUT_S, pause=1)
     show("seen:", what)
     return result
 
 
 def request(method, url, body=None, headers=(), context=None):
     """The status and the body; the status is 0 without an answer."""
-    data = None if body is None else json.dumps(body).encode()
-    asked = urllib.request.Request(url, data, {"Content-Type": "application/json", **dict(headers)}, method=method)
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-    try:
-        with opener.open(asked, timeout=60) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        with error:
-            return error.code, error.read().decode()
-    except OSError as error:
-        return 0, str(error)
+    path = url.partition(urlsplit(url).netloc)[2]
+    answer = HttpClient.from_url(url, 60, tls=context).send(method, path, body, {"Content-Type": "application/json", **dict(headers)})
+    return answer.status, answer.body.decode()
 
 
 def java(application, *arguments):
     return ["java", *JVM_OPTIONS, "-cp", f"{os.environ['JARS']}/{application}/*", *map(str, arguments)]
-
-
-def find_server(name):
-    return Path(subprocess.check_output([ROOT / "scripts/servers", "--quiet", name], text=True).split("\t")[2])
 
 
 class ApplicationTest(unittest.TestCase):

@@ -3,7 +3,8 @@
 import json
 import ssl
 
-from harness import ApplicationTest, FromEverySource, find_server, request, wait
+from clusters.process import find_server
+from harness import ApplicationTest, FromEverySource, request, wait
 
 CONFIG_MAPS = "api/v1/namespaces/default/configmaps"
 

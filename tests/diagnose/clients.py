@@ -1,76 +1,45 @@
 """A writer for each system, on one connection."""
 
-import base64
-import http.client
-import json
-import socket
-import struct
-from urllib.parse import urlsplit
+from clusters import consul, etcd, zookeeper
 
 
-def split_address(endpoint):
-    parts = urlsplit(endpoint if "://" in endpoint else f"//{endpoint}")
-    return parts.hostname, parts.port
-
-
-class HttpWriter:
+class EtcdWriter:
     def __init__(self, endpoint):
-        self.connection = http.client.HTTPConnection(*split_address(endpoint), timeout=60)
+        self.client = etcd.Client.from_url(endpoint, 60, keeps_connection=True)
 
-    def send(self, method, path, body):
-        self.connection.request(method, path, body)
-        response = self.connection.getresponse()
-        text = response.read()
-        if response.status != 200:
-            raise OSError(text)
-
-
-class EtcdWriter(HttpWriter):
     def write(self, key, value):
-        pair = {"key": base64.b64encode(key.encode()).decode(), "value": base64.b64encode(value).decode()}
-        self.send("POST", "/v3/kv/put", json.dumps(pair))
+        self.client.put(key, value)
 
 
-class ConsulWriter(HttpWriter):
+class ConsulWriter:
+    def __init__(self, endpoint):
+        self.client = consul.Client.from_url(endpoint, 60, keeps_connection=True)
+
     def write(self, key, value):
-        self.send("PUT", f"/v1/kv{key}", value)
+        self.client.put(key.removeprefix("/"), value)
 
 
 class ZookeeperWriter:
-    CREATE, SET_DATA, NODE_EXISTS = 1, 5, -110
+    NODE_EXISTS = -110
 
     def __init__(self, endpoint):
-        self.socket = socket.create_connection(split_address(endpoint), 60)
-        self.input = self.socket.makefile("rb")
+        self.session = zookeeper.Client.from_url(endpoint, 60).open_session(60000)
         self.known = set()
-        self.exchange(struct.pack(">iqiq", 0, 0, 60000, 0) + self.pack(bytes(16)) + b"\0")
-
-    @staticmethod
-    def pack(data):
-        return struct.pack(">i", len(data)) + data
-
-    def exchange(self, request):
-        self.socket.sendall(self.pack(request))
-        header = self.input.read(4)
-        if len(header) < 4:
-            raise OSError("the server has closed the connection")
-        return self.input.read(struct.unpack(">i", header)[0])
 
     def call(self, operation, path, rest):
-        error = struct.unpack_from(">iqi", self.exchange(struct.pack(">ii", 1, operation) + self.pack(path.encode()) + rest))[2]
+        error = self.session.call(operation, path, rest).error
         if error not in (0, self.NODE_EXISTS):
             raise OSError(f"{path}: error {error}")
 
     def create(self, path):
         if path and path not in self.known:
             self.create(path.rpartition("/")[0])
-            open_to_all = struct.pack(">ii", 1, 31) + self.pack(b"world") + self.pack(b"anyone")
-            self.call(self.CREATE, path, self.pack(b"") + open_to_all + struct.pack(">i", 0))
+            self.call(zookeeper.CREATE, path, zookeeper.encode_node(b""))
             self.known.add(path)
 
     def write(self, key, value):
         self.create(key)
-        self.call(self.SET_DATA, key, self.pack(value) + struct.pack(">i", -1))
+        self.call(zookeeper.SET, key, zookeeper.pack(value) + zookeeper.ANY_VERSION)
 
 
 WRITERS = {"etcd": EtcdWriter, "zookeeper": ZookeeperWriter, "consul": ConsulWriter}

@@ -16,11 +16,11 @@ import time
 from pathlib import Path
 
 from clients import WRITERS
+from clusters.zookeeper import LOGBACK
 
 SECRET = b"do-not-show-this-value"
 # These do not depend on how busy the machine of the test is.
 CAUSES_OF_LOAD = {"write-load", "client-load", "memory-use", "restarts"}
-LOGBACK = Path(__file__).absolute().parents[1] / "clusters" / "logback.xml"
 OPTIONS = {"zookeeper": [f"--server-arg=-Dlogback.configurationFile={LOGBACK}"]}
 
 

@@ -12,11 +12,11 @@ import time
 from pathlib import Path
 
 import grading
+from clusters.zookeeper import LOGBACK
 
 RECORDED = Path(__file__).parent / "recorded"
 # Each fault lasts longer than the system waits for a silent leader.
 SECONDS = {"etcd": 5, "zookeeper": 9, "consul": 6}
-LOGBACK = Path(__file__).absolute().parents[1] / "clusters" / "logback.xml"
 SETTINGS = {"zookeeper": ["tickTime=1000", "initLimit=30", "syncLimit=4", f"-Dlogback.configurationFile={LOGBACK}"]}
 # ZooKeeper has no handover, and Consul has none before 1.15. Consul sends and answers heartbeats apart from its disk.
 FAULTS = {

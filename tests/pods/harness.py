@@ -7,6 +7,8 @@ import time
 import unittest
 import uuid
 
+from clusters import waiting
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MANIFESTS = ROOT / "tests/pods/manifests"
 SETS = {"etcd": "etcd", "zookeeper": "zk", "consul": "consul-server", "vault": "vault"}
@@ -36,16 +38,7 @@ def on(host, command, stdin="", codes=(0,)):
 
 def wait(what, attempt, seconds=120):
     """Returns the first result that is true. An assertion counts as false until the time is over."""
-    end = time.monotonic() + seconds
-    while True:
-        try:
-            result = attempt()
-            assert result, f"not in time: {what}"
-            return result
-        except AssertionError:
-            if time.monotonic() > end:
-                raise
-        time.sleep(2)
+    return waiting.wait(what, attempt, seconds, pause=2, ignoring=(AssertionError,))
 
 
 def failures(cluster, check):
