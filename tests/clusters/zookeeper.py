@@ -15,6 +15,7 @@ LOGBACK = Path(__file__).resolve().with_name("logback.xml")
 # These options save CPU time and memory, because many JVMs share the test machine.
 CHEAP_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
 CREATE, DELETE, EXISTS, GET, SET, SYNC, CLOSE, LOGIN = 1, 2, 3, 4, 5, 9, -11, 100
+NODE_EXISTS = -110
 ANY_VERSION = struct.pack(">i", -1)
 
 
@@ -48,9 +49,9 @@ def pack(data: str | bytes) -> bytes:
     return struct.pack(">i", len(encoded)) + encoded
 
 
-def encode_node(value: str | bytes) -> bytes:
-    """Returns what follows the path in a CREATE request: a persistent node that any client can change."""
-    return pack(value) + struct.pack(">ii", 1, 31) + pack("world") + pack("anyone") + bytes(4)
+def encode_node(value: str | bytes, is_ephemeral: bool = False) -> bytes:
+    """Returns what follows the path in a CREATE request: a node that any client can change."""
+    return pack(value) + struct.pack(">ii", 1, 31) + pack("world") + pack("anyone") + struct.pack(">i", is_ephemeral)
 
 
 class Reply(NamedTuple):
@@ -62,9 +63,11 @@ class Reply(NamedTuple):
 class Session:
     """Leaving the `with` block only closes the connection. The session then lasts until its timeout."""
 
-    def __init__(self, connection: socket.socket) -> None:
+    def __init__(self, connection: socket.socket, timeout_ms: int) -> None:
         self.connection = connection
         self.answers = connection.makefile("rb")
+        greeting = self.exchange(struct.pack(">iqiq", 0, 0, timeout_ms, 0) + pack(bytes(16)) + b"\0")
+        self.id = int.from_bytes(greeting[8:16], signed=True)
 
     def __enter__(self) -> Self:
         return self
@@ -100,9 +103,7 @@ class Session:
 
 class Client(Endpoint):
     def open_session(self, timeout_ms: int) -> Session:
-        session = Session(self.connect())
-        session.exchange(struct.pack(">iqiq", 0, 0, timeout_ms, 0) + pack(bytes(16)) + b"\0")
-        return session
+        return Session(self.connect(), timeout_ms)
 
     def ask(self, four_letter_word: str) -> str:
         with self.connect() as connection, connection.makefile("rb") as answer:

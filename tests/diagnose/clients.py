@@ -20,15 +20,13 @@ class ConsulWriter:
 
 
 class ZookeeperWriter:
-    NODE_EXISTS = -110
-
     def __init__(self, endpoint):
         self.session = zookeeper.Client.from_url(endpoint, 60).open_session(60000)
         self.known = set()
 
     def call(self, operation, path, rest):
         error = self.session.call(operation, path, rest).error
-        if error not in (0, self.NODE_EXISTS):
+        if error not in (0, zookeeper.NODE_EXISTS):
             raise OSError(f"{path}: error {error}")
 
     def create(self, path):
