@@ -6,10 +6,13 @@ import subprocess
 from base64 import b64decode
 from pathlib import Path
 
+from clusters.etcd import encode
+from clusters.zookeeper import ANY_VERSION, DELETE, SET, pack
+
 from .labs import CONFIG, KEYS, LAB_OPTIONS, put_key, start_lab, wait_for_quorum
 from .runs import require_plan_version
 from .site import SERVERS, RecordingError, Site, open_site, wait_until
-from .writers import WRITERS, EtcdWriter, Writer, ZookeeperWriter, encode, frame
+from .writers import WRITERS, EtcdWriter, Writer, ZookeeperWriter
 
 # After the backup, a client gives this key another value, and deletes the others.
 CHANGED_KEY, CHANGED_VALUE = KEYS[0], "changed"
@@ -25,10 +28,10 @@ def damage_keys(writer: Writer) -> None:
         for key in deleted:
             writer.call("kv/deleterange", {"key": encode(key)})
     elif isinstance(writer, ZookeeperWriter):
-        data = frame(CHANGED_VALUE.encode()) + writer.ANY_VERSION
-        writer.change(writer.SET_DATA, f"/{CHANGED_KEY}", data)
+        data = pack(CHANGED_VALUE) + ANY_VERSION
+        writer.change(SET, f"/{CHANGED_KEY}", data)
         for key in deleted:
-            writer.change(writer.DELETE, f"/{key}", writer.ANY_VERSION)
+            writer.change(DELETE, f"/{key}", ANY_VERSION)
     else:
         writer.ask_http("PUT", f"/v1/kv/{CHANGED_KEY}", CHANGED_VALUE.encode())
         for key in deleted:
@@ -99,7 +102,7 @@ def record_counter_restore(program: Path, directory: Path) -> None:
             writer.put(f"child{number}", "")
             writer.delete(f"child{number}")
         site.run(f"snapshot save {CONFIG} --to backup --timeout 30s")
-        writer.change(writer.DELETE, "/w", writer.ANY_VERSION)
+        writer.change(DELETE, "/w", ANY_VERSION)
         damage_keys(writer)
         kill_restore(site, "zookeeper", "--key=/w")
         archive = directory / "recovery-keys-counter.tar.gz"

@@ -2,14 +2,12 @@
 
 import json
 import shutil
-import socket
-import struct
 import subprocess
-from base64 import b64encode
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
-from urllib.request import ProxyHandler, Request, build_opener
+
+from clusters import consul, etcd, zookeeper
 
 from .interface import record_client_variables
 from .site import ALL_SERVERS, SERVERS, RecordingError, Site, open_site, wait_until
@@ -62,47 +60,25 @@ def put_key(backend: str, address: str, key: str) -> None:
         try:
             if backend == "zookeeper":
                 return create_znode(address, key)
-            http = build_opener(ProxyHandler({}))
-            http.open(build_put(backend, address, key), timeout=5)
-            if backend == "consul":
+            if backend == "etcd":
+                etcd.Client.from_url(address, 5).put(key, key)
+            else:
+                client = consul.Client.from_url(address, 5)
+                client.put(key, key.encode())
                 # A follower answers before it has the write itself.
-                http.open(f"http://{address}/v1/kv/{key}?stale", timeout=5)
-        except (OSError, struct.error):
+                client.read("GET", f"/v1/kv/{key}?stale")
+        except OSError:
             return False
         return True
 
     wait_until(f"{address} takes a write", is_written)
 
 
-def build_put(backend: str, address: str, key: str) -> Request:
-    if backend == "consul":
-        return Request(f"http://{address}/v1/kv/{key}", key.encode(), method="PUT")
-    encoded = b64encode(key.encode()).decode()
-    body = json.dumps({"key": encoded, "value": encoded}).encode()
-    return Request(f"http://{address}/v3/kv/put", body)
-
-
 def create_znode(address: str, name: str) -> bool:
-    """The records of zookeeper.jute: ConnectRequest, CreateRequest, closeSession."""
-
-    def framed(data: bytes) -> bytes:
-        return struct.pack(">i", len(data)) + data
-
-    host, port = address.split(":")
-    with socket.create_connection((host, int(port)), 5) as connection:
-        answers = connection.makefile("rb")
-
-        def ask(request: bytes) -> bytes:
-            connection.sendall(framed(request))
-            return answers.read(struct.unpack(">i", answers.read(4))[0])
-
-        ask(struct.pack(">iqiq", 0, 0, 10_000, 0) + framed(bytes(16)))
-        node = framed(f"/{name}".encode()) + framed(name.encode())
-        open_acl = struct.pack(">ii", 1, 31) + framed(b"world") + framed(b"anyone")
-        answer = ask(struct.pack(">ii", 1, 1) + node + open_acl + bytes(4))
-        ask(struct.pack(">ii", 2, -11))
-    node_exists = -110
-    return struct.unpack(">iqi", answer[:16])[2] in (0, node_exists)
+    with zookeeper.Client.from_url(address, 5).open_session(10_000) as session:
+        reply = session.call(zookeeper.CREATE, f"/{name}", zookeeper.encode_node(name))
+        session.end()
+    return reply.error in (0, zookeeper.NODE_EXISTS)
 
 
 def record_lab(program: Path, directory: Path) -> None:

@@ -6,6 +6,8 @@ import subprocess
 from base64 import b64decode
 from pathlib import Path
 
+from clusters.etcd import encode
+
 from .labs import (
     CONFIG,
     KEYS,
@@ -17,7 +19,7 @@ from .labs import (
     wait_for_quorum,
 )
 from .site import SERVERS, RecordingError, Site, open_site, wait_until
-from .writers import EtcdWriter, encode
+from .writers import EtcdWriter
 
 
 def start_etcd(site: Site, nodes: int) -> list[str]:

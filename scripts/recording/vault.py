@@ -1,14 +1,14 @@
 """The files about Vault, and a recovery of it (plan version 11) that was killed."""
 
-import json
 import shutil
 import subprocess
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
-from urllib.request import ProxyHandler, Request, build_opener
+
+from clusters.vault import Client
+from clusters.waiting import repeat
 
 from . import files
 from .labs import (
@@ -28,17 +28,7 @@ VERSION = ALL_SERVERS["vault"]
 
 def ask(site: Site, address: str, path: str, body: object = None) -> Any:
     """None unless it has succeeded."""
-    request = Request(
-        f"http://{address}/v1/{path}",
-        None if body is None else json.dumps(body).encode(),
-        {"X-Vault-Token": (site.dir / "lab/token").read_text()},
-    )
-    with (
-        suppress(OSError),
-        build_opener(ProxyHandler({})).open(request, None, 5) as got,
-    ):
-        return json.loads(got.read() or "{}")
-    return None
+    return Client.from_url(address, 5, token=(site.dir / "lab/token").read_text()).ask(path, body)
 
 
 def put_secret(site: Site, address: str, key: str) -> None:
@@ -59,21 +49,17 @@ def is_sealed(site: Site, address: str) -> bool | None:
 def hold_key(site: Site, addresses: list[str]) -> Iterator[None]:
     """Unseals each server that waits for it."""
     key = {"key": (site.dir / "lab/unseal-key").read_text()}
-    ended = threading.Event()
 
     def unseal() -> None:
-        while not ended.wait(0.2):
-            for address in addresses:
-                if is_sealed(site, address):
-                    ask(site, address, "sys/unseal", key)
+        for address in addresses:
+            if is_sealed(site, address):
+                ask(site, address, "sys/unseal", key)
 
-    thread = threading.Thread(target=unseal)
-    thread.start()
+    stop = repeat(unseal, 0.2)
     try:
         yield
     finally:
-        ended.set()
-        thread.join()
+        stop()
 
 
 def start_vault(site: Site) -> list[str]:

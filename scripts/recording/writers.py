@@ -1,11 +1,10 @@
 """Clients that change keys, and note what the cluster has acknowledged."""
 
-import json
-import socket
-import struct
-from base64 import b64encode
 from typing import Any
-from urllib.request import ProxyHandler, Request, build_opener
+
+from clusters import zookeeper
+from clusters.etcd import encode
+from clusters.web import HttpClient
 
 from .site import RecordingError
 
@@ -42,19 +41,13 @@ class Writer:
     def send_delete(self, key: str) -> None:
         raise NotImplementedError
 
-    def ask_http(self, method: str, path: str, body: bytes) -> Any:
-        request = Request(f"http://{self.address}{path}", body, method=method)
-        with build_opener(ProxyHandler({})).open(request, timeout=60) as answer:
-            return json.load(answer)
-
-
-def encode(text: str) -> str:
-    return b64encode(text.encode()).decode()
+    def ask_http(self, method: str, path: str, body: object) -> Any:
+        return HttpClient.from_url(self.address, 60).call(method, path, body)
 
 
 class EtcdWriter(Writer):
     def call(self, path: str, body: dict[str, object]) -> Any:
-        return self.ask_http("POST", f"/v3/{path}", json.dumps(body).encode())
+        return self.ask_http("POST", f"/v3/{path}", body)
 
     def send_put(self, key: str, value: str, is_leased: bool) -> int:
         lease = 0
@@ -79,47 +72,28 @@ class ConsulWriter(Writer):
         self.ask_http("DELETE", f"/v1/kv/w/{key}", b"")
 
 
-def frame(data: bytes) -> bytes:
-    return struct.pack(">i", len(data)) + data
-
-
 class ZookeeperWriter(Writer):
-    """The records of zookeeper.jute. Its session stays open, with its znodes."""
-
-    CREATE, DELETE, SET_DATA = 1, 2, 5
-    ANY_VERSION = struct.pack(">i", -1)
-    OPEN_ACL = struct.pack(">ii", 1, 31) + frame(b"world") + frame(b"anyone")
+    """Its session stays open, with its znodes."""
 
     def __init__(self, address: str) -> None:
         super().__init__(address)
-        host, port = address.split(":")
-        self.connection = socket.create_connection((host, int(port)), 60)
-        self.answers = self.connection.makefile("rb")
-        connect = struct.pack(">iqiq", 0, 0, LEASE_TTL_S * 1000, 0) + frame(bytes(16))
-        self.session: int = struct.unpack(">iiq", self.exchange(connect)[:16])[2]
-        self.change(self.CREATE, "/w", frame(b"") + self.OPEN_ACL + bytes(4))
-
-    def exchange(self, request: bytes) -> bytes:
-        self.connection.sendall(frame(request))
-        return self.answers.read(struct.unpack(">i", self.answers.read(4))[0])
+        self.session = zookeeper.Client.from_url(address, 60).open_session(LEASE_TTL_S * 1000)
+        self.change(zookeeper.CREATE, "/w", zookeeper.encode_node(b""))
 
     def change(self, operation: int, path: str, rest: bytes) -> None:
-        request = struct.pack(">ii", 1, operation) + frame(path.encode()) + rest
-        _, self.position, error = struct.unpack(">iqi", self.exchange(request)[:16])
+        self.position, error, _ = self.session.call(operation, path, rest)
         if error:
             raise RecordingError(f"ZooKeeper answers {error} for {path}")
 
     def send_put(self, key: str, value: str, is_leased: bool) -> int:
-        data = frame(value.encode())
         if key in self.keys:
-            self.change(self.SET_DATA, f"/w/{key}", data + self.ANY_VERSION)
+            self.change(zookeeper.SET, f"/w/{key}", zookeeper.pack(value) + zookeeper.ANY_VERSION)
         else:
-            flags = struct.pack(">i", is_leased)
-            self.change(self.CREATE, f"/w/{key}", data + self.OPEN_ACL + flags)
-        return self.session if is_leased else 0
+            self.change(zookeeper.CREATE, f"/w/{key}", zookeeper.encode_node(value, is_leased))
+        return self.session.id if is_leased else 0
 
     def send_delete(self, key: str) -> None:
-        self.change(self.DELETE, f"/w/{key}", self.ANY_VERSION)
+        self.change(zookeeper.DELETE, f"/w/{key}", zookeeper.ANY_VERSION)
 
 
 WRITERS: dict[str, type[Writer]] = {
