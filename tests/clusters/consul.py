@@ -12,7 +12,7 @@ def build_settings(name: str, data: Path, address: str) -> dict[str, object]:
 
 
 def build_acl_settings(token: str) -> dict[str, object]:
-    """Only this token is allowed anything, and the agent uses it too."""
+    """Denies every request without a token. `token` is the management token, and the agent uses it too."""
     return {"acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": token, "agent": token}}}
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from .web import HttpClient
 
-# `snapshot restore` takes the other flags of `build_flags`.
+# Merging this into `build_flags` leaves the flags that `etcdutl snapshot restore` accepts.
 NOT_FOR_RESTORE = dict.fromkeys(["listen_peer_urls", "listen_client_urls", "advertise_client_urls"])
 
 

@@ -53,6 +53,7 @@ class Process:
         return self
 
     def shut_down(self) -> Self:
+        """Sends SIGTERM. Unlike `stop`, this leaves every write of etcd in its database file."""
         self.child.terminate()
         return self.wait_for_exit()
 

@@ -10,8 +10,8 @@ from .waiting import TIMEOUT_SECONDS, wait
 from .web import HttpClient
 
 # Statuses of sys/health.
-ACTIVE, STANDBY, SEALED = 200, 429, 503
-# By default, autopilot looks only every ten seconds for a server that can become a voter.
+ACTIVE, SEALED = 200, 503
+# By default, autopilot promotes servers to voters only every ten seconds.
 FAST_AUTOPILOT = {"autopilot_reconcile_interval": "500ms", "autopilot_update_interval": "200ms"}
 
 
