@@ -8,7 +8,6 @@ from pathlib import Path
 from .interface import record_own_variables
 from .labs import CONFIG, list_keys, put_key, start_lab, wait_for_quorum
 from .site import SERVERS, RecordingError, Site, open_site
-from .variants import find_variants
 
 # Settings that checks object to.
 UNSAFE_OPTIONS = {
@@ -169,7 +168,7 @@ def record_files(program: Path, directory: Path) -> None:
             (site.dir / name).mkdir(parents=True)
         write_configs(site)
         for backend, version in SERVERS.items():
-            drill = f"drill run stuck-quorum --backend {backend} --version {version}"
+            drill = f"drill run stuck-quorum --backend {backend} --server-version {version}"
             site.run(f"{drill} --evidence drills")
             observe_failing_cluster(site, backend)
             observe_unsafe_cluster(site, backend)
@@ -178,7 +177,6 @@ def record_files(program: Path, directory: Path) -> None:
         record_reports(site)
         record_exit_codes(site)
         record_own_variables(site)
-        site.write_json("variants.json", find_variants(site))
         shutil.rmtree(site.dir / "state", ignore_errors=True)
         site.pack(directory / "files.tar.gz")
 

@@ -93,7 +93,7 @@ def record_own_variables(site: Site) -> None:
         site.record(f"lab up {backend}", None, {name: "{dir}/absent"}, ["absent"])
     for name in ["QUORATE_SERVERS", "XDG_CACHE_HOME"]:
         env = {"QUORATE_SERVERS": "", name: "{dir}/absent"}
-        site.record("lab up etcd --version 0.0.0", None, env, ["absent"])
+        site.record("lab up etcd --server-version 0.0.0", None, env, ["absent"])
     site.record("lab up etcd", 64, {"QUORATE_LAB_PORTS": "wrong"}, ["wrong"])
     check = "check --facts facts/etcd-lost.json"
     site.record(check, 2, {"CLICOLOR_FORCE": "1"}, ["\x1b["])

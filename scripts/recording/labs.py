@@ -40,7 +40,7 @@ exec {program} "$@"
 
 def start_lab(site: Site, backend: str, options: str = "") -> list[str]:
     """Returns the client addresses."""
-    version = f"--version {ALL_SERVERS[backend]} --timeout 3m"
+    version = f"--server-version {ALL_SERVERS[backend]} --timeout 3m"
     lab = site.read_json(f"lab up {backend} --dir lab {version} {options}")
     return [member["endpoint"].split("//")[1] for member in lab["members"]]
 
@@ -110,7 +110,7 @@ def record_locks(site: Site, target: str) -> None:
     site.record(f"{hold} -- sh -c 'exit 42'", 42)
     site.record(f"{hold} -- bin/quorate lock show {target} job -o json")
     site.record(f"{hold} -- bin/quorate lock release {target} job --force --yes", 123)
-    site.record(f"{hold} -- bin/quorate {hold} --wait 0 -- true", 124)
+    site.record(f"{hold} -- bin/quorate {hold} --max-wait 0 -- true", 124)
     site.record(f"{hold} --no-such-flag -- true", 125)
     site.record(f"{hold} -- ./absent", 127)
 

@@ -144,7 +144,7 @@ def record_baselines(site: Site, backend: str) -> None:
     site.run(f"baseline save {backend} baseline.toml {CONFIG} --timeout 30s")
     diff = f"{CONFIG} --timeout 30s -o json"
     site.record(f"baseline diff {backend} baseline.toml {diff}")
-    other = f"--name other --dir other --nodes 1 --tls --version {SERVERS[backend]}"
+    other = f"--name other --dir other --nodes 1 --tls --server-version {SERVERS[backend]}"
     site.run(f"lab up {backend} {other} --timeout 3m {LAB_OPTIONS[backend]}")
     save = "baseline save other baseline-tls.toml --config other/quorate.toml"
     wait_until(save, lambda: site.run(f"{save} --timeout 30s", None).returncode == 0)
@@ -169,7 +169,7 @@ def record_repositories(program: Path, directory: Path, backend: str) -> None:
             if len(histories) != (backend != "consul"):
                 raise RecordingError(f"{place} has the histories {histories}")
             site.record(f"snapshot list {place} -o json")
-            site.record(f"snapshot prune {place} --keep 1 -o json")
+            site.record(f"snapshot prune {place} --keep-last 1 -o json")
             site.record(f"snapshot verify {place} --identity key.txt -o json")
             site.record(f"snapshot rebuild {place} new --identity key.txt -o json")
             subprocess.run(["rm", "-r", "new", "new.json"], cwd=site.dir, check=True)

@@ -65,7 +65,7 @@ def record_restart(program: Path, directory: Path) -> None:
         addresses = start_etcd(site, 3)
         pid = site.dir / "bin/pid"
         command = f"[ ! -e {pid} ] || kill -KILL $(cat {pid})"
-        line = f'echo $$ > {pid} && exec "$0" restart --yes {CONFIG} --members n3 --run "$1"'
+        line = f'echo $$ > {pid} && exec "$0" restart --yes {CONFIG} --members n3 --command "$1"'
         ended = subprocess.run(
             ["sh", "-c", line, site.program, command],
             cwd=site.dir,

@@ -21,7 +21,7 @@ pub(super) struct CompletionsArgs {
     #[arg(value_enum, required_unless_present = "all")]
     shell: Option<Shell>,
     /// Write the files for all shells to a directory
-    #[arg(long = "to", alias = "all", value_name = "DIR", conflicts_with = "shell")]
+    #[arg(long = "to", value_name = "DIR", conflicts_with = "shell")]
     all: Option<PathBuf>,
 }
 

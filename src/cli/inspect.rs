@@ -65,16 +65,16 @@ pub(super) struct InspectArgs {
     #[arg(long)]
     log: bool,
     /// With --log: first index or zxid
-    #[arg(long = "from-index", alias = "from", value_name = "INDEX", requires = "log", default_value_t = 0, hide_default_value = true,
+    #[arg(long = "from-index", value_name = "INDEX", requires = "log", default_value_t = 0, hide_default_value = true,
           value_parser = parse_index)]
     from: u64,
     /// With --log: last index or zxid
-    #[arg(long = "to-index", alias = "to", value_name = "INDEX", requires = "log", value_parser = parse_index)]
+    #[arg(long = "to-index", value_name = "INDEX", requires = "log", value_parser = parse_index)]
     to: Option<u64>,
     /// With --log: only keys with this prefix
     ///
     /// Also shows entries that may write such a key, for example a range deletion.
-    #[arg(long = "prefix", alias = "key", value_name = "PREFIX", requires = "log")]
+    #[arg(long = "prefix", value_name = "PREFIX", requires = "log")]
     key: Option<String>,
     /// With --log: only entries of these types
     #[arg(

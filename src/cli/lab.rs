@@ -92,7 +92,7 @@ struct UpArgs {
     #[arg(long, requires = "tls", hide_short_help = true)]
     no_client_cert_auth: bool,
     /// Version [default: first one found]
-    #[arg(long = "server-version", alias = "version", value_name = "X.Y.Z")]
+    #[arg(long = "server-version", value_name = "X.Y.Z")]
     version: Option<String>,
     /// Directory for the lab
     ///
@@ -228,7 +228,7 @@ struct DownArgs {
     #[arg(long, value_name = "DIR", conflicts_with = "labs")]
     dir: Option<PathBuf>,
     /// Stop the servers, but keep data and logs
-    #[arg(long = "keep-data", alias = "keep")]
+    #[arg(long = "keep-data")]
     keep: bool,
 }
 

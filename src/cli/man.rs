@@ -20,7 +20,7 @@ pub(super) struct ManArgs {
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
     /// Write one page for each command to a directory
-    #[arg(long = "to", alias = "dir", value_name = "DIR", conflicts_with = "command")]
+    #[arg(long = "to", value_name = "DIR", conflicts_with = "command")]
     dir: Option<PathBuf>,
 }
 

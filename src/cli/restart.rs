@@ -45,7 +45,7 @@ pub(super) struct RestartArgs {
     /// For an upgrade, or new certificates. It gets $QUORATE_MEMBER, $QUORATE_CLUSTER and $QUORATE_DATA_DIR, and for a static
     /// pod $QUORATE_MANIFEST. If it fails or is interrupted, `quorate recover resume` runs it again. On etcd 3.5, the check
     /// upgrade-gate first reads the data of each member.
-    #[arg(long = "command", alias = "run", value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(long = "command", value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     run: Option<String>,
     /// Restart only these members [default: all]
     #[arg(long, value_delimiter = ',', value_name = "NAME,…", value_parser = NonEmptyStringValueParser::new())]
@@ -62,7 +62,7 @@ pub(super) struct RestartArgs {
     #[arg(long, requires = "run", conflicts_with_all = ["members", "skip"], hide_short_help = true)]
     without_quorum: bool,
     /// How long the command may take on one machine
-    #[arg(long = "command-timeout", alias = "run-timeout", default_value = "15m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    #[arg(long = "command-timeout", default_value = "15m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     run_timeout: Duration,
     #[command(flatten)]
     how: UpkeepArgs,

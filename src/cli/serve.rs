@@ -46,6 +46,7 @@ pub(super) struct ServeArgs {
     /// Require the token in this file
     ///
     /// Clients send it as a bearer token, browsers as the password of any user. /healthz needs none.
+    // SECURITY.md of 0.4.0 shows the alias.
     #[arg(long = "require-token-file", alias = "token-file", value_name = "FILE")]
     token_file: Option<PathBuf>,
     #[command(flatten)]

@@ -144,7 +144,7 @@ pub async fn run(
         results.borrow_mut().expectations.push(Expectation {
             what: "the drill completes".into(),
             held: ExpectationResult::Unseen,
-            found: why.clone(),
+            found: why.to_string(),
             fix: None,
         });
     }

@@ -28,7 +28,7 @@ class Lab:
     def __init__(self, program, system, version, home):
         self.program, self.system, self.version, self.home = program, system, version, Path(home)
         self.environment = os.environ | {"XDG_STATE_HOME": home, "XDG_CONFIG_HOME": home}
-        self.config = Path(self.read("lab", "up", system, "--version", version, "--timeout=3m", *OPTIONS.get(system, []))["config"])
+        self.config = Path(self.read("lab", "up", system, "--server-version", version, "--timeout=3m", *OPTIONS.get(system, []))["config"])
 
     def run(self, *arguments):
         return subprocess.run([self.program, *arguments], env=self.environment, capture_output=True, text=True, cwd=self.home)
@@ -163,7 +163,7 @@ def play_back_log(lab):
     """Of Consul."""
     data_dir = lab.read("lab", "status")["labs"][0]["members"][0]["data_dir"]
     lab.run("lab", "kill", "n1")
-    process = lab.run("inspect", data_dir, "--log", "--key=shop/", "--type=kvs", "-o", "json")
+    process = lab.run("inspect", data_dir, "--log", "--prefix=shop/", "--type=kvs", "-o", "json")
     entries = [json.loads(line) for line in process.stdout.splitlines()]
     assert process.returncode == 0 and entries[0]["changes"] == [{"operation": "set", "key": "shop/carts/0"}], process
     assert [entry["index"] for entry in entries] == sorted({entry["index"] for entry in entries})

@@ -30,7 +30,7 @@ class Lab:
     def __init__(self, program, system, version, home):
         self.program, self.system, self.seconds = program, system, SECONDS[system]
         self.environment = os.environ | {"XDG_STATE_HOME": home, "XDG_CONFIG_HOME": home}
-        options = ["--version", version, "--isolated", "--timeout=3m", "--output=json"]
+        options = ["--server-version", version, "--isolated", "--timeout=3m", "--output=json"]
         options += [f"--server-arg={setting}" for setting in SETTINGS.get(system, [])]
         self.config = f"--config={json.loads(self.run('lab', 'up', system, *options))['config']}"
 

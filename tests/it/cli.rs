@@ -205,7 +205,7 @@ fn no_time_at_all_is_refused() {
         &["check", CLOSED_PORT, "--timeout"],
         &["check", CLOSED_PORT, "--window"],
         &["status", CLOSED_PORT, "--timeout"],
-        &["probe", "disk", ".", "--timeout"],
+        &["probe", "disk", ".", "--max-time"],
         &["probe", "commit", CLOSED_PORT, "--timeout"],
         &["probe", "tls", "127.0.0.1:1", "--timeout"],
         &["lab", "up", "etcd", "--timeout"],

@@ -233,3 +233,17 @@ fn decisions_do_not_depend_on_sentences() {
             && searches.iter().any(|search| line.split(search).skip(1).any(is_phrase))
     });
 }
+
+#[test]
+fn no_error_is_a_string() {
+    forbid("use an enum, or an `ErrorChain` with a context", |_, line| {
+        line.split("Result<").skip(1).any(|rest| {
+            let mut depth = 1;
+            let end = rest.replace("->", "  ").find(|letter| {
+                depth += i32::from(letter == '<') - i32::from(letter == '>');
+                depth == 0
+            });
+            end.is_some_and(|end| rest[..end].ends_with(", String"))
+        })
+    });
+}

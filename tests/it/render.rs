@@ -361,7 +361,7 @@ fn every_command_says_examples_and_exit_codes() {
 #[test]
 fn completions_are_those_of_this_command_line() {
     let dir = tempfile::tempdir().expect("a directory");
-    quorate().args(["completions", "--all"]).arg(dir.path()).finish().exits(0);
+    quorate().args(["completions", "--to"]).arg(dir.path()).finish().exits(0);
     let mut stale = Vec::new();
     for entry in std::fs::read_dir(dir.path()).expect("readable") {
         let entry = entry.expect("an entry");
@@ -370,13 +370,13 @@ fn completions_are_those_of_this_command_line() {
             stale.push(entry.file_name());
         }
     }
-    assert!(stale.is_empty(), "stale: {stale:?}; refresh with `quorate completions --all completions/`");
+    assert!(stale.is_empty(), "stale: {stale:?}; refresh with `quorate completions --to completions/`");
 }
 
 #[test]
 fn a_manual_page_for_every_command() {
     let dir = tempfile::tempdir().expect("a directory");
-    quorate().args(["man", "--dir"]).arg(dir.path()).finish().exits(0);
+    quorate().args(["man", "--to"]).arg(dir.path()).finish().exits(0);
     for page in ["quorate.1", "quorate-check.1", "quorate-status.1", "quorate-size.1"] {
         let text = std::fs::read_to_string(dir.path().join(page)).expect("written");
         assert!(text.contains(".TH quorate"), "{page}");

@@ -146,7 +146,7 @@ fn packed_snapshots_keep_their_manifest_and_are_never_pruned() {
     shell(home, "cp b/2.db b/k3s-1; zip -q b/k3s-2.zip b/2.db; gzip b/2.db; zstd -q b/3.db");
     let verified = home.run(&["snapshot", "verify", "b/2.db.gz", "-o", "json"]).exits(0).json();
     assert_eq!(verified["manifest"]["matches"], true, "{verified:#}");
-    home.run(&["snapshot", "prune", "b", "--keep", "1", "--yes"]).exits(0).prints(&["k3s-2.zip"]);
+    home.run(&["snapshot", "prune", "b", "--keep-last", "1", "--yes"]).exits(0).prints(&["k3s-2.zip"]);
     let mut left = list(home, "b");
     left.retain(|name| !["3.db", "4.db", "5.db"].contains(&name.as_str()));
     left.sort();

@@ -7,7 +7,7 @@ use crate::versions;
 use std::path::Path;
 
 fn prune_to_one(home: &Home, dir: &Path) {
-    home.run(&["snapshot", "prune", dir.to_str().expect("a path"), "--keep", "1", "--yes"]).exits(0);
+    home.run(&["snapshot", "prune", dir.to_str().expect("a path"), "--keep-last", "1", "--yes"]).exits(0);
 }
 
 fn save_as(cluster: &Cluster, to: &Path) -> CommandResult {

@@ -48,7 +48,8 @@ impl Cluster {
         }
         let home = Home::new();
         let nodes = nodes.to_string();
-        let mut args = vec!["lab", "up", backend, "-o", "json", "--version", version, "--nodes", &nodes];
+        let mut args =
+            vec!["lab", "up", backend, "-o", "json", "--server-version", version, "--nodes", &nodes];
         args.extend(options);
         let up = home.run(&args);
         assert_eq!(up.code, 0, "a server is missing or does not start: {}", up.describe());

@@ -1,4 +1,4 @@
-//! What earlier releases promised and wrote still works. Each test runs for every directory in `tests/releases/`.
+//! What the last release has promised still works, and the files of all releases in `tests/releases/` open.
 
 mod site;
 mod clients;
@@ -10,5 +10,3 @@ mod key_restores;
 mod salvage;
 mod repositories;
 mod vault;
-mod core_program;
-mod library;

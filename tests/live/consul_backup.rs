@@ -86,7 +86,7 @@ fn saved_and_restored_with_and_without_a_leader(version: &str) {
 
     let list = cluster.home.run(&["snapshot", "list", "backups", "-o", "json"]).exits(0).json();
     assert!(list["snapshots"].as_array().expect("a list").iter().all(|kept| kept["verified"] == true));
-    cluster.home.run(&["snapshot", "prune", "backups", "--keep", "1", "--yes"]).exits(0);
+    cluster.home.run(&["snapshot", "prune", "backups", "--keep-last", "1", "--yes"]).exits(0);
     assert!(!path.exists() && survived.exists());
     assert_eq!(files(), 2);
 }

@@ -9,7 +9,7 @@ use std::process::{Child, Stdio};
 use std::time::Duration;
 
 fn drill(home: &Home, scenario: &str, version: &str, options: &[&str]) -> CommandResult {
-    let mut args = vec!["drill", "run", scenario, "--version", version, "-o", "json"];
+    let mut args = vec!["drill", "run", scenario, "--server-version", version, "-o", "json"];
     args.extend(options);
     home.run(&args)
 }
@@ -156,7 +156,7 @@ fn a_recovery_that_loses_writes_turns_the_drill_red() {
     );
     let run = home
         .quorate()
-        .args(["drill", "run", "stuck-quorum", "--version", versions::etcd(), "-o", "json"])
+        .args(["drill", "run", "stuck-quorum", "--server-version", versions::etcd(), "-o", "json"])
         .args(["--verify-with", &command])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -253,7 +253,7 @@ fn begun(home: &Home) -> Child {
     let said = home.path("progress");
     let stderr = std::fs::File::create(&said).expect("a file");
     let mut run = home.quorate();
-    run.args(["drill", "run", "stuck-quorum", "--version", versions::etcd()])
+    run.args(["drill", "run", "stuck-quorum", "--server-version", versions::etcd()])
         .stdout(Stdio::null())
         .stderr(stderr);
     let run = run.spawn().expect("quorate starts");

@@ -38,7 +38,7 @@ fn proves_a_backup(backend: &str, version: &str) -> (Home, String) {
     let to = home.path("backups/saved.db").display().to_string();
     std::fs::create_dir(home.path("backups")).expect("a directory");
     fill_and_save(&cluster, backend, &to);
-    let run = ["drill", "run", "restore", "--snapshot", &to, "--version", version, "-o", "json"];
+    let run = ["drill", "run", "restore", "--snapshot", &to, "--server-version", version, "-o", "json"];
     let record = home.run(&run).exits(0).json();
     assert_eq!((&record["verdict"], &record["backend"]), (&"pass".into(), &backend.into()), "{record:#}");
     assert!(record["times"]["service_ms"].as_u64().is_some(), "{record:#}");
@@ -62,7 +62,7 @@ fn a_backup_of_etcd() {
         home.path("backups").display()
     );
     let config = home.file("quorate.toml", &text).display().to_string();
-    let mut newest = vec!["drill", "run", "restore", "--cluster", "prod", "--config", &config, "-o", "json"];
+    let mut newest = vec!["drill", "run", "restore", "prod", "--config", &config, "-o", "json"];
     // The cluster does not answer, so the drill would take the default version, if that is installed too.
     if versions::etcd() != "3.6.18" {
         newest.extend(["--server-version", versions::etcd()]);

@@ -75,7 +75,7 @@ fn assert_member_is_apart(status: &Value) {
 fn a_kept_lab_serves_clients_and_starts_in_a_sandbox_again() {
     let home = save_etcd();
     let output =
-        home.quorate().args(RESTORE).arg("--keep").env("VAULT_TOKEN", "t").output().expect("it runs");
+        home.quorate().args(RESTORE).arg("--keep-lab").env("VAULT_TOKEN", "t").output().expect("it runs");
     CommandResult::new("drill run restore".into(), &output).exits(0);
     let status = || home.run(&["lab", "status", "-o", "json"]).exits(0).json();
     assert_member_is_apart(&status());

@@ -144,9 +144,9 @@ fn log_alone(version: &str, home: &Home, wal: &Path, members: &Value) {
     ];
     assert_eq!(says, expected, "{version}");
     assert!(!played.stdout.contains("classified"), "{version}: no values");
-    let values = inspect(home, &[text(wal), "--log", "--key", "pl", "--values"]).exits(0);
+    let values = inspect(home, &[text(wal), "--log", "--prefix", "pl", "--values"]).exits(0);
     assert_eq!(lines(&values)[0]["keys"][0]["value"], "classified", "{version}");
-    let by_prefix = lines(&inspect(home, &[text(wal), "--log", "--key", "/registry/"]).exits(0)).len();
+    let by_prefix = lines(&inspect(home, &[text(wal), "--log", "--prefix", "/registry/"]).exits(0)).len();
     assert_eq!(by_prefix, 2, "{version}: the transaction and the deletion of the range");
 }
 
@@ -185,7 +185,9 @@ fn killed(version: &str, home: &Home, data: &Path, wal: &Path, acknowledged: &BT
         assert_eq!(line["mark"] == "applied", index <= applied, "{version}: {line}");
     }
     let (from, to) = ((applied + 1).to_string(), last.to_string());
-    let part = lines(&inspect(home, &[&at[..], &["--log", "--from", &from, "--to", &to]].concat()).exits(0));
+    let part = lines(
+        &inspect(home, &[&at[..], &["--log", "--from-index", &from, "--to-index", &to]].concat()).exits(0),
+    );
     assert_eq!(part.len() as u64, told, "{version}");
 }
 
@@ -330,7 +332,7 @@ fn other_things_are_named() {
     }
     home.run(&["inspect", "a", "b"]).exits(64).says(&["--survivors"]);
     home.run(&["inspect", "a", "--log", "--type", "nonsense"]).exits(64).says(&["conf-change"]);
-    home.run(&["inspect", "a", "--from", "3"]).exits(64).says(&["--log"]);
+    home.run(&["inspect", "a", "--from-index", "3"]).exits(64).says(&["--log"]);
 }
 
 #[test]

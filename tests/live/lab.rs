@@ -93,7 +93,7 @@ fn servers_outlive_a_killed_maker_and_are_found_again() {
     let home = Home::new();
     let mut maker = home
         .quorate()
-        .args(["lab", "up", "etcd", "--version", versions::etcd()])
+        .args(["lab", "up", "etcd", "--server-version", versions::etcd()])
         .stderr(Stdio::null())
         .stdout(Stdio::null())
         .spawn()
@@ -114,7 +114,7 @@ fn whenever_the_maker_is_killed_down_leaves_nothing() {
     for milliseconds in [1, 4, 8, 12, 20, 60, 400] {
         let home = Home::new();
         let mut command = home.quorate();
-        command.args(["lab", "up", "etcd", "--version", versions::etcd(), "--tls"]);
+        command.args(["lab", "up", "etcd", "--server-version", versions::etcd(), "--tls"]);
         let mut maker = command.stderr(Stdio::null()).stdout(Stdio::null()).spawn().expect("quorate starts");
         std::thread::sleep(Duration::from_millis(milliseconds));
         maker.kill().expect("the maker is killed");
@@ -132,7 +132,7 @@ fn of_two_makers_of_one_name_one_wins() {
     let up = |home: &Home, name: &[&str]| {
         let mut command = home.quorate();
         command
-            .args(["lab", "up", "etcd", "-o", "json", "--version", versions::etcd(), "--nodes", "1"])
+            .args(["lab", "up", "etcd", "-o", "json", "--server-version", versions::etcd(), "--nodes", "1"])
             .args(name);
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("quorate starts")
     };
@@ -161,13 +161,14 @@ fn a_directory_of_others_is_left_alone() {
     std::fs::create_dir(&theirs).expect("a directory");
     std::fs::write(theirs.join("precious"), "").expect("a file");
     let theirs = theirs.to_str().expect("a path");
-    home.run(&["lab", "up", "etcd", "--version", versions::etcd(), "--dir", theirs])
+    home.run(&["lab", "up", "etcd", "--server-version", versions::etcd(), "--dir", theirs])
         .exits(4)
         .says(&["not empty"]);
     home.run(&["lab", "down", "--dir", theirs]).exits(4).says(&["is not a lab directory"]);
     assert!(home.has_no_lab() && home.path("theirs/precious").exists());
 
-    home.run(&["lab", "up", "etcd", "--version", versions::etcd(), "--nodes", "1", "--dir", "ours"]).exits(0);
+    home.run(&["lab", "up", "etcd", "--server-version", versions::etcd(), "--nodes", "1", "--dir", "ours"])
+        .exits(0);
     std::fs::write(home.path("ours/precious"), "").expect("a file");
     home.run(&["lab", "down", "--dir", "ours"]).exits(0);
     let left: Vec<_> = std::fs::read_dir(home.path("ours")).expect("it stays").flatten().collect();
@@ -178,7 +179,7 @@ fn a_directory_of_others_is_left_alone() {
 #[test]
 fn kept_data_stays_and_servers_end() {
     let cluster = Cluster::etcd(versions::etcd(), 1);
-    cluster.home.run(&["lab", "down", "--keep"]).exits(0);
+    cluster.home.run(&["lab", "down", "--keep-data"]).exits(0);
     assert!(!pids(&cluster.lab).iter().any(|pid| alive(*pid)));
     assert!(cluster.home.path("state/quorate/labs/etcd/n1/data/member").is_dir());
     assert!(cluster.home.path("state/quorate/labs/etcd/n1/server.log").is_file());
@@ -193,8 +194,16 @@ fn kept_data_stays_and_servers_end() {
 #[test]
 fn a_server_that_does_not_start_is_explained_and_removed() {
     let home = Home::new();
-    let up =
-        ["lab", "up", "etcd", "--version", versions::etcd(), "--nodes", "1", "--server-arg=--no-such-flag"];
+    let up = [
+        "lab",
+        "up",
+        "etcd",
+        "--server-version",
+        versions::etcd(),
+        "--nodes",
+        "1",
+        "--server-arg=--no-such-flag",
+    ];
     home.run(&up).exits(2).says(&["the log of n1:", "no-such-flag", "exited during startup"]);
     assert!(home.has_no_lab());
 }
@@ -202,7 +211,7 @@ fn a_server_that_does_not_start_is_explained_and_removed() {
 #[test]
 fn a_server_that_never_serves_is_late_and_removed() {
     let home = Home::new();
-    let up = ["lab", "up", "etcd", "--version", versions::etcd(), "--timeout", "10ms"];
+    let up = ["lab", "up", "etcd", "--server-version", versions::etcd(), "--timeout", "10ms"];
     home.run(&up).exits(2).says(&["is not ready after"]);
     assert!(home.has_no_lab());
 }
@@ -211,7 +220,7 @@ fn a_server_that_never_serves_is_late_and_removed() {
 fn a_stolen_port_is_replaced_by_another() {
     let home = Home::new();
     let real = home
-        .run(&["lab", "up", "etcd", "--version", versions::etcd(), "--nodes", "1", "-o", "json"])
+        .run(&["lab", "up", "etcd", "--server-version", versions::etcd(), "--nodes", "1", "-o", "json"])
         .exits(0)
         .json();
     home.run(&["lab", "down"]).exits(0);
@@ -238,7 +247,7 @@ fn a_missing_version_names_the_download() {
     let home = Home::new();
     let output = home
         .quorate()
-        .args(["lab", "up", "etcd", "--version", "3.99.1"])
+        .args(["lab", "up", "etcd", "--server-version", "3.99.1"])
         .env("QUORATE_SERVERS", home.path("none"))
         .env("PATH", "/nonexistent")
         .output()

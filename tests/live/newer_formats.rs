@@ -141,9 +141,9 @@ fn a_snapshot_with_a_newer_manifest_is_kept_and_not_trusted() {
 
     assert_newer(cluster.home.run(&["snapshot", "verify", "backups/a.db"]), 3);
     assert_newer(cluster.home.run(&["snapshot", "list", "backups", "-o", "json"]), 0);
-    assert_newer(cluster.run(&["snapshot", "save", "--to", "backups/a.db", "--force"]), 4);
+    assert_newer(cluster.run(&["snapshot", "save", "--to", "backups/a.db", "--rename-existing"]), 4);
     assert_newer(cluster.run(&["recover", "plan", "--snapshot", "backups/a.db"]), 4);
-    assert_newer(cluster.home.run(&["snapshot", "prune", "backups", "--keep", "1", "--yes"]), 0);
+    assert_newer(cluster.home.run(&["snapshot", "prune", "backups", "--keep-last", "1", "--yes"]), 0);
     let is_left = |name: &&str| cluster.home.path("backups").join(name).exists();
     assert!(is_left(&"a.db"));
     assert_eq!(["b.db", "c.db"].into_iter().filter(is_left).count(), 1, "the others are still pruned");

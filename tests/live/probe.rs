@@ -80,7 +80,7 @@ fn disk_refuses_what_it_cannot_measure() {
 fn disk_stops_when_the_time_is_up() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
     let path = dir.path().to_str().expect("a path");
-    let output = quorate(&["probe", "disk", path, "--size", "1GiB", "--timeout", "200ms", "-o", "json"]);
+    let output = quorate(&["probe", "disk", path, "--size", "1GiB", "--max-time", "200ms", "-o", "json"]);
     let report = json(&output);
     assert_eq!((output.status.code(), report["stopped"].as_str()), (Some(0), Some("timeout")));
     assert!(report["samples"].as_u64() < report["planned"].as_u64());

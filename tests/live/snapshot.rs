@@ -126,7 +126,7 @@ fn saved_verified_and_compared(version: &str) {
     });
     assert_eq!(compare(&path).exits(1).json()["members"][0]["equal"], true, "{version}");
     let later = cluster.home.path("later.db");
-    save(&cluster, &later, &["--from", "n1"]).exits(0);
+    save(&cluster, &later, &["--member", "n1"]).exits(0);
     let diff =
         cluster.home.run(&["snapshot", "diff", text(&path), text(&later), "-o", "json"]).exits(1).json();
     assert_eq!((&diff["keys"]["only_in_b"], &diff["keys"]["changed"]), (&1.into(), &0.into()), "{version}");
@@ -176,7 +176,7 @@ fn every_member_once() {
     sorted.sort_unstable();
     assert_eq!(sorted, ["n1", "n2", "n3"]);
     save(&cluster, &cluster.home.path("one.db"), &["--all-members"]).exits(64);
-    save(&cluster, &cluster.home.path("one.db"), &["--from", "n9"]).exits(64).says(&["n1, n2, n3"]);
+    save(&cluster, &cluster.home.path("one.db"), &["--member", "n9"]).exits(64).says(&["n1, n2, n3"]);
 }
 
 /// The lab's client certificate has CN=quorate: with a user of that name and the root role it stands for CN=root.
@@ -302,17 +302,17 @@ fn what_is_there_stays() {
     std::fs::write(&file, b"precious").expect("written");
     save(&cluster, &file, &[]).exits(4).says(&["already exists", "--rename-existing"]);
     assert_eq!(std::fs::read(&file).expect("there"), b"precious");
-    let saved = save(&cluster, &file, &["--force"]).exits(0).json();
+    let saved = save(&cluster, &file, &["--rename-existing"]).exits(0).json();
     let aside = saved["snapshots"][0]["set_aside"].as_str().expect("set aside").to_owned();
     assert_eq!(std::fs::read(aside).expect("there"), b"precious");
     // once more: the old one and its manifest keep each other
-    let saved = save(&cluster, &file, &["--force"]).exits(0).json();
+    let saved = save(&cluster, &file, &["--rename-existing"]).exits(0).json();
     let aside = PathBuf::from(saved["snapshots"][0]["set_aside"].as_str().expect("set aside"));
     assert_eq!(verify(&cluster.home, &aside).exits(0).json()["manifest"]["matches"], true);
 
     let link = dir.join("link.db");
     std::os::unix::fs::symlink(&file, &link).expect("a link");
-    for force in [&[][..], &["--force"]] {
+    for force in [&[][..], &["--rename-existing"]] {
         save(&cluster, &link, force).exits(4).says(&["symbolic link"]);
     }
     save(&cluster, &dir.join("none/a.db"), &[]).exits(64).says(&["no directory"]);
@@ -422,9 +422,9 @@ fn pruning_deletes_only_what_it_may() {
         all.map(|s| s["file"].as_str().expect("a name").to_owned()).collect()
     };
     prune(&[]).exits(64);
-    prune(&["--keep", "0"]).exits(64);
+    prune(&["--keep-last", "0"]).exits(64);
     let before = names(&dir);
-    let plan = prune(&["--keep", "2"]).exits(0).json();
+    let plan = prune(&["--keep-last", "2"]).exits(0).json();
     assert_eq!(
         (fates(&plan, "delete"), &plan["dry_run"]),
         (vec!["s1.db".into(), "s0.db".into()], &true.into())
@@ -436,11 +436,11 @@ fn pruning_deletes_only_what_it_may() {
     let mut bytes = std::fs::read(&newest).expect("there");
     bytes[9000] ^= 1;
     std::fs::write(&newest, bytes).expect("written");
-    let done = prune(&["--keep", "1", "--yes"]).exits(0).json();
+    let done = prune(&["--keep-last", "1", "--yes"]).exits(0).json();
     assert_eq!(fates(&done, "deleted"), ["s1.db", "s0.db"]);
     assert_eq!(names(&dir), ["foreign.db", "s2.db", "s2.db.json", "s3.db", "s3.db.json"]);
     std::fs::remove_file(dir.join("s3.db")).expect("removed");
-    let done = prune(&["--keep", "1", "--yes"]).exits(0).json();
+    let done = prune(&["--keep-last", "1", "--yes"]).exits(0).json();
     assert_eq!(fates(&done, "deleted"), ["s3.db.json"]);
 }
 

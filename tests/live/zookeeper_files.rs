@@ -350,13 +350,13 @@ fn played(home: &Home, data: &Path, last: &str) {
     let all = lines(&[]);
     assert_eq!(all.last().map(|line| &line["zxid"]), Some(&last.into()));
     assert_eq!(all.len() as u64, u64::from_str_radix(&last[2..], 16).expect("a zxid") & 0xffff_ffff);
-    let multis = lines(&["--type", "multi", "--key", "/m"]);
+    let multis = lines(&["--type", "multi", "--prefix", "/m"]);
     let says: Vec<&str> = multis.iter().filter_map(|line| line["says"].as_str()).collect();
     assert!(says.len() == 1 && says[0].contains("set-data /app (7 B)"), "{says:?}");
     assert!(lines(&["--type", "multi"])[1]["says"].as_str().is_some_and(|says| says.contains("failed")));
-    assert_eq!(lines(&["--from", last]).len(), 1);
+    assert_eq!(lines(&["--from-index", last]).len(), 1);
     home.run(&["inspect", path, "--log", "--values"]).exits(64).says(&["--values"]);
-    let table = home.run(&["inspect", path, "--log", "--key", "/closed/"]).exits(0).stdout;
+    let table = home.run(&["inspect", path, "--log", "--prefix", "/closed/"]).exits(0).stdout;
     assert!(table.contains("create /closed/inner (1 B)") && table.lines().count() == 2, "{table}");
 }
 

@@ -46,7 +46,7 @@ class Members(Recovery):
             (home / "kubeconfig").chmod(0o600)
             (home / "quorate.toml").write_text(f'[clusters.prod]\nbackend = "etcd"\nendpoints = ["{self.target}"]\nsnapshots = "backups"\n')
             variables = {**os.environ, "KUBECONFIG": f"{home}/kubeconfig", "XDG_STATE_HOME": name, "NO_PROXY": "*", "no_proxy": "*"}
-            for command in ["snapshot save prod backups/", "drill run restore --cluster prod --version 3.6.18"]:
+            for command in ["snapshot save prod backups/", "drill run restore prod --server-version 3.6.18"]:
                 argv = [os.environ["QUORATE"], "--config", "quorate.toml", *command.split()]
                 ran = subprocess.run(argv, cwd=home, env=variables, capture_output=True, text=True, check=False)
                 self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)

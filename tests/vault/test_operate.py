@@ -52,7 +52,7 @@ class Operate(VaultTest):
         for _ in range(3):
             self.write()
             self.quorate("backup")
-        self.quorate("snapshot", "prune", "prod", "--keep", "2", "--yes")
+        self.quorate("snapshot", "prune", "prod", "--keep-last", "2", "--yes")
         self.assertEqual(len(list((self.dir / "backups").glob("*.snap"))), 2)
         self.quorate("snapshot", "verify", "backups", says=["2 of its 3 unseal keys"])
         self.quorate("snapshot", "save", f"{standby},{self.servers[0].host}:8200", "--to", "a.snap", VAULT_TOKEN=self.token)

@@ -86,7 +86,6 @@ fn refuse_lab_options(args: &RunArgs) -> Result<(), Failure> {
         ("--keep-lab", args.keep),
         ("--verify-with", args.verify_with.is_some()),
         ("--allow-network", args.allow_network),
-        ("--cluster", args.cluster.is_some()),
     ];
     let Some((option, _)) = given.iter().find(|(_, is_given)| *is_given) else { return Ok(()) };
     Err(Failure::usage(format!("readiness starts no lab, so it takes no {option}"))

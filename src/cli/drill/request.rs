@@ -60,8 +60,8 @@ pub(super) fn find_snapshot(
 ) -> Result<Option<GivenSnapshot>, Failure> {
     let slug = scenario.slug;
     if !scenario.needs.contains(&Requirement::Snapshot) {
-        return match args.snapshot.is_some() || args.cluster.is_some() || args.moment.is_given() {
-            true => Err(Failure::usage("--snapshot and --cluster work only with the scenario `restore`")
+        return match args.snapshot.is_some() || args.moment.is_given() {
+            true => Err(Failure::usage("--snapshot works only with the scenario `restore`")
                 .hint("name the cluster after the scenario")),
             false => Ok(None),
         };
@@ -75,7 +75,7 @@ pub(super) fn find_snapshot(
         given.objection = given.objection.clone().or_else(is_foreign);
         return Ok(Some(given));
     }
-    let Some(name) = args.target.as_ref().or(args.cluster.as_ref()) else {
+    let Some(name) = args.target.as_ref() else {
         return Err(Failure::usage(format!("{slug} needs a snapshot"))
             .hint("give --snapshot FILE, or name a cluster of the config file for its newest one"));
     };
@@ -217,11 +217,7 @@ pub(super) fn prepare_drill(
             .hint("give both --server-version and --nodes, or try again when it answers"));
     }
     let nodes = args.nodes.map_or(scenario.choose_nodes(voters.unwrap_or_default()), usize::from);
-    let named = args
-        .target
-        .clone()
-        .or(args.cluster.clone())
-        .map(|name| DrilledCluster { name, ..DrilledCluster::default() });
+    let named = args.target.clone().map(|name| DrilledCluster { name, ..DrilledCluster::default() });
     let cluster = target.as_ref().map(|target| target.cluster.clone()).or(named);
     if nodes < scenario.nodes {
         return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));

@@ -66,7 +66,7 @@ pub(in crate::cli) struct RunArgs {
     ///
     /// A name in the config file, or a URL. It is never changed. `restore` and `readiness` take its newest backup, from
     /// `snapshots` of the config file.
-    #[arg(value_name = "TARGET", conflicts_with = "cluster")]
+    #[arg(value_name = "TARGET")]
     pub(super) target: Option<String>,
     /// stuck-quorum: you recover it, the drill judges
     #[arg(long)]
@@ -75,14 +75,11 @@ pub(in crate::cli) struct RunArgs {
     #[arg(long, value_name = "TEXT")]
     pub(super) note: Option<String>,
     /// Backup for `restore` or `readiness`; only read
-    #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
+    #[arg(long, value_name = "FILE")]
     pub(super) snapshot: Option<PathBuf>,
     /// File that contains the token of TARGET, for Consul or Vault
-    #[arg(long, value_name = "FILE", conflicts_with = "cluster", hide_short_help = true)]
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
     pub(super) token_file: Option<PathBuf>,
-    /// With `restore`: as TARGET, but the cluster is not asked
-    #[arg(long, value_name = "NAME", hide = true)]
-    pub(super) cluster: Option<String>,
     #[command(flatten)]
     pub(super) moment: MomentArgs,
     #[command(flatten)]
@@ -98,7 +95,7 @@ pub(in crate::cli) struct RunArgs {
     #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
     pub(super) backend: Option<String>,
     /// Server version [default: first one found]
-    #[arg(long = "server-version", alias = "version", value_name = "VERSION", hide_short_help = true)]
+    #[arg(long = "server-version", value_name = "VERSION", hide_short_help = true)]
     pub(super) version: Option<String>,
     /// Number of members
     ///
@@ -109,7 +106,7 @@ pub(in crate::cli) struct RunArgs {
     #[arg(long, hide_short_help = true)]
     pub(super) tls: bool,
     /// Do not remove the lab at the end
-    #[arg(long = "keep-lab", alias = "keep", hide_short_help = true)]
+    #[arg(long = "keep-lab", hide_short_help = true)]
     pub(super) keep: bool,
     /// Your own test of the recovered cluster
     ///
@@ -209,8 +206,7 @@ fn run_in_lab(
     crate::os::require_linux("drill run", "this scenario starts servers on this machine")?;
     let snapshot = find_snapshot(args, scenario, context)?;
     let state_dir = context.state_dir().ok_or(LabError::Homeless)?;
-    let programs =
-        ImagePrograms::copy(args.target.as_deref().or(args.cluster.as_deref()), &state_dir, context)?;
+    let programs = ImagePrograms::copy(args.target.as_deref(), &state_dir, context)?;
     let context = &programs.as_ref().map_or_else(|| context.clone(), |programs| programs.add_to(context));
     let request = prepare_drill(args, scenario, snapshot.as_ref(), context)?;
     let home = LabHome { state_dir, env: &context.env, cwd: &context.cwd };

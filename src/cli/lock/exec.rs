@@ -58,7 +58,7 @@ pub(in crate::cli) struct ExecArgs {
     /// Maximum wait for the lock; 0 does not wait [default: no limit]
     ///
     /// If the holder of a Lease seems to have died, quorate waits at least for the duration of that Lease, and then takes it.
-    #[arg(long = "max-wait", alias = "wait", value_parser = wait_limit, value_name = "DURATION")]
+    #[arg(long = "max-wait", value_parser = wait_limit, value_name = "DURATION")]
     wait: Option<Duration>,
     /// Command to run, with its arguments
     #[arg(last = true, required = true, value_name = "COMMAND")]

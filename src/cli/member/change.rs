@@ -1,6 +1,5 @@
 //! `quorate member add`, `remove`, `promote`, `update`, `lead`: one change each.
 
-use super::emptied::rejoin_emptied_member;
 use super::execute::{ChangeRequest, execute_changes, forecast_changes};
 use super::machine::{MachineOptions, change_with_machine, declare_containers};
 use super::removal::Removal;
@@ -229,9 +228,6 @@ pub(super) fn remove_member(args: &RemoveArgs, context: &Context) -> Result<u8, 
 }
 
 pub(super) fn promote_member(args: &PromoteArgs, context: &Context) -> Result<u8, Failure> {
-    if let Some(code) = rejoin_emptied_member(&args.target, &args.how, context)? {
-        return Ok(code);
-    }
     let until = Deadline::after(if args.wait { args.how.list_timeout() } else { Duration::ZERO });
     while !until.remaining().is_zero() && !is_member_running(&args.target, context)? {
         block_on(async { tokio::time::sleep(RETRY_INTERVAL).await })?;

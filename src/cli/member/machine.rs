@@ -37,20 +37,10 @@ pub(super) struct MachineOptions {
     assume_paused: bool,
     #[command(flatten)]
     pub(super) limits: MachineArgs,
-    /// The command has none of these options, so no advice may add one.
-    #[arg(skip)]
-    is_implied: bool,
 }
 
 impl MachineOptions {
-    pub(super) fn implied() -> MachineOptions {
-        MachineOptions { is_implied: true, ..MachineOptions::default() }
-    }
-
     fn refuse(&self, refusal: Refusal) -> Failure {
-        if self.is_implied {
-            return refusal.into();
-        }
         let words = "Or change only the member list, and start the server yourself: ";
         Failure::from(refusal).advise(Advice::offer(words, Repeat::with_switch(LIST_ONLY)))
     }

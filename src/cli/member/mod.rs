@@ -4,7 +4,6 @@ mod execute;
 mod change;
 #[cfg(test)]
 mod change_tests;
-mod emptied;
 mod list;
 mod machine;
 mod removal;

@@ -41,7 +41,7 @@ pub(in crate::cli) struct DiskArgs {
     #[arg(long, default_value = "2300", value_parser = bytes, value_name = "SIZE")]
     block: u64,
     /// Stop after this time
-    #[arg(long = "max-time", alias = "timeout", default_value = "1m", value_parser = duration, value_name = "DURATION")]
+    #[arg(long = "max-time", default_value = "1m", value_parser = duration, value_name = "DURATION")]
     timeout: Duration,
     /// Fail if the disk is too slow
     ///

@@ -362,7 +362,7 @@ pub(super) struct StatusArgs {
     #[arg(value_name = "RUN|CLUSTER")]
     of: Option<String>,
     /// Also list runs of defrag, restart and member that have ended
-    #[arg(long = "with-ended", alias = "all")]
+    #[arg(long = "with-ended")]
     all: bool,
     /// Output format
     #[arg(long, short, value_enum, default_value_t, value_name = "FORMAT")]

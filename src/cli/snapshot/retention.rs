@@ -14,7 +14,7 @@ use clap::Args;
 #[derive(Debug, Args)]
 pub(super) struct RuleArgs {
     /// Keep the newest N of each cluster
-    #[arg(long = "keep-last", alias = "keep", value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long = "keep-last", value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
     /// Keep those younger than D days
     #[arg(long, value_name = "D", value_parser = clap::value_parser!(u32).range(1..=i64::from(MAX_KEEP_DAYS)))]

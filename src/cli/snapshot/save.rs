@@ -62,15 +62,22 @@ use std::time::Duration;
     exists or is a symbolic link, the cluster has a split brain, or a bucket would get readable secrets · 64 usage or configuration"
 )]
 pub(in crate::cli) struct SaveArgs {
-    #[command(flatten)]
-    target: TargetArgs,
     /// Output file or directory, instead of the second argument
     #[arg(long, value_name = "FILE|DIR", hide_short_help = true)]
     to: Option<PathBuf>,
+    #[command(flatten)]
+    shared: SharedSaveArgs,
+}
+
+// What `backup` and `snapshot save` have in common. clap would show a doc comment as the description of the command.
+#[derive(Debug, Args)]
+struct SharedSaveArgs {
+    #[command(flatten)]
+    target: TargetArgs,
     /// Member to save from
     ///
     /// Give its name, id or address; in a split brain, an address chooses the side. Default: the most recent one that is not the leader; for Consul and Vault, the leader.
-    #[arg(long = "member", alias = "from", value_name = "MEMBER")]
+    #[arg(long = "member", value_name = "MEMBER")]
     from: Option<String>,
     /// Save one snapshot per member to DIR
     #[arg(long, conflicts_with = "from")]
@@ -80,7 +87,7 @@ pub(in crate::cli) struct SaveArgs {
     /// Rename an existing FILE, then save
     ///
     /// Its manifest is renamed too. Nothing is deleted.
-    #[arg(long = "rename-existing", alias = "force")]
+    #[arg(long = "rename-existing")]
     force: bool,
     /// Accept that the cluster lacks data of its earlier backups
     ///
@@ -103,7 +110,7 @@ pub(in crate::cli) struct SaveArgs {
 /// The same as `quorate snapshot save`, into `snapshots` of the cluster: a directory or a bucket. It is encrypted if the cluster
 /// has `encrypt_to`. It deletes nothing: `quorate snapshot prune` applies `keep` of the cluster.
 #[derive(Debug, Args)]
-#[command(mut_arg("force", hide_argument), mut_arg("to", |option| option.hide(true)))]
+#[command(mut_arg("force", hide_argument))]
 #[command(
     override_usage = "quorate backup [OPTIONS] [TARGET]",
     after_long_help = "Examples:\n  \
@@ -114,7 +121,7 @@ pub(in crate::cli) struct SaveArgs {
 )]
 pub(in crate::cli) struct BackupArgs {
     #[command(flatten)]
-    save: SaveArgs,
+    save: SharedSaveArgs,
 }
 
 /// What to save, and how.
@@ -129,9 +136,9 @@ pub(super) struct SaveRequest<'a> {
     is_quiet: bool,
 }
 
-impl SaveArgs {
+impl SharedSaveArgs {
     fn to_request<'a>(&'a self, target: &'a Target) -> SaveRequest<'a> {
-        let SaveArgs { all_members, force, timeout, idle, .. } = *self;
+        let SharedSaveArgs { all_members, force, timeout, idle, .. } = *self;
         SaveRequest {
             options: SaveOptions {
                 from: self.from.as_deref(),
@@ -181,16 +188,16 @@ pub(crate) struct SaveReport {
     pub(crate) swept: Vec<String>,
 }
 
-pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure> {
+pub(super) fn run_save(SaveArgs { to, shared: args }: &SaveArgs, context: &Context) -> Result<u8, Failure> {
     let config = load_config(context)?;
     // With several clusters, a directory alone would be no whole command.
-    if let ([only], None, 1) = (args.target.targets.as_slice(), &args.to, config.clusters.len())
+    if let ([only], None, 1) = (args.target.targets.as_slice(), to, config.clusters.len())
         && only.contains('.')
         && Path::new(only).is_dir()
     {
         check_target_or_path(only, &config, context)?;
     }
-    let (target, place) = parse_target_and_output(args, &config)?;
+    let (target, place) = parse_target_and_output(&args.target, to.as_deref(), &config)?;
     let target = load_one_target(&target, context)?;
     if let (None, Some(watched)) = (&place, &target.snapshots) {
         let line = format!(
@@ -208,7 +215,7 @@ pub(in crate::cli) fn run_backup(
     context: &Context,
 ) -> Result<u8, Failure> {
     const ELSEWHERE: &str = "`quorate snapshot save` takes any directory or bucket";
-    let (target, given) = parse_target_and_output(args, &load_config(context)?)?;
+    let (target, given) = parse_target_and_output(&args.target, None, &load_config(context)?)?;
     if given.is_some() {
         return Err(Failure::usage("backup takes its place from the config file").hint(ELSEWHERE));
     }
@@ -332,17 +339,18 @@ pub(super) fn save_cluster(
 /// The target and the output path. The last positional argument is the path if there are two, or if it cannot be a
 /// target: it contains a slash or a dot and is not a cluster in the config file.
 fn parse_target_and_output(
-    args: &SaveArgs,
+    given: &TargetArgs,
+    to: Option<&Path>,
     config: &Config,
 ) -> Result<(TargetArgs, Option<PathBuf>), Failure> {
-    let mut target = args.target.clone();
+    let mut target = given.clone();
 
-    if let Some(to) = &args.to {
+    if let Some(to) = to {
         if target.targets.len() > 1 {
             return Err(Failure::usage("the output is given twice")
                 .hint("give it as the second argument, or with --to"));
         }
-        return Ok((target, Some(to.clone())));
+        return Ok((target, Some(to.to_owned())));
     }
     let is_place = match target.targets.as_slice() {
         [] => return Ok((target, None)),

@@ -235,14 +235,14 @@ impl ClusterAccount {
 
     async fn read(&mut self) -> Result<u64, ErrorChain> {
         let found = self.0.read_prefix(ACCOUNTS, Deadline::after(EVENT_TIMEOUT)).await;
-        let found = found.map_err(|trouble| ErrorChain::msg(trouble.to_string()))?;
+        let found = found.map_err(ErrorChain::from)?;
         Ok(found.get(ACCOUNT).map_or("", String::as_str).parse()?)
     }
 
     async fn write(&mut self, balance: u64) -> Result<(), ErrorChain> {
         let put = WriteOperation::Put(balance.to_string());
         let written = self.0.write(ACCOUNT, &put, Deadline::after(EVENT_TIMEOUT)).await;
-        written.map(drop).map_err(|trouble| ErrorChain::msg(trouble.to_string()))
+        written.map(drop).map_err(ErrorChain::from)
     }
 }
 

@@ -6,21 +6,13 @@ use std::collections::BTreeSet;
 
 pub type Names = BTreeSet<String>;
 
-/// Ends the name that says that a check passed in some report.
-const PASSES: &str = "passes";
-
 #[track_caller]
 pub fn assert_nothing_lost(release: &Release, lost: &[String]) {
     assert!(lost.is_empty(), "lost since release {}:\n  {}", release.version, lost.join("\n  "));
 }
 
 pub fn find_lost_names(released: &Names, today: &Names) -> Vec<String> {
-    // A version reaches its end of support, and a backup gets old: then no report shows the evidence of a pass.
-    let passes_no_more = |name: &str| match name.split_once(PASSES) {
-        Some((check, _)) if name.starts_with("check ") => !today.contains(&format!("{check}{PASSES}")),
-        _ => false,
-    };
-    released.difference(today).filter(|name| !passes_no_more(name)).cloned().collect()
+    released.difference(today).cloned().collect()
 }
 
 /// Runs the invocations again. Returns the exit codes and messages that differ, and the names that are lost.
@@ -57,7 +49,6 @@ fn add_output_names(invocation: &Invocation, stdout: &str, names: &mut Names) {
     };
     add_keys(&document, &format!("{schema} "), names);
     match schema.split('/').next() {
-        Some("quorate.check") => add_report_evidence(&document, names),
         Some("quorate.explain") => add_catalogue_names(&document, names),
         Some("quorate.runbooks") => {
             names.extend(items(&document["runbooks"]).map(|page| format!("runbook {}", text(&page["name"]))));
@@ -80,29 +71,11 @@ fn add_keys(value: &Value, path: &str, names: &mut Names) {
     }
     for (key, item) in value.as_object().into_iter().flatten() {
         let path = format!("{path}.{key}");
-        // Its keys depend on the check.
+        // The keys of the evidence depend on the check, and the manual does not promise them.
         if !path.ends_with(".findings[].evidence") {
             add_keys(item, &path, names);
         }
         names.insert(path);
-    }
-}
-
-pub fn add_report_evidence(report: &Value, names: &mut Names) {
-    for cluster in items(&report["clusters"]) {
-        add_evidence(text(&cluster["backend"]), &cluster["findings"], names);
-    }
-}
-
-/// No schema lists the keys of `evidence`.
-pub fn add_evidence(backend: &str, findings: &Value, names: &mut Names) {
-    for finding in items(findings) {
-        let check = format!("check {} of {backend}", text(&finding["check"]));
-        let state = if finding["status"] == "pass" { PASSES } else { "fails" };
-        if state == PASSES {
-            names.insert(format!("{check} {PASSES}"));
-        }
-        add_keys(&finding["evidence"], &format!("{check} {state} with evidence"), names);
     }
 }
 

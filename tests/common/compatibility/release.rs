@@ -26,13 +26,19 @@ pub fn list_releases() -> Vec<Release> {
     releases
 }
 
+/// The release whose manual is promised.
+pub fn find_last_release() -> Release {
+    list_releases().into_iter().max_by_key(|release| parse_version(&release.version)).expect("a release")
+}
+
+fn parse_version(version: &str) -> Vec<u32> {
+    version.split('.').map(|number| number.parse().expect("a version")).collect()
+}
+
 /// For files that earlier releases did not write.
 pub fn list_releases_since(first: &str) -> Vec<Release> {
-    let numbers = |version: &str| -> Vec<u32> {
-        version.split('.').map(|number| number.parse().expect("a version")).collect()
-    };
     let mut releases = list_releases();
-    releases.retain(|release| numbers(&release.version) >= numbers(first));
+    releases.retain(|release| parse_version(&release.version) >= parse_version(first));
     assert!(!releases.is_empty(), "tests/releases has no release since {first}");
     releases
 }
@@ -137,7 +143,16 @@ impl Unpacked {
     }
 
     pub fn replay(&self, invocation: &Invocation) -> CommandResult {
-        let args: Vec<&str> = invocation.args.iter().map(String::as_str).collect();
+        // The recordings have three flags under names that the last manual does not show.
+        let renamed = [
+            ("lab up", "--version", "--server-version"),
+            ("lock exec", "--wait", "--max-wait"),
+            ("snapshot prune", "--keep", "--keep-last"),
+        ];
+        let flag = renamed.into_iter().find(|(command, ..)| invocation.starts_with(command));
+        let words = invocation.args.iter().map(String::as_str);
+        let args: Vec<&str> =
+            words.map(|word| flag.filter(|(_, old, _)| *old == word).map_or(word, |(.., new)| new)).collect();
         self.run_with_variables(&args, &invocation.env)
     }
 

@@ -1,4 +1,4 @@
-//! What earlier releases promised and wrote still works. Each test runs for every directory in `tests/releases/`.
+//! What the last release has promised still works, and the files of all releases in `tests/releases/` open.
 //! `tests/live/compatibility/` has the files that need a server.
 
 mod command_line;

@@ -32,7 +32,7 @@ pub(super) fn recover(site: &Site, verb: &str) -> CommandResult {
 }
 
 pub(super) fn read_run(site: &Site) -> Value {
-    site.files.run(&["recover", "status", "--all", "-o", "json"]).exits(0).json()["runs"][0].take()
+    site.files.run(&["recover", "status", "--with-ended", "-o", "json"]).exits(0).json()["runs"][0].take()
 }
 
 /// Returns the run.

@@ -120,7 +120,7 @@ fn each_moment_is_rebuilt_and_the_last_one_also_after_pruning(backend: &str) {
         let last_keys = repositories.last_keys();
         for place in PLACES {
             repositories.assert_rebuilds_each_moment(place);
-            files.run(&["snapshot", "prune", place, "--keep=1", "--yes"]).exits(0);
+            files.run(&["snapshot", "prune", place, "--keep-last=1", "--yes"]).exits(0);
             let left = files.run(&["snapshot", "list", place, "-o", "json"]).exits(0).json();
             assert_eq!(items(&left["snapshots"]).count(), 1, "{left:#}");
             repositories.assert_rebuilds(place, &[], &last_keys);

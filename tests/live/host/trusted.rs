@@ -26,7 +26,7 @@ async fn a_program_is_run_only_if_no_other_user_can_change_it_as_root() {
 
         let refused = async |path: &Path, why: &str| {
             let error = resolve_program(host, path, soon()).await.expect_err("refused");
-            assert!(error.contains(why) && error.contains("declare"), "{error}");
+            assert!(error.to_string().contains(why) && error.to_string().contains("declare"), "{error}");
         };
         mode(&bin, 0o777);
         refused(&link, "every user can write to").await;

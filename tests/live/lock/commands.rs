@@ -88,7 +88,7 @@ fn a_lock_is_shown_and_taken_from_its_holder() {
     wait("it runs", || !read_lines(&cluster.home.path("token")).is_empty());
     let token = read_lines(&cluster.home.path("token")).remove(0);
     let waiting =
-        lock_exec(&cluster, &["--wait", "60s", "deploy"], &["true"]).spawn().expect("quorate starts");
+        lock_exec(&cluster, &["--max-wait", "60s", "deploy"], &["true"]).spawn().expect("quorate starts");
     let show = || cluster.run(&["lock", "show", "-o", "json"]).exits(0).json();
     wait("another one waits", || show()["locks"][0]["waiting"][0]["token"].is_string());
     let lock = show()["locks"][0].clone();
@@ -98,7 +98,7 @@ fn a_lock_is_shown_and_taken_from_its_holder() {
         "{lock}"
     );
 
-    let busy = run(&cluster, &["--wait", "0", "deploy"], &["true"]);
+    let busy = run(&cluster, &["--max-wait", "0", "deploy"], &["true"]);
     let client = lock["holder"]["client"].as_str().expect("a name");
     assert!(busy.status.code() == Some(124) && text(&busy.stderr).contains(client), "{}", text(&busy.stderr));
 
@@ -163,7 +163,8 @@ async fn a_user_needs_rights_only_for_its_lock() {
     let mut root = Client::connect([cluster.endpoints()[0]], Some(options)).await.expect("connects");
     let lease = root.lease_grant(600, None).await.expect("a lease").id();
     root.lock("deploy", Some(LockOptions::new().with_lease(lease))).await.expect("the lock");
-    let waiting = lock_exec(&cluster, &[&login[..], &["--wait=120s", "deploy"]].concat(), &["true"]).spawn();
+    let waiting =
+        lock_exec(&cluster, &[&login[..], &["--max-wait=120s", "deploy"]].concat(), &["true"]).spawn();
     let mut waiting = waiting.expect("quorate starts");
     let mut lines = BufReader::new(waiting.stderr.take().expect("piped")).lines().map_while(Result::ok);
     assert_eq!(lines.next().as_deref(), Some("waiting for the lock deploy"));

@@ -100,7 +100,7 @@ fn ctrl_c_ends_the_command_and_the_script() {
             let mut script = Script::start(&cluster, &format!("{arguments} --ttl 5m"), &job);
             press(&mut script);
             script.assert_interrupted();
-            let next = lock_exec(&cluster, &["--wait", "0", "job"], &["true"]).output().expect("it runs");
+            let next = lock_exec(&cluster, &["--max-wait", "0", "job"], &["true"]).output().expect("it runs");
             assert!(next.status.success(), "the lock was given back");
         }
     }

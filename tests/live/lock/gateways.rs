@@ -81,7 +81,7 @@ fn a_lock_of_consul_outlasts_a_gateway() {
     let (address, faults) = start_faulty_gateway(move |request| forward(request, &url));
     for verb in VERBS {
         run_through_faults(&cluster.home, verb, &[format!("consul://{address}")], &faults);
-        let next = super::lock_exec(&cluster, &["--wait=0", "job"], &["true"]).output();
+        let next = super::lock_exec(&cluster, &["--max-wait=0", "job"], &["true"]).output();
         CommandResult::new("lock exec".into(), &next.expect("quorate runs")).exits(0);
     }
 }

@@ -18,7 +18,7 @@ fn run_locked(cluster: &Cluster, lock: &[&str], command: &[&str]) -> CommandResu
 
 /// Cron jobs do not wait for a lock, and a Lease does not expire by itself.
 fn take_over_without_waiting(cluster: &Cluster, target: &[&str]) {
-    let lock = [target, &["--ttl=4s", "--grace=1s", "--wait=0", "cron"]].concat();
+    let lock = [target, &["--ttl=4s", "--grace=1s", "--max-wait=0", "cron"]].concat();
     let show = [&["lock", "show", "-o", "json"], target, &["cron"]].concat();
     let is_overdue = || cluster.run(&show).exits(0).json()["locks"][0]["holder"]["overdue"].as_bool();
     let mut holder = lock_exec(cluster, &lock, &["sleep", "1000"]).spawn().expect("quorate starts");
@@ -52,7 +52,7 @@ fn end_wait_without_rights(cluster: &Cluster, kubeconfig: &Path, target: &[&str]
         "standby",
         "--ttl=4s",
         "--grace=1s",
-        "--wait=60s",
+        "--max-wait=60s",
     ];
     let mut waiting = lock_exec(cluster, &lock, &["true"]).spawn().expect("quorate starts");
     let mut lines = BufReader::new(waiting.stderr.take().expect("piped")).lines().map_while(Result::ok);

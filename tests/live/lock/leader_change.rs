@@ -18,7 +18,7 @@ fn kill_leader_as_job_ends(cluster: &Cluster, target: &[&str]) {
         let ran = CommandResult::new(verb.join(" "), &output.expect("quorate runs")).exits(7);
         assert!(!ran.stderr.contains("warning"), "{}", ran.stderr);
         cluster.wait_for_quorum_state("at-risk");
-        let next = lock_exec(cluster, &[target, &["--wait=0", "job"]].concat(), &["true"]).output();
+        let next = lock_exec(cluster, &[target, &["--max-wait=0", "job"]].concat(), &["true"]).output();
         CommandResult::new("the next lock exec".into(), &next.expect("quorate runs")).exits(0);
         cluster.lab("start", &[&leader]);
     }

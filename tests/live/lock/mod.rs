@@ -120,7 +120,7 @@ async fn hold_after_compaction(cluster: &Cluster) {
     session.abandon(deadline).await;
 }
 
-/// A client that gives up, as after `--wait`, wakes the one behind it. That one must find the holder still there.
+/// A client that gives up, as after `--max-wait`, wakes the one behind it. That one must find the holder still there.
 async fn keep_waiting_when_another_gives_up(cluster: &Cluster, backend: BackendKind) {
     let locks = open_first_member(cluster, backend);
     let requests = ["holder", "impatient", "last"].map(|holder| LockRequest {

@@ -20,7 +20,7 @@ fn exclude_another_program(cluster: &Cluster, others: impl Fn(&str) -> Command) 
     };
     let mut theirs = start(others(&hold("theirs")));
     wait("the other program has the lock", || at("theirs").exists());
-    let busy = lock_exec(cluster, &["--wait", "1s", "shared"], &["true"]).output().expect("quorate runs");
+    let busy = lock_exec(cluster, &["--max-wait", "1s", "shared"], &["true"]).output().expect("quorate runs");
     assert_eq!(busy.status.code(), Some(124), "{}", String::from_utf8_lossy(&busy.stderr));
 
     let mut ours = start(lock_exec(
@@ -105,7 +105,8 @@ fn a_lock_of_curator_is_the_same_lock() {
         runtime.block_on(lock).ok().map(|lock| lock.expect("a lock"))
     };
     let theirs = lock(PATIENCE).expect("it is free");
-    let busy = lock_exec(&cluster, &["--wait", "1s", "shared"], &["true"]).output().expect("quorate runs");
+    let busy =
+        lock_exec(&cluster, &["--max-wait", "1s", "shared"], &["true"]).output().expect("quorate runs");
     assert_eq!(busy.status.code(), Some(124), "{}", String::from_utf8_lossy(&busy.stderr));
     drop(theirs);
     let script = "touch ours; while [ ! -e ours-ends ]; do sleep 0.05; done";

@@ -8,7 +8,7 @@ use etcd_client::PutOptions;
 use zookeeper_client::{Acl, Acls, AuthId, Client, CreateMode, Permission};
 
 fn try_lock(cluster: &Cluster, name: &str, command: &[&str]) -> CommandResult {
-    let output = lock_exec(cluster, &["--wait", "0", name], command).output();
+    let output = lock_exec(cluster, &["--max-wait", "0", name], command).output();
     CommandResult::new("lock exec".into(), &output.expect("quorate runs"))
 }
 
@@ -21,7 +21,7 @@ fn assert_no_holder(cluster: &Cluster, name: &str) {
 
 /// `a/b` is taken first, then `a`.
 fn assert_nested_names_are_two_locks(cluster: &Cluster) {
-    let script = r#""$0" lock exec --config "$1" --wait 0 a -- "$0" lock show --config "$1" -o json"#;
+    let script = r#""$0" lock exec --config "$1" --max-wait 0 a -- "$0" lock show --config "$1" -o json"#;
     let command = ["sh", "-c", script, env!("CARGO_BIN_EXE_quorate"), cluster.config()];
     let shown = try_lock(cluster, "a/b", &command).exits(0).json();
     let locks = shown["locks"].as_array().expect("a list");

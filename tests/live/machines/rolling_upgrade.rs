@@ -76,7 +76,7 @@ fn all_members_are_upgraded_as_root(system: &'static str, port: u16, versions: [
     assert_eq!(upgrade.list_versions(), [versions[0]; 3]);
     quorate(
         &upgrade.machines,
-        &format!("restart --yes --run '{UPGRADE} {system}; ! systemctl is-active {system}'"),
+        &format!("restart --yes --command '{UPGRADE} {system}; ! systemctl is-active {system}'"),
     )
     .exits(0);
     upgrade.verify(versions[1]);
@@ -97,7 +97,7 @@ fn a_second_member_that_does_not_come_back_leaves_a_quorum_as_root() {
     // 3.6 does not know this flag.
     let unit = "/etc/systemd/system/etcd.service";
     machines.run(second, &format!("sed -i.right '/^ExecStart/s/$/ --enable-v2=false/' {unit}")).exits(0);
-    let stopped = quorate(machines, &format!("restart --yes --run '{UPGRADE} etcd'")).exits(75);
+    let stopped = quorate(machines, &format!("restart --yes --command '{UPGRADE} etcd'")).exits(75);
     stopped.says(&[second, "recover resume"]);
     assert_eq!(upgrade.list_versions(), ["3.5.37", "3.6.18"]);
     upgrade.clients.wait_for_writes();

@@ -92,7 +92,7 @@ fn a_wipe_ends_it_and_a_restore_continues_it(backend: &str, version: &str, optio
         with(&cluster, &name_place(&cluster, &place), &["check", "--only", "snapshot-age", "-o", "json"]);
     assert!(check.stdout.contains("the data is unrelated"), "{}", check.stdout);
     assert_eq!(lineage(&save(&cluster, &place)), lineage(&wiped));
-    cluster.home.run(&["snapshot", "prune", &place, "--keep", "1", "--yes"]).exits(0);
+    cluster.home.run(&["snapshot", "prune", &place, "--keep-last", "1", "--yes"]).exits(0);
 
     let backup = last["path"].as_str().expect("a path");
     let restore =

@@ -21,8 +21,9 @@ fn a_packed_backup_is_restored(backend: &str, version: &str, pack: &str) {
     cluster.lab("kill", members);
     take_disks(&cluster, &Vec::from_iter(0..members.len()));
 
-    let drill =
-        |file| cluster.home.run(&["drill", "run", "restore", "--snapshot", file, "--version", version]);
+    let drill = |file| {
+        cluster.home.run(&["drill", "run", "restore", "--snapshot", file, "--server-version", version])
+    };
     drill("packed").exits(0).says(&["what its manifest says"]);
     cluster.run(&["recover", "run", "--yes", "--snapshot", "cut"]).exits(4).says(&["cut is damaged"]);
     if backend == "etcd" {

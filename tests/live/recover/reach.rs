@@ -121,6 +121,6 @@ fn a_snapshot_of_zookeeper_without_its_files_names_the_admin_server() {
     );
     let (config, to) = (cluster.home.file("far.toml", &text), cluster.home.path("backup"));
     let [config, to] = [&config, &to].map(|path| path.to_str().expect("UTF-8"));
-    let saved = cluster.home.run(&["snapshot", "save", "c", to, "--from=n1", "--config", config]);
+    let saved = cluster.home.run(&["snapshot", "save", "c", to, "--member=n1", "--config", config]);
     saved.exits(2).says(&["AdminServer", &closed.to_string(), "`data_dir`"]);
 }

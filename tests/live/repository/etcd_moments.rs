@@ -268,7 +268,7 @@ fn a_compacted_gap_is_shown_and_pruning_keeps_what_a_moment_needs() {
     vault.run(&["snapshot", "prune", REPOSITORY, "--keep-days=1", "--yes"]).exits(0);
     work.assert_rebuilt(&vault, versions::etcd(), before);
     vault
-        .run(&["snapshot", "prune", REPOSITORY, "--keep=2", "--yes"])
+        .run(&["snapshot", "prune", REPOSITORY, "--keep-last=2", "--yes"])
         .exits(0)
         .prints(&["deleted", "quorate-changes/"]);
     work.assert_rebuilt(&vault, versions::etcd(), after);

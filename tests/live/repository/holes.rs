@@ -74,7 +74,7 @@ fn a_missing_segment_shows_in_every_command_until_the_shipper_saves_again() {
         file,
         "2 changes before the end",
     ]);
-    own.run(&["drill", "run", "restore", "--cluster", name]).exits(2).prints_phrase("every object");
+    own.run(&["drill", "run", "restore", name]).exits(2).prints_phrase("every object");
     let repo = vault.home.path("repo").display().to_string();
     own.run(&["recover", "plan", "--replace-data", "--snapshot", &repo]).exits(4).says(&[file]);
     own.check(&["-v"]).exits(1).prints_phrase("the repository has a hole");
@@ -151,11 +151,11 @@ fn the_name_of_a_cluster_selects_only_its_own_backups() {
     }
     let count = || vault.shell("ls repo/*.age | wc -l").trim().to_owned();
     staging
-        .run(&["snapshot", "prune", "staging", "--keep=1", "--yes", "--dry-run"])
+        .run(&["snapshot", "prune", "staging", "--keep-last=1", "--yes", "--dry-run"])
         .exits(0)
         .prints(&["Nothing was deleted"]);
     assert_eq!(count(), "5");
-    staging.run(&["snapshot", "prune", "staging", "--keep=1", "--yes"]).exits(0);
+    staging.run(&["snapshot", "prune", "staging", "--keep-last=1", "--yes"]).exits(0);
     assert_eq!(count(), "4");
     let listed = staging.run(&["snapshot", "list", "staging", "-o", "json"]).exits(0).json();
     assert_eq!(listed["snapshots"].as_array().map(Vec::len), Some(1), "{listed:#}");

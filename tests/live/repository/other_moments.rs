@@ -9,7 +9,8 @@ use crate::versions;
 /// Saves with `snapshot save`, and returns the path and the zxid.
 fn save_plain(cluster: &Cluster, name: &str) -> (String, i64) {
     let path = cluster.home.path(name).display().to_string();
-    let saved = cluster.run(&["snapshot", "save", "--to", &path, "--from=n1", "-o", "json"]).exits(0).json();
+    let saved =
+        cluster.run(&["snapshot", "save", "--to", &path, "--member=n1", "-o", "json"]).exits(0).json();
     (path, saved["snapshots"][0]["manifest"]["revision"].as_i64().expect("a zxid"))
 }
 

@@ -69,7 +69,7 @@ fn a_repository_lives_in(store: &str) {
             assert!(!saved.stderr.contains("If-None-Match"), "{}", saved.stderr);
             saved.json()["snapshots"][0]["manifest"]["file"].clone()
         });
-        vault.run(&["snapshot", "prune", place, "--keep=1", "--yes"]).exits(0);
+        vault.run(&["snapshot", "prune", place, "--keep-last=1", "--yes"]).exits(0);
         let list = vault.run(&["snapshot", "list", place, "-o", "json"]).exits(0).json();
         let is_listed = |file: serde_json::Value| {
             list["snapshots"].as_array().expect("a list").iter().any(|one| one["file"] == file)

@@ -45,8 +45,17 @@ fn a_snapshot_comes_back_with_and_without_quorate(backend: &str, version: &str) 
         vault.run(&["snapshot", "verify", given]).exits(0);
         vault.run(&["snapshot", "diff", &plain, &given.replace("by-hand", "./by-hand")]).exits(0);
     }
-    let drill =
-        vault.run(&["drill", "run", "restore", "--snapshot", REPOSITORY, "--version", version, "-o", "json"]);
+    let drill = vault.run(&[
+        "drill",
+        "run",
+        "restore",
+        "--snapshot",
+        REPOSITORY,
+        "--server-version",
+        version,
+        "-o",
+        "json",
+    ]);
     assert_eq!(drill.exits(0).json()["verdict"], "pass");
 
     let piped = vault

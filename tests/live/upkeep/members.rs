@@ -306,3 +306,20 @@ fn no_new_data_goes_below_a_disk_that_is_not_mounted_as_root() {
     run(&["recover", "run"]).exits(4).says(&["is not mounted", &mount]);
     assert!(!dir.exists(), "data was written");
 }
+
+#[test]
+fn a_voter_that_has_its_data_is_left_alone_by_promote() {
+    let cluster = Cluster::etcd(versions::etcd(), 3);
+    cluster.lab("kill", &["n3"]);
+    cluster.wait_for_quorum_state("at-risk");
+    cluster.run(&["member", "replace", "n3", "--yes"]).exits(0);
+    let ids = || {
+        read_statuses(&cluster)
+            .iter()
+            .map(|one| one.header().expect("a header").member_id())
+            .collect::<Vec<_>>()
+    };
+    let before = ids();
+    cluster.run(&["member", "promote", "--wait", "n3", "--yes"]).exits(0).prints(&["nothing to do"]);
+    assert_eq!(ids(), before);
+}

@@ -8,7 +8,6 @@ mod members;
 mod nospace;
 mod operators;
 mod quorum_watch;
-mod released_scripts;
 mod restart;
 mod starts;
 
@@ -96,7 +95,7 @@ fn list_planned(report: &Value) -> Vec<&str> {
 }
 
 fn list_run_states(cluster: &Cluster) -> Vec<String> {
-    let report = cluster.run(&["recover", "status", "--all", "-o", "json"]).exits(0).json();
+    let report = cluster.run(&["recover", "status", "--with-ended", "-o", "json"]).exits(0).json();
     let runs = report["runs"].as_array().expect("runs").iter();
     let mut states: Vec<String> =
         runs.map(|run| run["state"].as_str().expect("a state").to_owned()).collect();

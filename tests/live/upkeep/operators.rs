@@ -9,7 +9,7 @@ use crate::recover::other_operator::{command_elsewhere, elsewhere};
 fn hold_member(cluster: &Cluster, members: &str) -> Running {
     let [begun, gate] = ["begun", "gate"].map(|name| cluster.home.path(name));
     let command = format!("touch {}; until [ -e {} ]; do sleep 0.1; done", begun.display(), gate.display());
-    let restart = ["restart", "--members", members, "--run", &command, "--yes"];
+    let restart = ["restart", "--members", members, "--command", &command, "--yes"];
     let run = Running::of(cluster, command_elsewhere(cluster, &restart));
     wait("the command runs", || begun.exists());
     run
@@ -76,7 +76,7 @@ fn a_holder_that_is_suspended_loses_the_lock_and_stops() {
     cluster.run(&["defrag", "--yes"]).exits(0).says(&["colleague@", "no longer renews its lock"]);
     let [begun, gate] = ["begun", "gate"].map(|name| cluster.home.path(name));
     let command = format!("touch {}; until [ -e {} ]; do sleep 0.1; done", begun.display(), gate.display());
-    let second = ["restart", "--members=n3", "--run", &command, "--yes", "--config", cluster.config()];
+    let second = ["restart", "--members=n3", "--command", &command, "--yes", "--config", cluster.config()];
     let second = Running::start(&cluster, &second);
     wait("the command runs", || begun.exists());
     first.signal("-CONT");
@@ -92,7 +92,7 @@ fn a_run_that_keeps_a_member_stopped_is_not_worked_against() {
     cluster.wait_until_warm();
     let backup = cluster.home.path("backup.db").display().to_string();
     cluster.run(&["snapshot", "save", &backup]).exits(0);
-    elsewhere(&cluster, &["restart", "--members=n2", "--run=false", "--yes"]).exits(75);
+    elsewhere(&cluster, &["restart", "--members=n2", "--command=false", "--yes"]).exits(75);
     for command in
         [&["restart", "--members=n2"][..], &["recover", "run", "--snapshot", &backup, "--replace-data"]]
     {

@@ -20,7 +20,8 @@ fn the_stopped_member_is_started_again(system: &str, version: &str, fault: &str)
     let stop = format!("{{}}; {}; sleep 8", lab_command(&cluster, fault, other));
     let config = config_with_command(&cluster, "losing.toml", stopped, "stop", &stop);
     let noted = cluster.home.path("noted");
-    let restart = ["restart", "--members", stopped, "--run", &format!("touch {}", noted.display()), "--yes"];
+    let restart =
+        ["restart", "--members", stopped, "--command", &format!("touch {}", noted.display()), "--yes"];
     with(&cluster, &config, &restart).exits(75).says(&["started again"]);
     assert!(!noted.exists(), "the command ran without a quorum");
     assert_eq!(cluster.wait_for_quorum_state("at-risk").json()["clusters"][0]["quorum"]["serving"], 2);
@@ -47,7 +48,8 @@ fn a_loss_during_the_command_is_said_at_once() {
         lab_command(&cluster, "kill", "n3"),
         gate.display()
     );
-    let restart = ["restart", "--members=n2", "--run", &command, "--yes", "-v", "--config", cluster.config()];
+    let restart =
+        ["restart", "--members=n2", "--command", &command, "--yes", "-v", "--config", cluster.config()];
     let mut run = crate::recover::helpers::Running::start(&cluster, &restart);
     run.says("QUORUM LOST");
     cluster.home.file("gate", "");
@@ -62,7 +64,10 @@ fn a_rollback_does_not_succeed_without_a_quorum() {
     let cluster = Cluster::etcd(versions::etcd(), 3);
     cluster.lab("kill", &["n1", "n2", "n3"]);
     cluster.lab("start", &["n1"]);
-    cluster.run(&["restart", "--without-quorum", "--run=false", "--yes", "-v"]).exits(75).says(&["stop-n1"]);
+    cluster
+        .run(&["restart", "--without-quorum", "--command=false", "--yes", "-v"])
+        .exits(75)
+        .says(&["stop-n1"]);
     cluster.run(&["recover", "rollback", "--yes"]).exits(2).says(&["rolled back", "QUORUM LOST"]);
 }
 

@@ -40,7 +40,7 @@ fn members_restart_one_at_a_time(system: &str, version: &str) {
     let cluster = start_cluster(system, version);
     let clients = start_clients(&cluster);
     let before = current_pids(&cluster);
-    let restart = ["restart", "--run", &noting_command(&cluster), "-o", "json"];
+    let restart = ["restart", "--command", &noting_command(&cluster), "-o", "json"];
     cluster.run(&[&restart[..], &["--dry-run"]].concat()).exits(0);
     assert_eq!(current_pids(&cluster), before);
     let report = cluster.run(&[&restart[..], &["--yes"]].concat()).exits(0).json();
@@ -70,7 +70,7 @@ fn an_idle_zookeeper_ensemble_is_not_taken_for_behind() {
 fn a_kill_in_each_step_is_resumed(system: &str, version: &str) {
     let cluster = start_cluster(system, version);
     let clients = start_clients(&cluster);
-    let restart = ["restart", "--run", &noting_command(&cluster)];
+    let restart = ["restart", "--command", &noting_command(&cluster)];
     let planned = cluster.run(&[&restart[..], &["--dry-run", "-o", "json"]].concat()).exits(0).json();
     kill_in_each_step(&cluster, &restart, &planned["steps"]);
     let mut noted = read_noted(&cluster);
@@ -120,7 +120,7 @@ cases!(a_member_that_is_lost_meanwhile_stops_the_run { etcd("etcd", versions::et
 #[test]
 fn a_failed_command_leaves_one_member_stopped_and_says_how_to_go_on() {
     let cluster = start_cluster("etcd", versions::etcd());
-    let failing = ["restart", "--yes", "--members=n2,n3", "--run", "echo no such package; exit 3"];
+    let failing = ["restart", "--yes", "--members=n2,n3", "--command", "echo no such package; exit 3"];
     let stopped = cluster.run(&failing).exits(75);
     stopped.says(&["| no such package", "exited with 3", "and has not started it", "recover rollback"]);
     cluster.run(&["recover", "plan"]).exits(4).says(&["the restart", "is not finished"]);
@@ -128,7 +128,7 @@ fn a_failed_command_leaves_one_member_stopped_and_says_how_to_go_on() {
     cluster.wait_for_quorum_state("healthy");
 
     cluster
-        .run(&["restart", "--yes", "--members=n2", "--run", "sleep 600", "--run-timeout=1s"])
+        .run(&["restart", "--yes", "--members=n2", "--command", "sleep 600", "--command-timeout=1s"])
         .exits(75)
         .says(&["has not ended"]);
     let mut asked = Running::at_a_terminal(&cluster, &["recover", "resume", "--config", cluster.config()]);
@@ -161,7 +161,7 @@ fn over_ssh_a_command_outlives_a_kill_and_is_waited_for() {
     );
     let mut run = Running::of(
         &cluster,
-        ssh.quorate(&cluster, &["restart", "--members=n2", "--run", &command, "--yes"]),
+        ssh.quorate(&cluster, &["restart", "--members=n2", "--command", &command, "--yes"]),
     );
     run.says("upgrade-gate: reading the data of n2");
     crate::common::wait("the command runs", || begun.exists());
@@ -182,12 +182,12 @@ fn what_is_not_safe_is_refused_before_the_first_stop() {
     put.env("ETCDCTL_API", "2").args(["--endpoints", cluster.endpoints()[0], "set", "/old", "1"]);
     assert!(put.output().expect("etcdctl runs").status.success());
     let before = current_pids(&cluster);
-    cluster.run(&["restart", "--yes", "--run", "true"]).exits(4).says(&[
+    cluster.run(&["restart", "--yes", "--command", "true"]).exits(4).says(&[
         "upgrade-gate",
         "v2",
         "--skip upgrade-gate",
     ]);
-    cluster.run(&["restart", "--dry-run", "--run", "true", "--skip", "upgrade-gate"]).exits(0);
+    cluster.run(&["restart", "--dry-run", "--command", "true", "--skip", "upgrade-gate"]).exits(0);
     cluster.run(&["restart", "--members", "n9"]).exits(64);
     cluster.run(&["restart", "--skip", "before-restart"]).exits(64);
     cluster

@@ -26,7 +26,7 @@ fn a_command_that_spoils_the_start_leaves_the_member_stopped(system: &str, versi
     let before = std::fs::read(&file).ok();
     let command = format!("{spoil} {}", file.display());
     for args in [
-        &["restart", "--members=n2", "--run", &command][..],
+        &["restart", "--members=n2", "--command", &command][..],
         &["recover", "resume"],
         &["recover", "rollback"],
     ] {
@@ -81,7 +81,10 @@ fn a_member_whose_disk_is_gone_does_not_start_without_a_quorum() {
     let away = dir.with_extension("away");
     let quorate = env!("CARGO_BIN_EXE_quorate");
     let command = format!("mv {} {}; {quorate} lab kill --dir {lab} n3", dir.display(), away.display());
-    cluster.run(&["restart", "--members=n2", "--run", &command, "--yes"]).exits(75).says(&["has no data"]);
+    cluster
+        .run(&["restart", "--members=n2", "--command", &command, "--yes"])
+        .exits(75)
+        .says(&["has no data"]);
     assert!(!dir.exists(), "n2 has started");
     std::fs::rename(away, dir).expect("mounted again");
     cluster.run(&["recover", "resume", "--yes"]).exits(0);
@@ -97,7 +100,7 @@ fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, ve
     let clients = start_clients(&cluster);
     (0..50).for_each(|_| clients.wait_for_writes());
     clients.verify_writes();
-    cluster.run(&["restart", "--members=n1", "--run=false", "--yes"]).exits(75);
+    cluster.run(&["restart", "--members=n1", "--command=false", "--yes"]).exits(75);
     cluster.lab("kill", &["n2", "n3"]);
     for member in [1, 2] {
         std::fs::remove_dir_all(data_dir(&cluster, member).join(part)).expect("emptied");

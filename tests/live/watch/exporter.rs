@@ -282,7 +282,7 @@ fn a_restart_is_announced_while_it_runs(system: &str, version: &str) {
     let member = format!("--members={}", cluster.with_role("follower")[0]);
     let mut restart = Running::start(
         &cluster,
-        &["restart", "--yes", "-v", &member, "--run", &command, "--config", cluster.config()],
+        &["restart", "--yes", "-v", &member, "--command", &command, "--config", cluster.config()],
     );
     restart.says("-run-");
     exporter.wait_for_state(system, "at-risk");

@@ -150,7 +150,7 @@ fn alerts_tell_a_restart_from_a_failure(system: &str, version: &str) {
     // The first member stays down for longer than QuorateVoterDown waits.
     let pause =
         format!("mkdir {} || exit 0; sleep {}", cluster.home.path("paused").display(), 3 * MINUTE_SECONDS);
-    cluster.run(&["restart", "--yes", "--run", &pause]).exits(0);
+    cluster.run(&["restart", "--yes", "--command", &pause]).exits(0);
     monitoring.wait_for_alerts(&[]);
     monitoring.assert_only_fired(&["QuorateUpkeepRunning"]);
 

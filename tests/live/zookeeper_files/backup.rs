@@ -112,7 +112,7 @@ fn copies_start_a_server(cluster: &Cluster) {
     let list = cluster.home.run(&["snapshot", "list", "backups", "-o", "json"]).exits(0).json();
     assert_eq!(list["snapshots"].as_array().map(Vec::len), Some(2));
     assert!(list["snapshots"].as_array().expect("a list").iter().all(|kept| kept["verified"] == true));
-    cluster.home.run(&["snapshot", "prune", "backups", "--keep", "1", "--yes"]).exits(0);
+    cluster.home.run(&["snapshot", "prune", "backups", "--keep-last", "1", "--yes"]).exits(0);
     assert!(!path.exists() && survived.exists() && directory(cluster, 0).exists());
     cluster.lab("start", &["n2", "n3", "--wait"]);
     cluster.wait_for_quorum_state("healthy");

@@ -26,7 +26,8 @@ fn recover_under_a_holder(cluster: &Cluster) -> (Child, String) {
 /// The epoch and the token of the next holder.
 fn take_next_token(cluster: &Cluster) -> String {
     let script = "echo $FENCE_EPOCH $FENCE_TOKEN > next";
-    let next = lock_exec(cluster, &["--wait", "120s", "job"], &["sh", "-c", script]).output().expect("runs");
+    let next =
+        lock_exec(cluster, &["--max-wait", "120s", "job"], &["sh", "-c", script]).output().expect("runs");
     assert!(next.status.success(), "{}", String::from_utf8_lossy(&next.stderr));
     read_lines(&cluster.home.path("next")).pop().expect("its token")
 }

@@ -147,7 +147,7 @@ impl Life {
             self.ship_undisturbed();
         }
         let keep = self.random.draw(4);
-        let rule = if keep == 0 { "--keep-days=1".to_owned() } else { format!("--keep={keep}") };
+        let rule = if keep == 0 { "--keep-days=1".to_owned() } else { format!("--keep-last={keep}") };
         let before = self.list_repository();
         self.prune("prod", &rule);
         // The shipper may have saved another one meanwhile.
@@ -415,7 +415,7 @@ impl Life {
         writer.put("last", &entry);
         self.save("staging");
         let before = self.store.list_objects();
-        self.prune("staging", "--keep=1");
+        self.prune("staging", "--keep-last=1");
         let after = self.store.list_objects();
         if let Some(name) = before.difference(&after).find(|name| !name.contains("staging")) {
             self.add_fault(format!("a prune of staging has deleted {name}"));

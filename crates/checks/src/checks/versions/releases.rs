@@ -89,11 +89,6 @@ impl SystemReleases {
         if enterprise { &self.enterprise_lines } else { &self.lines }
     }
 
-    /// Such as `3.7`.
-    pub(super) fn newest_line(&self) -> String {
-        self.lines.last().map_or_else(String::new, |newest| format!("{}.{}", newest.line.0, newest.line.1))
-    }
-
     pub(super) fn find_support(&'static self, release: Release, enterprise: bool) -> Support {
         let lines = self.lines(enterprise);
         let newer = self.came_out_later(release, enterprise);

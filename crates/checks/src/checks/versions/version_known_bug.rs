@@ -49,31 +49,27 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, mut tally) = group_etcd_members(etcd, common, Severity::Critical);
-    report_known_bugs(&known_releases().etcd, false, releases, &["bugs"], &mut tally);
+    report_known_bugs(&known_releases().etcd, false, releases, &mut tally);
     tally.into_outcome()
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, mut tally) = group_consul_servers(facts, Severity::Warning);
-    // `problems` is a released key of `quorate.check/v1`.
-    let list_keys = ["bugs", "problems"];
     let enterprise = runs_enterprise(consul, facts);
-    report_known_bugs(&known_releases().consul, enterprise, releases, &list_keys, &mut tally);
+    report_known_bugs(&known_releases().consul, enterprise, releases, &mut tally);
     tally.into_outcome()
 }
 
 fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let ((releases, mut tally), enterprise) = group_vault_servers(vault, facts);
-    report_known_bugs(&known_releases().vault, enterprise, releases, &["bugs"], &mut tally);
+    report_known_bugs(&known_releases().vault, enterprise, releases, &mut tally);
     tally.into_outcome()
 }
 
-/// `list_keys`: the names under which the evidence has the list of bugs.
 fn report_known_bugs(
     system: &'static SystemReleases,
     enterprise: bool,
     releases: MembersByRelease,
-    list_keys: &[&'static str],
     tally: &mut Tally,
 ) {
     let mut clean = Vec::new();
@@ -96,9 +92,7 @@ fn report_known_bugs(
         let bugs = system.bugs.iter().filter_map(|bug| Some((bug, bug.find_fix(release, enterprise)?)));
         let bugs: Vec<(&Bug, Release)> = bugs.collect();
         match bugs.iter().map(|(bug, _)| bug.severity).max() {
-            Some(severity) => {
-                tally.add_problem(release_problem(release, members, &bugs, list_keys, severity))
-            }
+            Some(severity) => tally.add_problem(release_problem(release, members, &bugs, severity)),
             None => clean.push(release.to_string()),
         }
     }
@@ -109,7 +103,6 @@ fn release_problem(
     release: Release,
     members: Vec<String>,
     bugs: &[(&Bug, Release)],
-    list_keys: &[&'static str],
     severity: Severity,
 ) -> Problem {
     let line = format!("{}.{}", release.major, release.minor);
@@ -132,7 +125,7 @@ fn release_problem(
         .with_value("members", members)
         .with_value("count", bugs.len())
         .with_value("fix", fix)
-        .with_values(list_keys.iter().map(|key| (*key, list.clone().into())).collect());
+        .with_value("bugs", list);
     if unfixed > 0 { problem.with_remedy(UPGRADE_TO_LATER_LINE) } else { problem }
 }
 
@@ -296,13 +289,9 @@ mod tests {
     }
 
     #[test]
-    fn consul_findings_keep_the_released_key_problems() {
+    fn the_evidence_lists_the_bugs() {
         let sample = with_consul("2.1.0", false);
-        let problems = find_evidence(&CHECK, &sample, "problems");
-        assert!(
-            matches!(&problems, Some(crate::value::Value::List(list)) if list.len() == 2),
-            "{problems:?}"
-        );
-        assert_eq!(problems, find_evidence(&CHECK, &sample, "bugs"));
+        let bugs = find_evidence(&CHECK, &sample, "bugs");
+        assert!(matches!(&bugs, Some(crate::value::Value::List(list)) if list.len() == 2), "{bugs:?}");
     }
 }

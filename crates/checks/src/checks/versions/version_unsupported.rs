@@ -4,7 +4,7 @@ use super::release::{
 use super::releases::{Support, SystemReleases, known_releases};
 use crate::checks::consul_helpers::runs_enterprise;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, VaultFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -49,40 +49,30 @@ pub(super) const CHECK: Check = Check {
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     let system = &known_releases().etcd;
     let releases = group_etcd_members(etcd, common, Severity::Warning);
-    report_unsupported(system, false, releases, |support| match support {
-        Support::Ended(Some(day)) => vec![("ended", (*day).into())],
-        Support::Newer => vec![("newest", system.newest_line().into())],
-        _ => Vec::new(),
-    })
+    report_unsupported(system, false, releases)
 }
 
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     let releases = group_zookeeper_servers(zookeeper, Severity::Warning);
-    report_unsupported(&known_releases().zookeeper, false, releases, |_| Vec::new())
+    report_unsupported(&known_releases().zookeeper, false, releases)
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let releases = group_consul_servers(facts, Severity::Warning);
     let system = &known_releases().consul;
     let enterprise = runs_enterprise(consul, facts);
-    report_unsupported(system, enterprise, releases, |support| match support {
-        Support::Ended(_) if !enterprise => vec![("newest", system.newest_line().into())],
-        Support::Ended(Some(day)) | Support::Until(day) => vec![("day", (*day).into())],
-        _ => Vec::new(),
-    })
+    report_unsupported(system, enterprise, releases)
 }
 
 fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, enterprise) = group_vault_servers(vault, facts);
-    report_unsupported(&known_releases().vault, enterprise, releases, |_| Vec::new())
+    report_unsupported(&known_releases().vault, enterprise, releases)
 }
 
-/// `own_evidence`: the released keys of `quorate.check/v1` that only this system has.
 fn report_unsupported(
     system: &'static SystemReleases,
     enterprise: bool,
     (releases, mut tally): (MembersByRelease, Tally),
-    own_evidence: impl Fn(&Support) -> Vec<(&'static str, Value)>,
 ) -> Outcome {
     let mut supported = Vec::new();
     for (release, members) in releases {
@@ -114,7 +104,6 @@ fn report_unsupported(
                 "{version} on {members} is unsupported: its release line gets no more fixes",
             ),
         };
-        let problem = problem.with_values(own_evidence(&support));
         tally.add_problem(problem.with_value("version", release.to_string()).with_value("members", members));
     }
     tally.add_evidence("versions", supported);
@@ -186,13 +175,11 @@ mod tests {
     }
 
     #[test]
-    fn findings_keep_their_released_keys() {
+    fn the_evidence_has_the_end_of_support() {
         for (sample, key, value) in [
-            (with_consul("1.14.11", false), "newest", "2.1"),
-            (with_consul("1.21.11+ent", true), "day", "2027-04-30"),
-            (with_consul("1.22.5+ent", true), "day", "2026-10-31"),
-            (with_version("3.4.45"), "ended", "2026-06-01"),
-            (with_version("3.8.0"), "newest", "3.7"),
+            (with_consul("1.21.11+ent", true), "date", "2027-04-30"),
+            (with_consul("1.22.5+ent", true), "date", "2026-10-31"),
+            (with_version("3.4.45"), "date", "2026-06-01"),
         ] {
             assert_eq!(find_evidence(&CHECK, &sample, key), Some(value.into()), "{key}");
         }

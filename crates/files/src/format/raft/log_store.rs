@@ -3,7 +3,7 @@
 use super::log_entries::{LogCollector, NewEntry, StoredEntry};
 use super::raft_db;
 use super::wal::{Wal, build_empty_wal};
-use crate::error::{ErrorChain, ErrorContext};
+use crate::error::ErrorChain;
 use crate::facts::{ConsulLog, ConsulLogStore};
 use crate::format::bbolt::{Database, EditedDatabase};
 use crate::format::source::{Damage, Damages, SourceReader};
@@ -126,7 +126,8 @@ pub(in crate::format) fn read_sound_log(
     each: &mut dyn FnMut(&StoredEntry),
 ) -> Result<ConsulLog, ErrorChain> {
     let (log, damages) = read_log_entries(store, after, each);
-    damages.first.first().map_or(Ok(log), |damage| {
-        Err(ErrorChain::from(damage.clone()).context(store.kind().entry_name()))
-    })
+    damages
+        .first
+        .first()
+        .map_or(Ok(log), |damage| Err(ErrorChain::from(damage.clone()).context(store.kind().entry_name())))
 }

@@ -58,7 +58,7 @@ impl<'a> KeyWriter<'a> {
         consent: &'a Consent,
     ) -> Result<KeyWriter<'a>, ErrorChain> {
         let explain = |name: &str, error: std::io::Error| {
-            ErrorChain::from(error).context(format!("{}", step.run_dir.join(name).display()))
+            ErrorChain::from(error).context(step.run_dir.join(name).display().to_string())
         };
         let KeyFile { password, keys, counters, .. } =
             KeyFile::load(&step.run_dir, &step.sha256).map_err(|error| explain(KEY_FILE, error))?;

@@ -143,7 +143,7 @@ async fn is_copied(
 
 /// The copy belongs to this run alone: an unfinished or old one is replaced.
 async fn fetch_file(host: &dyn Host, from: &Path, to: &Path, deadline: Deadline) -> Result<(), ErrorChain> {
-    let failed = |error: io::Error| ErrorChain::from(error).context(format!("{}", to.display()));
+    let failed = |error: io::Error| ErrorChain::from(error).context(to.display().to_string());
     make_dirs(to.parent().unwrap_or(to)).map_err(failed)?;
     remove_if_exists(to).map_err(failed)?;
     let file = File::options().write(true).create_new(true).mode(0o600).open(to).map_err(failed)?;

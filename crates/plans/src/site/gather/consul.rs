@@ -128,7 +128,9 @@ async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks,
         };
         let snapshot = read_snapshot_files(Some(&meta), &source.map_err(ErrorChain::from)?, None);
         if let Some(damage) = snapshot.damages.first.first() {
-            return Err(UnusableData::Damaged(ErrorChain::from(damage).context("its snapshot is damaged")));
+            return Err(UnusableData::Damaged(
+                ErrorChain::from(damage.clone()).context("its snapshot is damaged"),
+            ));
         }
         state = snapshot.facts.landmarks;
     }

@@ -63,7 +63,9 @@ async fn read_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWri
     let (data, damages) =
         read_database(&Database::open(&source).map_err(|damage| UnusableData::Damaged(damage.into()))?);
     if let Some(damage) = damages.first.first() {
-        return Err(UnusableData::Damaged(ErrorChain::from(damage).context("its database is damaged")));
+        return Err(UnusableData::Damaged(
+            ErrorChain::from(damage.clone()).context("its database is damaged"),
+        ));
     }
     let mut state = data.landmarks;
     let log = open_consul_log(host.as_ref(), &site.data_part()).await?;

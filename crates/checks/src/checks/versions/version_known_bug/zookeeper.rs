@@ -9,7 +9,7 @@ use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, mut tally) = group_zookeeper_servers(zookeeper, Severity::Critical);
-    report_known_bugs(&known_releases().zookeeper, false, releases, &["bugs"], &mut tally);
+    report_known_bugs(&known_releases().zookeeper, false, releases, &mut tally);
     tally.judge_each(zookeeper.responding_members(), |member, tally| {
         tally.add_problems(find_logged_password(member));
     });

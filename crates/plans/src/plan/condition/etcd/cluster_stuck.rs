@@ -75,7 +75,7 @@ impl Condition for ClusterStuck {
                 if let Some(trouble) =
                     answer.as_ref().err().filter(|trouble| driver.is_way_broken(url, trouble))
                 {
-                    return Err(ErrorChain::from(trouble).context(format!("{url}")));
+                    return Err(ErrorChain::from(trouble.clone()).context(url.to_string()));
                 }
             }
             match self.judge(&answers) {

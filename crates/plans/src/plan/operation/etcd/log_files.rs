@@ -32,7 +32,7 @@ async fn read_segment(host: &dyn Host, path: &Path, deadline: Deadline) -> Resul
     if host.is_local() {
         return host.read_file(path, SEGMENT_LIMIT, deadline).await.map_err(ErrorChain::from);
     }
-    let failed = |error: std::io::Error| ErrorChain::from(error).context(format!("{}", path.display()));
+    let failed = |error: std::io::Error| ErrorChain::from(error).context(path.display().to_string());
     let mut copy = fetch_copy(host, path).await?;
     copy.rewind().map_err(failed)?;
     crate::trust::read_to_limit(copy, SEGMENT_LIMIT).map_err(failed)

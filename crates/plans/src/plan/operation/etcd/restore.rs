@@ -174,7 +174,7 @@ async fn check_digest(snapshot: &Path) -> Result<(), ErrorChain> {
                 path.display()
             )),
             Ok((SnapshotDigest::Absent, _)) => Err(format_err!("{} has no digest", path.display())),
-            Err(damage) => Err(ErrorChain::from(damage).context(format!("{}", path.display()))),
+            Err(damage) => Err(ErrorChain::from(damage).context(path.display().to_string())),
         }
     });
     read.await?

@@ -67,7 +67,7 @@ fn set_unusable_aside(path: &Path) -> Result<(), ErrorChain> {
         match rename_without_replacing(path, &aside) {
             Err(rustix::io::Errno::NOENT) | Ok(()) => return Ok(()),
             Err(rustix::io::Errno::EXIST) => {}
-            Err(error) => return Err(ErrorChain::from(error).context(format!("{}", path.display()))),
+            Err(error) => return Err(ErrorChain::from(error).context(path.display().to_string())),
         }
     }
     Err(format_err!("too many unusable files beside {}", path.display()))

@@ -76,7 +76,7 @@ impl VerifyWhole {
                 driver.etcd()?.fetch_status(endpoint, Deadline::after(QUERY_TIMEOUT)).await
             {
                 if limit.remaining().is_zero() {
-                    return Err(ErrorChain::from(trouble).context(format!("{endpoint}")));
+                    return Err(ErrorChain::from(trouble).context(endpoint.to_string()));
                 }
                 diagnostic::pause(POLL_INTERVAL).await;
             }
