@@ -780,7 +780,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__backup)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --accept-data-loss --timeout --idle --output --all --rename-existing --to --config --color --verbose --help"
+            opts="-o -v -h --all --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --accept-data-loss --timeout --idle --output --rename-existing --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -876,10 +876,6 @@ _quorate() {
                     ;;
                 -o)
                     COMPREPLY=($(compgen -W "table json" -- "${cur}"))
-                    return 0
-                    ;;
-                --to)
-                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --config)
@@ -2130,7 +2126,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --by-hand --note --snapshot --token-file --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --unseal-with --seal-config --seal-address --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --by-hand --note --snapshot --token-file --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --unseal-with --seal-config --seal-address --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2145,10 +2141,6 @@ _quorate() {
                     return 0
                     ;;
                 --token-file)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --cluster)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8272,12 +8264,16 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__save)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --to --member --all-members --encrypt-to --accept --rename-existing --accept-data-loss --timeout --idle --output --all --config --color --verbose --help"
+            opts="-o -v -h --to --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --rename-existing --accept-data-loss --timeout --idle --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --to)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --backend)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -8339,10 +8335,6 @@ _quorate() {
                     return 0
                     ;;
                 --context)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --to)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

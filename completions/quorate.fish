@@ -1017,6 +1017,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild salvage verify inspect diff get restore list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
@@ -1033,7 +1034,6 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the token of Consul or Vault, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l member -d 'Member to save from' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l encrypt-to -d 'Public key of age, or a file with some' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l accept -d 'Go on despite these hazards' -r -f -a "active-operator\t''
@@ -1408,16 +1408,15 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l timeout -d 'T
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l idle -d 'Maximum pause of the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand backup" -l to -d 'Output file or directory, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all-members -d 'Save one snapshot per member to DIR'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l accept-data-loss -d 'Accept that the cluster lacks data of its earlier backups'
-complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l rename-existing -d 'Rename an existing FILE, then save'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -2017,7 +2016,6 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l note -d 'Text for the evidence, such as a ticket' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l snapshot -d 'Backup for `restore` or `readiness`; only read' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the token of TARGET, for Consul or Vault' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l cluster -d 'With `restore`: as TARGET, but the cluster is not asked' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-time -d 'Moment of a repository [default: the newest]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l identity -d 'File with the private key of an encrypted backup' -r -F

@@ -358,25 +358,29 @@ class Case:
         assert is_exact or not self.must_be_exact, "only the last commits were lost"
         return is_exact
 
-    def judge_sound_verdict(self, _said, home, has_servers):
+    def judge_sound_verdict(self, said, home, has_servers):
         """`inspect` has found no damage in the first member."""
-        if self.has_only_page_damage:
+        if self.has_only_page_damage and "has a page of zeros" not in said:
             file = self.members["m1"][DATABASE]
             if not any(read_buckets(file) == read_buckets(moment) for moment in [self.sound, *self.moments]):
                 assert has_servers, "it is called sound, and is no state that the server has had"
-                self.expect_keys(home, fold(self.facts["events"], self.facts["events"][-1][1]), lambda server: write_directory(server.data, self.members["m1"]))
+                events = self.facts["events"]
+                # One of three members serves only as a new cluster. That drops the last write, if its log does not mark it as committed.
+                alone = ["--force-new-cluster"] * (len(self.members) > 1)
+                states = [fold(events, events[-1][1] - dropped) for dropped in range(1 + len(alone))]
+                self.expect_keys(home, states, lambda server: write_directory(server.data, self.members["m1"]), *alone)
 
     def load(self, path, home):
-        self.expect_keys(home, read_store(File(path.read_bytes()))[0], lambda server: server.restore(path))
+        self.expect_keys(home, [read_store(File(path.read_bytes()))[0]], lambda server: server.restore(path))
 
-    def expect_keys(self, home, expected, prepare):
+    def expect_keys(self, home, states, prepare, *options):
         with Etcd(self.facts["version"], home / "server") as server:
             prepare(server)
-            server.start()
+            server.start(*options)
             assert server.wait(), f"etcd does not start: {(server.home / 'log').read_text()[-2000:]}"
-            if "kvs" not in server.call("kv/range", key="AA==", range_end="AA==") and expected:
+            if "kvs" not in server.call("kv/range", key="AA==", range_end="AA==") and states[0]:
                 server.log_in("root")
-            assert server.read_keys() == expected, "etcd serves other keys"
+            assert server.read_keys() in states, "etcd serves other keys"
             assert "header" in server.call("kv/put", key=encode("/new")), "etcd accepts no write"
 
 

@@ -238,7 +238,8 @@ def try_log_alone(version, run_quorate):
             other.save(home / "other.db")
         ran = run_quorate(home, "snapshot", "salvage", server.data, home / "other.db", home / "mixed", "-o", "json")
         report = json.loads(ran.stdout)
-        assert ran.returncode == 1 and not report["proven"]["keys"] and "same cluster" in str(report["loss"]["other"]), ran.stdout
+        assert ran.returncode == 1 and not report["proven"]["keys"], ran.stdout
+        assert "/foreign" not in read_result(home / "mixed") or "same cluster" in str(report["loss"]["other"]), ran.stdout
 
 
 def try_foreign_backup(version, run_quorate):

@@ -29,6 +29,9 @@ pub struct DatabaseSummary {
     pub records: SystemRecords,
     /// Records that do not decode or contradict themselves or each other.
     pub damages: Damages,
+    /// The last revision whose row has a page of zeros.
+    #[serde(skip)]
+    pub zeroed: Option<i64>,
 }
 
 /// Records and their bytes, keys and values together.
@@ -178,6 +181,10 @@ impl<'r> Summarizer<'r> {
             Ok(row) => row,
             Err(what) => return self.report_damage("key", &format_revision(item.key), what),
         };
+        // Half a page, because the row begins anywhere on its own.
+        if item.value.as_chunks::<2048>().0.contains(&[0; 2048]) {
+            self.survey.zeroed = Some(row.revision.main);
+        }
         let keys = &mut self.survey.keys;
         keys.revisions += 1;
         // The first write has revision 2, and a restore that raises the revisions leaves a gap before its row.

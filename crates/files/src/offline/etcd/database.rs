@@ -208,6 +208,12 @@ fn record_database(
         );
         facts.notes.push(FileNote { kind: SURGERY.to_owned(), weight: NoteSeverity::Warning, says });
     }
+    if let Some(revision) = read.summary.zeroed.filter(|_| facts.kind != EtcdFilesKind::Snapshot) {
+        let says = format!(
+            "revision {revision} has a page of zeros. The database has no checksums, so this is either the value of a client or a write that the disk has lost"
+        );
+        facts.notes.push(FileNote { kind: "zeros".to_owned(), weight: NoteSeverity::Info, says });
+    }
     let DatabaseSummary { structure, damages, records, .. } = read.summary;
     if read.unchanged {
         for damage in structure.damages.first.iter().chain(&damages.first) {
