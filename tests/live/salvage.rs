@@ -86,6 +86,7 @@ cases!(a_rare_damage_is_judged_rightly {
     a_stale_comparison_names_a_deleted_key("3.5.37", "usual", "55831", "73"),
     another_member_contradicts_the_top("3.7.5", "three", "55831", "112"),
     inspect_notes_a_value_with_a_page_of_zeros("3.7.5", "users", "55831", "345"),
+    a_damaged_backup_is_from_before_the_restore("3.5.37", "restored", "64209", "25"),
     a_leaf_lacks_a_guessed_row("3.6.18", "aged", "90417", "213"),
     an_old_list_of_buckets_is_the_top("3.6.18", "aged", "90417", "293"),
     a_put_names_a_lease_that_never_existed("3.7.5", "restored", "90417", "10"),

@@ -99,7 +99,7 @@ mod tests {
     use super::super::log_entries::COORDINATES;
     use super::super::msgpack::{encode_bytes, encode_map, encode_number};
     use super::*;
-    use crate::format::bbolt::build_database_file;
+    use crate::format::bbolt::{Database, GrowingDatabase, TreeBuilder, build_database_file};
     use crate::format::consul::kinds::KEY_VALUE;
 
     /// The last entry that is proven to have had a majority. Each entry is its term and the kind of its command.
@@ -107,12 +107,22 @@ mod tests {
         let encode = |(index, (term, kind)): (u64, &(u64, u8))| {
             let numbers =
                 [("Index", index), ("Term", *term), ("Type", 0)].map(|(name, is)| (name, encode_number(is)));
-            (index.to_be_bytes(), encode_map(&[&numbers[..], &[("Data", encode_bytes(&[*kind]))]].concat()))
+            (
+                index.to_be_bytes(),
+                encode_map(&[&numbers[..], &[("Data", encode_bytes(&[*kind; 2000]))]].concat()),
+            )
         };
-        let records: Vec<_> = (1..).zip(entries).map(encode).collect();
-        let records: Vec<(&[u8], &[u8])> =
-            records.iter().map(|(key, value)| (&key[..], &value[..])).collect();
-        let file = build_database_file(4096, &[(b"conf", &[]), (b"logs", &records)]);
+        let empty = build_database_file(4096, &[(b"conf", &[]), (b"logs", &[])]);
+        let (mut file, mut tree) = (Vec::new(), TreeBuilder::default());
+        let mut database =
+            GrowingDatabase::begin_copy(&Database::open(&empty).expect("a database"), &mut file)
+                .expect("a copy");
+        for (key, value) in (1..).zip(entries).map(encode) {
+            database.add_record(&mut tree, &key, &value).expect("it is added");
+        }
+        database.set_bucket(b"logs", &tree).expect("it is added");
+        let (metas, _) = database.commit().expect("it is written");
+        file[..metas.len()].copy_from_slice(&metas);
         let last = entries.len() as u64;
         let claim = RaftClaim { base: (0, 0), last, applied: 0, voters };
         let verdict = check_entries(&RescuedRaftLog::from_raft_db(&file), &claim).expect("the log is read");

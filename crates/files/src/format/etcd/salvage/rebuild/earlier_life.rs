@@ -30,7 +30,10 @@ pub(super) fn forget_earlier_life(
         |list: &BucketList| is_as_saved || last_index.is_some_and(|last| list.applied() > last);
     let lacks_writes = |list: &BucketList| {
         let applied = anchors[..anchors.partition_point(|anchor| anchor.index <= list.applied())].last();
-        applied.zip(find_state(file, list)).is_some_and(|(applied, state)| state.revision < applied.revision)
+        // The tree of a backup from before a restore can be damaged, and then only its rows show how far it goes.
+        let last_row = || file.find_last_row().filter(|_| !is_member && list.applied() > log.last_index());
+        let revision = find_list_revision(file, list).or_else(|| Some(last_row()?.main));
+        applied.zip(revision).is_some_and(|(applied, revision)| revision < applied.revision)
     };
     let is_foreign = |list: &&BucketList| {
         let is_own = list.is_current && (is_member || !lacks_writes(list));
