@@ -780,7 +780,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__backup)
-            opts="-o -v -h --all --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --accept-data-loss --timeout --idle --output --rename-existing --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --keytab --kerberos --server-principal --token-file --kubeconfig --context --member --all-members --encrypt-to --accept --accept-data-loss --timeout --idle --output --rename-existing --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -1412,12 +1412,12 @@ complete -c quorate -n "__fish_quorate_using_subcommand backup" -l config -d 'Co
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l kerberos -d 'Log in to ZooKeeper with the Kerberos ticket of `kinit`'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all-members -d 'Save one snapshot per member to DIR'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l accept-data-loss -d 'Accept that the cluster lacks data of its earlier backups'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -l rename-existing -d 'Rename an existing FILE, then save'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand backup" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status clean help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml, /etc/quorate/config.toml]' -r -F

@@ -138,7 +138,7 @@ pub fn read_baseline(
             true => Ok(baseline),
             false => Err(format_err!("it is of {}, not of {}", baseline.backend.name(), backend.name())),
         });
-    baseline.with_context(|| format!("{}", path.display()))
+    baseline.with_context(|| path.display().to_string())
 }
 
 /// The one that the config file names for this cluster.

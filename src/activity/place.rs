@@ -173,7 +173,7 @@ impl Place {
             file.seek(std::io::SeekFrom::Start(offset))?;
             Ok(file)
         };
-        open().with_context(|| format!("{}", path.display()))
+        open().with_context(|| path.display().to_string())
     }
 }
 

@@ -136,7 +136,7 @@ fn header_revision(header: Option<&ResponseHeader>) -> u64 {
 
 /// A page with keys that is in use, from the middle of the database; and the size of a page.
 fn find_used_page(path: &Path) -> Result<(u64, u64), ErrorChain> {
-    let source = FileSource::open(path).with_context(|| format!("{}", path.display()))?;
+    let source = FileSource::open(path).with_context(|| path.display().to_string())?;
     let describe = |damage: Damage| ErrorChain::from(damage).context(path.display().to_string());
     let database = Database::open(&source).map_err(describe)?;
     let mut keys =

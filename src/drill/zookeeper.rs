@@ -50,7 +50,7 @@ impl DrillSystem for ZookeeperSystem {
         let page = log.used_bytes / 2 / PAGE_BYTES;
         let file = File::options().write(true).open(&path)?;
         let written = file.write_all_at(&[0; PAGE_BYTES as usize], page * PAGE_BYTES);
-        written.and_then(|()| file.sync_all()).with_context(|| format!("{}", path.display()))?;
+        written.and_then(|()| file.sync_all()).with_context(|| path.display().to_string())?;
         Ok(format!("page {page} of its log was overwritten with zeros"))
     }
 }

@@ -18,15 +18,6 @@ impl Process {
         let command = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         Process(command.spawn().expect("etcd starts"))
     }
-
-    pub(crate) fn start_with_log(command: &mut Command, log: &Path) -> Process {
-        let log = std::fs::File::create(log).expect("a log");
-        Process(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn().expect("etcd starts"))
-    }
-
-    pub(crate) fn has_ended(&mut self) -> bool {
-        self.0.try_wait().expect("a child").is_some()
-    }
 }
 
 impl Drop for Process {

@@ -15,10 +15,10 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests ask a real shell"))]
 
-pub mod address;
 pub mod quote;
 pub mod advice;
 pub mod error;
+pub mod address;
 pub mod text;
 pub mod profile;
 pub mod facts;

@@ -338,9 +338,10 @@ fn draw_machine(
         (Some(host), Some(Ok(server))) => {
             return draw_server(host, &server.member, machine.map(|_| example.as_str()));
         }
-        (_, Some(Err(why))) => &why.to_string().lines().next().unwrap_or_default().to_owned(),
-        _ => "its machine was not searched: use --ssh USER",
+        (_, Some(Err(why))) => why.to_string(),
+        _ => "its machine was not searched: use --ssh USER".to_owned(),
     };
+    let why = why.lines().next().unwrap_or_default();
     format!("# {}\n# host = {example}\n# data_dir = \"…\"\n# service = {{ systemd = \"…\" }}\n", escape(why))
 }
 

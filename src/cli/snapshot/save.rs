@@ -110,7 +110,7 @@ struct SharedSaveArgs {
 /// The same as `quorate snapshot save`, into `snapshots` of the cluster: a directory or a bucket. It is encrypted if the cluster
 /// has `encrypt_to`. It deletes nothing: `quorate snapshot prune` applies `keep` of the cluster.
 #[derive(Debug, Args)]
-#[command(mut_arg("force", hide_argument))]
+#[command(mut_arg("force", hide_argument), mut_arg("all", |option| option.hide(true)))]
 #[command(
     override_usage = "quorate backup [OPTIONS] [TARGET]",
     after_long_help = "Examples:\n  \

@@ -38,9 +38,13 @@ fn replays_keep_their_keys_metrics_and_exit_codes() {
     }
 }
 
-/// Without the values that are sentences.
+/// Without the values that are sentences, and the keys that the changelog lists as gone.
 fn select_measurements(evidence: &Value) -> Value {
-    let entries = evidence.as_object().into_iter().flatten();
+    let entries = evidence
+        .as_object()
+        .into_iter()
+        .flatten()
+        .filter(|(key, _)| !["problems", "newest", "ended", "day"].contains(&key.as_str()));
     entries.filter(|(_, value)| !text(value).contains(' ')).map(|(key, value)| (key, value.clone())).collect()
 }
 

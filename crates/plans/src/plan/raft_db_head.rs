@@ -29,7 +29,7 @@ impl RaftDbHead {
                 head = RaftDbHead::try_read(host, path).await;
             }
         }
-        head.with_context(|| format!("{}", path.display()))
+        head.with_context(|| path.display().to_string())
     }
 
     async fn try_read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, ErrorChain> {

@@ -63,9 +63,7 @@ pub(super) struct VerifiedSnapshots(Mutex<BTreeMap<PathBuf, VerificationRecord>>
 impl LiveDriver {
     /// What it holds, when it is whole down to every record; read only if that was not done before.
     pub(super) async fn read_snapshot(&self, path: &Path) -> Result<SnapshotSummary, ErrorChain> {
-        if let Some(found) =
-            self.snapshots.find_verified(path).with_context(|| format!("{}", path.display()))?
-        {
+        if let Some(found) = self.snapshots.find_verified(path).with_context(|| path.display().to_string())? {
             return Ok(found);
         }
         let of = path.to_owned();

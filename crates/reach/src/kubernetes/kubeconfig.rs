@@ -90,7 +90,7 @@ pub(super) fn read_context(
     name: Option<&str>,
     sudo_uid: Option<u32>,
 ) -> Result<ChosenContext, ErrorChain> {
-    let read = |path: &PathBuf| read_file(path, sudo_uid).with_context(|| format!("{}", path.display()));
+    let read = |path: &PathBuf| read_file(path, sudo_uid).with_context(|| path.display().to_string());
     let files: Vec<Kubeconfig> = paths.iter().map(read).collect::<Result<_, _>>()?;
     let wrong = |why: &str| format_err!("{}: {why}", join_paths(paths));
     let current =

@@ -112,7 +112,7 @@ fn describe_own_pod(host: &str, port: &str) -> Result<ChosenContext, ErrorChain>
     let namespace = match namespace {
         Ok(namespace) => namespace.trim().to_owned(),
         Err(_) if Path::new(SERVICE_ACCOUNT).is_dir() => "default".to_owned(),
-        Err(error) => return Err(ErrorChain::from(error).context(format!("{SERVICE_ACCOUNT}"))),
+        Err(error) => return Err(ErrorChain::from(error).context(SERVICE_ACCOUNT)),
     };
     Ok(ChosenContext {
         cluster: ClusterEntry {

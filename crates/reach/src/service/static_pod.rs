@@ -243,7 +243,7 @@ impl Manager for Manifest {
         }
         let text = read?;
         let parsed = parse_manifest(&String::from_utf8_lossy(&text));
-        Ok(Launch::Containers(path, parsed.with_context(|| format!("{}", manifest.display()))?))
+        Ok(Launch::Containers(path, parsed.with_context(|| manifest.display().to_string())?))
     }
 
     async fn read_history(&self, host: &dyn Host, deadline: Deadline) -> Result<ServiceHistory, ErrorChain> {

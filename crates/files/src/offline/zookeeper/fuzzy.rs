@@ -16,11 +16,11 @@ pub fn find_replay_risks(
     zxid: Zxid,
     logs: &[PathBuf],
 ) -> Result<(FuzzySnapshot, ZookeeperReplayRisks), ErrorChain> {
-    let open = |path: &Path| FileSource::open(path).with_context(|| format!("{}", path.display()));
+    let open = |path: &Path| FileSource::open(path).with_context(|| path.display().to_string());
     let read = FuzzySnapshot::read(&open(snapshot)?, detect_compression(snapshot), zxid);
     let mut fuzzy = read?;
     for log in logs {
-        fuzzy.search_log(&open(log)?).with_context(|| format!("{}", log.display()))?;
+        fuzzy.search_log(&open(log)?).with_context(|| log.display().to_string())?;
     }
     let risks = fuzzy.count_risks()?;
     Ok((fuzzy, risks))

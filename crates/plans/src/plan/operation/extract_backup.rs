@@ -22,7 +22,7 @@ impl Operation for ExtractBackup {
         let ExtractBackup { from, to } = self.clone();
         let unpacked = tokio::task::spawn_blocking(move || {
             let dir = to.parent().unwrap_or(&to);
-            private::create_private_dir(dir).with_context(|| format!("{}", dir.display()))?;
+            private::create_private_dir(dir).with_context(|| dir.display().to_string())?;
             let opened = OpenedBackup::open_in(&from, dir)?;
             // The rename would take the user's own file away.
             if opened.unpacked_bytes().is_none() {

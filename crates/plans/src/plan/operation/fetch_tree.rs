@@ -73,7 +73,7 @@ pub(crate) async fn fetch_files(
     room: u64,
     deadline: Deadline,
 ) -> Result<(), ErrorChain> {
-    make_dirs(to).with_context(|| format!("{}", to.display()))?;
+    make_dirs(to).with_context(|| to.display().to_string())?;
     for _ in 0..MAX_ROUNDS {
         let listing = list_files(host, from, deadline).await?;
         let mut missing = FileSizes::new();
@@ -82,9 +82,9 @@ pub(crate) async fn fetch_files(
                 missing.insert(path.clone(), *size);
             }
         }
-        remove_stale_copies(to, &listing).with_context(|| format!("{}", to.display()))?;
+        remove_stale_copies(to, &listing).with_context(|| to.display().to_string())?;
         if missing.is_empty() {
-            return sync_tree(to).with_context(|| format!("{}", to.display()));
+            return sync_tree(to).with_context(|| to.display().to_string());
         }
         check_free_space(to, &missing, room)?;
         for path in missing.keys() {

@@ -44,7 +44,7 @@ pub(super) async fn read_stored_servers(
     }
     let log = open_consul_log(host, &site.data_part()).await?;
     let store = log.open_store()?;
-    read_last_configuration(&store, applied.index, applied.servers).map_err(ErrorChain::from)
+    read_last_configuration(&store, applied.index, applied.servers)
 }
 
 /// Of each server that has a log.

@@ -145,7 +145,7 @@ impl StatefulSetPods {
         if group::is_group(&self.set) {
             return Err(ErrorChain::msg(group::ONLY_READ));
         }
-        Ok(self.read_object(&self.set_path(), deadline).await?.context("its StatefulSet is gone")?)
+        self.read_object(&self.set_path(), deadline).await?.context("its StatefulSet is gone")
     }
 
     /// `None` if the object exists already, has changed, or is gone.

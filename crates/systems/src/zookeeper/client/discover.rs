@@ -158,11 +158,8 @@ async fn query_all_addresses(
             && servers.iter().all(|server| server.state.is_err());
         if (all_failed || is_late && !has_answer) && std::mem::take(&mut has_fallback) {
             // The ensemble may have moved away from the given addresses, or only the server of this machine is down.
-            untried.extend(
-                zookeeper
-                    .connection
-                    .fallback_addresses(last, |url| zookeeper.member_address(url).map_err(ErrorChain::from)),
-            );
+            untried
+                .extend(zookeeper.connection.fallback_addresses(last, |url| zookeeper.member_address(url)));
         }
     }
     // The first response of a server counts.
@@ -193,7 +190,7 @@ fn admin_address(zookeeper: &Zookeeper, address: &Address) -> AdminAddress {
 fn declared_addresses(zookeeper: &Zookeeper, server: &ServerResponse) -> Vec<(Address, EndpointOrigin)> {
     let list = super::response::own_member_list(server).known().copied().or(server.local.list.as_ref());
     if list.is_none() && matches!(server.state, Ok(ServingState::NotServing { .. })) {
-        let parse = |url: &str| zookeeper.member_address(url).map_err(ErrorChain::from);
+        let parse = |url: &str| zookeeper.member_address(url);
         return zookeeper.connection.fallback_addresses(None, parse);
     }
     let ids = list.into_iter().flat_map(|list| list.servers.keys());

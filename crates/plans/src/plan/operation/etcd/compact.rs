@@ -27,7 +27,7 @@ impl Operation for Compact {
             let deadline = Deadline::after(TRANSFER_TIMEOUT);
             let compact = driver.etcd()?.compact_history(consent, &member.endpoint, self.revision, deadline);
             let compacted = driver.watch_member(member, "is compacting", compact).await?;
-            compacted.with_context(|| format!("{}", member.name))?;
+            compacted.with_context(|| member.name.to_string())?;
         }
         Ok(())
     }

@@ -52,7 +52,7 @@ impl Operation for Defragment {
                 size = self.wait_for_size(driver).await?;
             }
             if size >= before {
-                answer.with_context(|| format!("{name}"))?;
+                answer.with_context(|| name.to_string())?;
             }
         }
         driver.supervisor()?.notify(&format!(

@@ -166,7 +166,7 @@ async fn run_to_success(
 async fn check_digest(snapshot: &Path) -> Result<(), ErrorChain> {
     let path = snapshot.to_owned();
     let read = tokio::task::spawn_blocking(move || {
-        let source = FileSource::open(&path).with_context(|| format!("{}", path.display()))?;
+        let source = FileSource::open(&path).with_context(|| path.display().to_string())?;
         match read_digest(&source) {
             Ok((SnapshotDigest::Matches { .. }, _)) => Ok(()),
             Ok((SnapshotDigest::Differs { .. }, _)) => Err(format_err!(

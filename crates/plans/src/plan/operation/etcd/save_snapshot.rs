@@ -51,7 +51,7 @@ impl Operation for SaveSnapshot {
         check_revision(received.database.revision, self.min_revision)?;
         let facts = received.save_at(&self.to)?;
         let recorded = driver.snapshots.record_verified(&self.to, SnapshotSummary::from_database(&facts));
-        recorded.with_context(|| format!("{}", self.to.display()))
+        recorded.with_context(|| self.to.display().to_string())
     }
 
     #[cfg(test)]

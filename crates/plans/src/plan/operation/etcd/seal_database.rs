@@ -38,7 +38,7 @@ impl Operation for SealDatabase {
             let copy = self.fetch_database(driver.find_host(&self.host)?).await?;
             return seal_database(copy.as_file(), &self.from, &self.to, self.min_revision);
         }
-        let database = trust::open_regular(&self.from).with_context(|| format!("{}", self.from.display()))?;
+        let database = trust::open_regular(&self.from).with_context(|| self.from.display().to_string())?;
         seal_database(database, &self.from, &self.to, self.min_revision)
     }
 }

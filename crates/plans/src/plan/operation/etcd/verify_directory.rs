@@ -94,7 +94,7 @@ impl VerifyDirectory {
 async fn has_unfinished_compaction(snapshot: &Path) -> Result<bool, ErrorChain> {
     let path = snapshot.to_owned();
     let read = tokio::task::spawn_blocking(move || {
-        let source = FileSource::open(&path).with_context(|| format!("{}", path.display()))?;
+        let source = FileSource::open(&path).with_context(|| path.display().to_string())?;
         let database = Database::open(&source)?;
         let meta = summarize_database(&database, &mut |_| {}).records.meta;
         Ok(meta.scheduled_compaction > meta.finished_compaction)
@@ -105,7 +105,7 @@ async fn has_unfinished_compaction(snapshot: &Path) -> Result<bool, ErrorChain> 
 /// Every page and record of the database, and the log. The database has no digest behind it that could be compared, so
 /// none is computed: it costs as much as all the rest.
 fn read_restored(db: &Path, wal: &Path) -> Result<(DatabaseSummary, Option<EtcdIdentity>), ErrorChain> {
-    let source = FileSource::open(db).with_context(|| format!("{}", db.display()))?;
+    let source = FileSource::open(db).with_context(|| db.display().to_string())?;
     let database = Database::open(&source)?;
     let survey = summarize_database(&database, &mut |_| {});
     let damages = [&survey.structure.damages, &survey.damages];

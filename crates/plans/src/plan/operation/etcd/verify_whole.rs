@@ -95,7 +95,7 @@ impl VerifyWhole {
         let asked = self.endpoints.iter().map(|endpoint| etcd.fetch_hash(endpoint, revision, limit));
         let answers = self.endpoints.iter().zip(join_all(asked).await);
         let hashes: Result<Vec<_>, ErrorChain> =
-            answers.map(|(endpoint, answer)| answer.with_context(|| format!("{endpoint}"))).collect();
+            answers.map(|(endpoint, answer)| answer.with_context(|| endpoint.to_string())).collect();
         Ok((revision, hashes?))
     }
 }
