@@ -96,7 +96,7 @@ impl GivenTime {
     pub(super) fn resolve(self, now: Timestamp) -> Result<Timestamp, Failure> {
         let time = match self {
             GivenTime::At(time) => time,
-            GivenTime::Ago(span) => now.to_zoned(TimeZone::UTC).saturating_add(span).timestamp(),
+            GivenTime::Ago(span) => now.to_zoned_datetime(TimeZone::UTC).saturating_add(span).timestamp(),
         };
         if time > now {
             let message =

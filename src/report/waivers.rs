@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 
 /// The note is part of the summary, which every format shows.
 pub fn note_expired_waivers(findings: &mut [Finding], facts: &Facts, waivers: &[Waiver]) {
-    let today = facts.taken_at.to_zoned(TimeZone::UTC).date();
+    let today = facts.taken_at.to_zoned_datetime(TimeZone::UTC).date();
     for finding in findings.iter_mut().filter(|finding| finding.status == Status::Fail) {
         let expired =
             waivers.iter().filter(|waiver| waiver.until < today && is_about(waiver, finding, facts));

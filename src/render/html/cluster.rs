@@ -12,9 +12,9 @@ use crate::render::table::format_bounds;
 use crate::render::text::escape;
 use crate::report::{ClusterReport, FindingReport, MemberReport};
 use crate::value::format_count;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, number: usize) -> Markup {
+pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, number: usize) -> Html {
     let report = cluster.report;
     let quorum = &report.quorum;
     let drill =
@@ -55,7 +55,7 @@ pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, num
     }
 }
 
-pub(super) fn draw_members(report: &ClusterReport) -> Markup {
+pub(super) fn draw_members(report: &ClusterReport) -> Html {
     html! {
         table.members {
             thead { tr { @for name in COLUMNS { th { (name) } } } }
@@ -90,9 +90,9 @@ fn list_cells(member: &MemberReport) -> [Option<String>; COLUMNS.len()] {
     ]
 }
 
-fn draw_findings(page: &StatusPage<'_>, report: &ClusterReport) -> Markup {
+fn draw_findings(page: &StatusPage<'_>, report: &ClusterReport) -> Html {
     let sorted = report.sort_findings();
-    let draw_all = |states: &[&str]| -> Vec<Markup> {
+    let draw_all = |states: &[&str]| -> Vec<Html> {
         let mut fixes = Vec::new();
         let groups = sorted
             .chunk_by(|one, other| (one.check, finding_state(one)) == (other.check, finding_state(other)));
@@ -130,7 +130,7 @@ fn draw_finding<'a>(
     report: &ClusterReport,
     group: &[&'a FindingReport],
     fixes: &mut Vec<(&'a str, &'a str)>,
-) -> Markup {
+) -> Html {
     let first = group[0];
     let (mut remedies, mut above) = (Vec::new(), None);
     for remedy in group.iter().filter_map(|finding| finding.remedy.as_deref()) {
@@ -159,7 +159,7 @@ fn draw_finding<'a>(
     }
 }
 
-pub(super) fn draw_commands(text: &str) -> Markup {
+pub(super) fn draw_commands(text: &str) -> Html {
     html! {
         @for (at, part) in escape(text).split('`').enumerate() {
             @if at % 2 == 1 { code { (part) } } @else { (part) }

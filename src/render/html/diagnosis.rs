@@ -10,7 +10,7 @@ use crate::render::escape;
 use crate::render::layout::describe_quorum;
 use crate::render::log_history::{Clock, list_timeline};
 use crate::report::{CheckReport, ClusterReport, DiagnosisReport};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const MESSAGES: usize = 30;
 
@@ -27,7 +27,7 @@ pub(super) fn draw_diagnoses(report: &CheckReport) -> String {
     draw_document(&format!("quorate diagnose: {}", names.join(", ")), &body)
 }
 
-fn draw_diagnosis(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> Markup {
+fn draw_diagnosis(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> Html {
     let activity = &diagnosis.activity;
     let unread = diagnosis::list_unread(activity, |_| true);
     let (answer, present) = (&diagnosis.answer, Present::Now(activity.began_at));
@@ -59,7 +59,7 @@ fn draw_diagnosis(cluster: &ClusterReport, diagnosis: &DiagnosisReport) -> Marku
     }
 }
 
-fn draw_block(block: &Block<'_>, class: &str) -> Markup {
+fn draw_block(block: &Block<'_>, class: &str) -> Html {
     html! {
         article class=(class) {
             h4 { (block.label) ": " (escape(&block.title)) }
@@ -69,7 +69,7 @@ fn draw_block(block: &Block<'_>, class: &str) -> Markup {
     }
 }
 
-fn draw_history(history: &History, upkeep: &[Upkeep]) -> Markup {
+fn draw_history(history: &History, upkeep: &[Upkeep]) -> Html {
     let (clock, rows) = (Clock::new(history), list_timeline(history, upkeep, true));
     let messages: Vec<_> = history.messages.iter().filter(|group| !group.routine).take(MESSAGES).collect();
     html! {

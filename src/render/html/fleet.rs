@@ -5,13 +5,13 @@ use crate::checks::Concern;
 use crate::render::text::escape;
 use crate::report::{ClusterReport, Standing};
 use crate::value::format_count;
-use maud::{Markup, html};
+use maud::{Html, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// In a row; the filter knows all.
 const NAMED_CHECKS: usize = 3;
 
-pub(super) fn draw_summary(page: &StatusPage<'_>) -> Markup {
+pub(super) fn draw_summary(page: &StatusPage<'_>) -> Html {
     let groups =
         page.clusters.chunk_by(|one, other| page.find_quorum_state(one) == page.find_quorum_state(other));
     let oldest = page.clusters.iter().map(|cluster| cluster.checked_at).min();
@@ -34,7 +34,7 @@ pub(super) fn draw_summary(page: &StatusPage<'_>) -> Markup {
     }
 }
 
-pub(super) fn draw_table(page: &StatusPage<'_>) -> Markup {
+pub(super) fn draw_table(page: &StatusPage<'_>) -> Html {
     html! {
         table.fleet {
             thead { tr {
@@ -55,7 +55,7 @@ pub(super) fn draw_table(page: &StatusPage<'_>) -> Markup {
     }
 }
 
-fn draw_row(page: &StatusPage<'_>, cluster: &ClusterView<'_>, number: usize) -> Markup {
+fn draw_row(page: &StatusPage<'_>, cluster: &ClusterView<'_>, number: usize) -> Html {
     let report = cluster.report;
     let quorum = &report.quorum;
     let checks = list_failed_checks(report);
@@ -86,7 +86,7 @@ pub(super) fn format_margin(report: &ClusterReport) -> String {
     }
 }
 
-pub(super) fn draw_backup_age(page: &StatusPage<'_>, report: &ClusterReport) -> Markup {
+pub(super) fn draw_backup_age(page: &StatusPage<'_>, report: &ClusterReport) -> Html {
     match report.last_backup_at.as_ref().and_then(|time| time.parse().ok()) {
         Some(taken_at) => page.draw_age(taken_at, false),
         None => html! { span.soft { "none known" } },
@@ -94,7 +94,7 @@ pub(super) fn draw_backup_age(page: &StatusPage<'_>, report: &ClusterReport) -> 
 }
 
 /// Without a repository that tells more, it is the newest snapshot.
-pub(super) fn draw_recovery_point(page: &StatusPage<'_>, report: &ClusterReport) -> Markup {
+pub(super) fn draw_recovery_point(page: &StatusPage<'_>, report: &ClusterReport) -> Html {
     let Some(point) = &report.recovery_point else { return draw_backup_age(page, report) };
     html! { span title=(point.time) {
         @if point.seconds_behind == 0 { "up to date" } @else { (format_age(point.seconds_behind as i64).replace(" ago", " behind")) }
@@ -102,7 +102,7 @@ pub(super) fn draw_recovery_point(page: &StatusPage<'_>, report: &ClusterReport)
 }
 
 /// Only the quorum has a badge, so that a lost one stands out among clusters that lack TLS.
-pub(super) fn draw_verdict(name: &str) -> Markup {
+pub(super) fn draw_verdict(name: &str) -> Html {
     html! { span class={ "verdict " (name.replace(' ', "-")) } { (name) } }
 }
 

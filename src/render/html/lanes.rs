@@ -8,7 +8,7 @@ use crate::render::text::escape;
 use crate::report::ClusterReport;
 use crate::value::format_millis;
 use jiff::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// In units of the view box.
 const WIDTH: f64 = 1000.0;
@@ -35,7 +35,7 @@ impl Axis {
         ((self.area.0 + share * (self.area.1 - self.area.0)) * 10.0).round() / 10.0
     }
 
-    fn draw_times(self, ticks: u32, y: f64) -> Markup {
+    fn draw_times(self, ticks: u32, y: f64) -> Html {
         let format = if self.seconds > 86_400.0 { "%m-%d %H:%M" } else { "%T" };
         let at = |tick| {
             jiff::SignedDuration::try_from_secs_f64(self.seconds * f64::from(tick) / f64::from(ticks)).ok()
@@ -53,7 +53,7 @@ fn to_y(ms: f64) -> f64 {
     ((PLOT.1 - share * (PLOT.1 - PLOT.0)) * 10.0).round() / 10.0
 }
 
-pub(super) fn draw_lanes(cluster: &ClusterReport, activity: &Activity) -> Markup {
+pub(super) fn draw_lanes(cluster: &ClusterReport, activity: &Activity) -> Html {
     let seconds = activity.window_ms as f64 / 1000.0;
     let first_line =
         activity.history.iter().flat_map(|history| &history.members).filter_map(|log| log.first).min();
@@ -89,7 +89,7 @@ pub(super) fn draw_lanes(cluster: &ClusterReport, activity: &Activity) -> Markup
     } }
 }
 
-fn draw_grid() -> Markup {
+fn draw_grid() -> Html {
     html! { @for ms in [0.1, 10.0, 1000.0] {
         path.grid d={ "M" (PAST.0) " " (to_y(ms)) "H" (PAST.1) "M" (WINDOW.0) " " (to_y(ms)) "H" (WINDOW.1) } {}
         text.end x=(PAST.0 - 6.0) y=(to_y(ms) + 3.0) { (format_millis(ms).replace(".10", ".1")) }
@@ -113,7 +113,7 @@ fn list_terms<'a>(cluster: &'a ClusterReport, activity: &'a Activity) -> Vec<(Ti
         .collect()
 }
 
-fn draw_terms(cluster: &ClusterReport, activity: &Activity, name: &str, axis: Axis) -> Markup {
+fn draw_terms(cluster: &ClusterReport, activity: &Activity, name: &str, axis: Axis) -> Html {
     let terms = list_terms(cluster, activity);
     let mut spans: Vec<(f64, f64)> = (0..terms.len())
         .filter(|at| terms[*at].1 == Some(name))
@@ -123,7 +123,7 @@ fn draw_terms(cluster: &ClusterReport, activity: &Activity, name: &str, axis: Ax
     html! { @for (from, to) in spans { rect.term.c2 x=(from) y=(EVENT_ROW - 6.0) width=((to - from).max(1.0)) height="12" {} } }
 }
 
-fn draw_past(history: &History, name: &str, axis: Axis) -> Markup {
+fn draw_past(history: &History, name: &str, axis: Axis) -> Html {
     let clock = Clock::new(history);
     let is_fault = |event: &TimelineEvent| {
         event.after_silent_end
@@ -157,7 +157,7 @@ fn draw_past(history: &History, name: &str, axis: Axis) -> Markup {
     }
 }
 
-fn draw_window(member: &MemberActivity, axis: Axis) -> Markup {
+fn draw_window(member: &MemberActivity, axis: Axis) -> Html {
     let trace = |value: fn(&Sample) -> Option<f64>| {
         let samples = member.usage.iter().flat_map(|usage| &usage.samples);
         let mut from = axis.area.0;

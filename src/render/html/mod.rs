@@ -17,7 +17,7 @@ use crate::report::{CheckReport, ClusterReport, format_rfc3339};
 use crate::runbook;
 use crate::value::format_count;
 use jiff::Timestamp;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::collections::BTreeSet;
 
@@ -81,7 +81,7 @@ impl StatusPage<'_> {
     }
 
     /// The script keeps the age current.
-    fn draw_age(&self, moment: Timestamp, is_data: bool) -> Markup {
+    fn draw_age(&self, moment: Timestamp, is_data: bool) -> Html {
         let text = match self.is_served {
             true => format_age(self.now.duration_since(moment).as_secs()),
             false => moment.strftime("%Y-%m-%d %H:%M UTC").to_string(),
@@ -123,7 +123,7 @@ impl StatusPage<'_> {
         self.draw_frame(&format!("quorate: {name}"), &html! { a href="./" { "All clusters" } }, &content)
     }
 
-    fn draw_frame(&self, title: &str, tools: &Markup, content: &Markup) -> String {
+    fn draw_frame(&self, title: &str, tools: &Html, content: &Html) -> String {
         let body = html! {
             header { h1 { "quorate" } (tools) }
             p #offline .notice role="alert" hidden { "quorate does not answer. This page is not up to date." }
@@ -131,12 +131,12 @@ impl StatusPage<'_> {
                 @for notice in &self.notices { p.notice role="alert" { (escape(notice)) } }
                 (content)
             }
-            script { (PreEscaped(SCRIPT)) }
+            script { (Html::from_already_escaped_const(SCRIPT)) }
         };
         draw_document(title, &body)
     }
 
-    fn draw_named_runbooks(&self) -> Markup {
+    fn draw_named_runbooks(&self) -> Html {
         let findings = self.clusters.iter().flat_map(|cluster| &cluster.report.findings);
         let names: BTreeSet<&str> = findings.filter_map(|finding| finding.runbook).collect();
         let only = self.clusters.first().filter(|_| self.clusters.len() == 1).map(|cluster| cluster.report);
@@ -189,7 +189,7 @@ pub fn draw_runbook(page: &runbook::Page, cluster: Option<&str>) -> String {
 }
 
 /// The policy lets nothing run or load but the page's own style and script.
-fn draw_document(title: &str, body: &Markup) -> String {
+fn draw_document(title: &str, body: &Html) -> String {
     let [style, script] = [STYLE, SCRIPT].map(|text| encode_base64(&Sha256::digest(text)));
     let policy = format!(
         "default-src 'none'; style-src 'sha256-{style}'; script-src 'sha256-{script}'; connect-src 'self'; img-src data:; base-uri 'none'"
@@ -203,7 +203,7 @@ fn draw_document(title: &str, body: &Markup) -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 link rel="icon" href="data:,";
                 title { (title) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body { (body) }
         }
@@ -212,7 +212,7 @@ fn draw_document(title: &str, body: &Markup) -> String {
 }
 
 /// Only for built-in pages. Their links lead to files of the repository, and become text.
-fn draw_markdown(text: &'static str, cluster: Option<&str>) -> Markup {
+fn draw_markdown(text: &'static str, cluster: Option<&str>) -> Html {
     let cluster =
         cluster.map_or_else(|| "TARGET".to_owned(), |name| crate::quote::shell_join(&[escape(name)]));
     let events = Parser::new_ext(text, Options::ENABLE_TABLES).filter_map(|event| match event {
@@ -224,7 +224,7 @@ fn draw_markdown(text: &'static str, cluster: Option<&str>) -> Markup {
     });
     let mut markup = String::new();
     pulldown_cmark::html::push_html(&mut markup, events);
-    PreEscaped(markup)
+    Html::from_already_escaped(markup)
 }
 
 /// As page.js writes it.
@@ -249,6 +249,6 @@ fn rank_state(state: QuorumState) -> u8 {
     }
 }
 
-fn draw_badge(word: &str) -> Markup {
+fn draw_badge(word: &str) -> Html {
     html! { span class={ "badge " (word.replace(' ', "-")) } { (word) } }
 }

@@ -3,7 +3,7 @@
 use crate::render::text::escape;
 use crate::report::fsync_history::{FsyncHistory, FsyncPoint, HISTORY_SECONDS};
 use crate::value::format_millis;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::VecDeque;
 
 /// The area of the lines, in units of the view box.
@@ -18,7 +18,7 @@ const MAX_GAP_SECONDS: i64 = 150;
 /// As many as page.css has.
 const COLOURS: usize = 5;
 
-pub(super) fn draw_plot(history: &FsyncHistory, limit_ms: f64, now: i64) -> Markup {
+pub(super) fn draw_plot(history: &FsyncHistory, limit_ms: f64, now: i64) -> Html {
     let is_shown = |point: &&FsyncPoint| point.second >= now - HISTORY_SECONDS;
     let Some(slowest) = history.0.values().flatten().filter(is_shown).map(|point| point.ms).reduce(f64::max)
     else {

@@ -112,5 +112,5 @@ fn list_client_urls(member: &Member, backend: BackendKind) -> Vec<String> {
 }
 
 pub fn to_date(moment: Timestamp) -> Date {
-    moment.to_zoned(TimeZone::UTC).date()
+    moment.to_zoned_datetime(TimeZone::UTC).date()
 }

@@ -383,7 +383,7 @@ fn finding_from_gap(check: &'static Check, gap: Gap) -> Finding {
 }
 
 fn waiver_applies(waiver: &Waiver, check: &Check, problem: &Problem, facts: &Facts) -> bool {
-    let today = facts.taken_at.to_zoned(TimeZone::UTC).date();
+    let today = facts.taken_at.to_zoned_datetime(TimeZone::UTC).date();
     waiver.check == check.slug
         && waiver.cluster.as_ref().is_none_or(|c| *c == facts.cluster)
         && waiver.member.as_ref().is_none_or(|m| Some(m) == problem.member.as_ref())

@@ -264,7 +264,7 @@ fn check_simultaneous_expiry(facts: &CommonFacts, policy: &Policy, now: Timestam
 }
 
 fn utc_date(moment: Timestamp) -> Date {
-    moment.to_zoned(TimeZone::UTC).date()
+    moment.to_zoned_datetime(TimeZone::UTC).date()
 }
 
 #[cfg(test)]
