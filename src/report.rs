@@ -23,7 +23,7 @@ use crate::advice::{Advice, SuggestedStep};
 use crate::checks::ClusterVerdict;
 use crate::config::Config;
 use crate::config::values::FailOn;
-use crate::facts::{Facts, Member, Observed, TroubleKind};
+use crate::facts::{Facts, Member, Observed, Reason, TroubleKind};
 use crate::finding::{Basis, Finding, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
@@ -322,6 +322,9 @@ pub struct FindingReport {
     /// The remedy before its commands get their target; `None` if it has none.
     #[serde(skip)]
     pub advice: Option<Advice>,
+    /// Why it is unknown; `summary` has the same words.
+    #[serde(skip)]
+    pub reason: Option<Reason>,
     /// Runbook page.
     #[serde(default, deserialize_with = "words::read_optional_word")]
     pub runbook: Option<Word>,
@@ -457,7 +460,7 @@ fn unreachable_reports(facts: &Facts) -> Vec<UnreachableReport> {
         .map(|(endpoint, trouble)| UnreachableReport {
             endpoint,
             diagnosis: trouble.name(),
-            detail: trouble.detail.clone(),
+            detail: trouble.detail.to_string(),
         })
         .collect()
 }

@@ -338,7 +338,7 @@ fn read_logs(look: MachineLook, backend: BackendKind) -> MemberMachine {
     let readings = match readings.collect::<Result<Vec<_>, BuiltInError>>() {
         Ok(readings) => readings,
         Err(error) => {
-            return MemberMachine { log: Observed::unknown(error.to_string()), ..look.machine };
+            return MemberMachine { log: Observed::unknown(ErrorChain::from(error)), ..look.machine };
         }
     };
     match readings.into_iter().min_by_key(|(reading, _)| {

@@ -11,7 +11,7 @@ use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
 
-const FORMAT: StoredFormat = StoredFormat::with_number("the archive of a diagnosis", 2);
+const FORMAT: StoredFormat = StoredFormat::with_number("the archive of a diagnosis", 3);
 const DOCUMENT: &str = "diagnosis.json";
 /// A cluster takes less than a megabyte.
 const MAX_DOCUMENT_BYTES: u64 = 64 << 20;

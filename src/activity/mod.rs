@@ -108,7 +108,7 @@ impl<'a> Measurement<'a> {
                 self.unread.borrow_mut().push(Unread {
                     member: member.map(Member::label),
                     topic,
-                    why: why.to_string(),
+                    why: why.into(),
                 })
             })
             .ok()

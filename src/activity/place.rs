@@ -93,7 +93,11 @@ async fn find_in_container(
     let has_log = !logs.is_empty();
     let log = match logs.into_iter().find(|log| !log.text.is_empty()) {
         Some(log) => Ok((log.source, log.command)),
-        None => Err(ErrorChain::msg(machine.log.reason().filter(|_| !has_log).unwrap_or(EMPTY_LOG))),
+        None => Err(machine
+            .log
+            .reason()
+            .filter(|_| !has_log)
+            .map_or_else(|| ErrorChain::msg(EMPTY_LOG), |why| why.clone().into())),
     };
     Ok(Server {
         place: Place::Container(platform.clone(), name.clone()),

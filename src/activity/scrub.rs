@@ -32,7 +32,6 @@ fn scrub_facts(facts: &mut Value) {
 fn scrub_settings(settings: &mut Value) {
     for (name, value) in settings.as_object_mut().into_iter().flatten() {
         match value {
-            Value::String(_) if name == "unknown" => {}
             Value::String(text) => *text = show_setting(name, text).to_owned(),
             value => scrub_settings(value),
         }
@@ -71,8 +70,8 @@ mod tests {
         let build = |secret: &str| {
             json!([{
                 "cmdline": ["etcd", "--name", "a", "--new", secret, format!("--newer={secret}"), "--snapshot-count=5"],
-                "file": { "known": { "tickTime": "2000", "plugin.login": secret } },
-                "running": { "unknown": "it does not answer" },
+                "file": { "known": { "tickTime": "2000", "plugin.login": secret, "unknown": secret } },
+                "running": { "unknown": { "parts": ["it does not answer"] } },
                 "example": format!("failed: login={secret} took=3s"),
             }])
         };

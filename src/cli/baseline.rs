@@ -111,7 +111,9 @@ impl BaselineReport {
             .flat_map(|old| [compare_members(old, &facts.common), compare_security(old, facts)])
         {
             changes.extend(found.problems.into_iter().chain(found.harmless).map(describe));
-            unknown.extend(found.gaps.iter().map(|gap| prefix_member(gap.member.as_deref(), &gap.missing)));
+            unknown.extend(
+                found.gaps.iter().map(|gap| prefix_member(gap.member.as_deref(), gap.missing.as_str())),
+            );
         }
         changes.sort_by_key(|change| std::cmp::Reverse(change.severity));
         let (cluster, file) = (facts.cluster.clone(), path.display().to_string());
@@ -193,8 +195,8 @@ fn save_baseline(args: &BaselineArgs, is_dry_run: bool, yes: bool, context: &Con
     let common = &facts.common;
     let doubt = common
         .unconfirmed_membership_reason()
-        .or((common.cluster_ids.len() > 1).then_some("the endpoints belong to several clusters"));
-    if let Some(why) = doubt.or(common.members.is_empty().then_some("the member list is empty")) {
+        .or((common.cluster_ids.len() > 1).then_some("the endpoints belong to several clusters".into()));
+    if let Some(why) = doubt.or(common.members.is_empty().then_some("the member list is empty".into())) {
         return Err(Failure::refused(format!("the members are not known: {why}")).hint(check_hint));
     }
     let has_content = std::fs::metadata(&path).is_ok_and(|about| about.len() > 0);

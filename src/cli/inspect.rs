@@ -8,7 +8,7 @@ use super::backup_source::{BackupReader, IdentityArgs};
 use super::{Context, OutputFormat};
 use crate::discovery::data_dir::find_foreign_dir;
 use crate::error::{ErrorChain, format_err};
-use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason};
+use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason, ReasonKind};
 use crate::failure::{Failure, FailureKind};
 use crate::format::signature::Signature;
 use crate::offline::{
@@ -269,11 +269,11 @@ pub(super) fn suggest_salvage(files: &FileFacts, log_dir: Option<&Path>, context
     context.notify(&format!("hint: if no other member and no backup has a sound copy: `{salvage}`"));
 }
 
-fn print_hints(unread_reasons: &[&str], context: &Context) {
-    if unread_reasons.iter().any(|why| Reason::FileAccessDenied.is_in(why)) {
+fn print_hints(unread_reasons: &[&Reason], context: &Context) {
+    if unread_reasons.iter().any(|why| why.is(ReasonKind::FileAccessDenied)) {
         context.notify("hint: run it as root, or as the user that the server runs as");
     }
-    if unread_reasons.iter().any(|why| Reason::KeptChanging.is_in(why)) {
+    if unread_reasons.iter().any(|why| why.is(ReasonKind::KeptChanging)) {
         context.notify("hint: save a snapshot with `quorate snapshot save`, then inspect it");
     }
 }
@@ -363,7 +363,7 @@ fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     let report = SurvivorsReport::new(ranking, copies, context.now());
     context.answer(args.output, &report, |page| render::write_survivors(&report, page))?;
     let gaps = report.copies.iter().flat_map(|copy| &copy.gaps);
-    print_hints(&gaps.map(|gap| gap.why.as_str()).collect::<Vec<_>>(), context);
+    print_hints(&gaps.map(|gap| &gap.why).collect::<Vec<_>>(), context);
     Ok(if best_damaged {
         FailureKind::Failed.exit_code()
     } else if unread || unknown {

@@ -248,8 +248,7 @@ impl KeyValueClient for VaultClient {
         prefix: &str,
         _: Deadline,
     ) -> Result<BTreeMap<String, String>, Trouble> {
-        read_entries(&self.database, prefix)
-            .map_err(|why| Trouble::new(TroubleKind::ServerError, why.to_string()))
+        read_entries(&self.database, prefix).map_err(|why| Trouble::new(TroubleKind::ServerError, why))
     }
 }
 

@@ -65,9 +65,8 @@ struct Protection {
 impl ListenerFiles {
     fn read_protection(&self) -> Result<Protection, Failure> {
         let files = TlsFiles { cert: self.cert.clone(), key: self.key.clone(), ..TlsFiles::default() };
-        let material = TlsMaterial::load(&files).map_err(|error| {
-            Failure::usage(format!("--tls-cert: {}", error.to_string().replace("client ", "")))
-        })?;
+        let material = TlsMaterial::load(&files)
+            .map_err(|error| Failure::usage(format!("--tls-cert: {}", error.for_server())))?;
         let tls = material.identity().map(|identity| {
             let resolver = Arc::new(SingleCertAndKey::from(identity));
             TlsAcceptor::from(Arc::new(

@@ -6,7 +6,7 @@ use super::etcd_files::write_etcd_files;
 use super::text::escape;
 use super::vault_files::write_vault_files;
 use super::zookeeper_files::write_zookeeper_files;
-use crate::facts::{FileFacts, FilesVerdict, StoredDamage};
+use crate::facts::{FileFacts, FilesVerdict, Reason, StoredDamage};
 use anstyle::AnsiColor;
 
 /// Rows of a table or list that are shown without `--verbose`.
@@ -59,9 +59,9 @@ pub(super) fn write_stored_damages(damages: &[StoredDamage], more: u64, page: &m
     write_damages(damages.iter().map(|damage| format!("{}: {}", damage.at, damage.what)), more, page);
 }
 
-pub(super) fn write_remarks(unread: &[String], notes: &[String], page: &mut Page) {
+pub(super) fn write_remarks(unread: &[Reason], notes: &[String], page: &mut Page) {
     for unread in unread {
-        page.hanging("  unread", AnsiColor::Magenta, &escape(unread));
+        page.hanging("  unread", AnsiColor::Magenta, &escape(unread.as_str()));
     }
     for note in notes {
         page.hanging("  note", AnsiColor::Cyan, &escape(note));

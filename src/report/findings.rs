@@ -48,6 +48,7 @@ pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingR
         severity: finding.severity,
         basis: finding.basis,
         summary: finding.summary.clone(),
+        reason: finding.reason.clone(),
         member: finding.member.clone(),
         evidence: sort_evidence(finding),
         remedy: advice.as_ref().map(Advice::to_string),

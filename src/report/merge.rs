@@ -5,7 +5,9 @@ use crate::checks::{Concern, find_check, find_concern};
 use crate::config::values::FailOn;
 use crate::config::{Config, Shard};
 use crate::error::{ErrorChain, format_err};
+use crate::facts::Reason;
 use crate::failure::Failure;
+use crate::finding::{Status, UNKNOWN_PREFIX};
 use crate::format::sha256::Sha256;
 use crate::stored::StoredFormat;
 use crate::value::format_hex;
@@ -146,6 +148,11 @@ fn judge_again(mut cluster: ClusterReport, fail_on: Option<FailOn>) -> ClusterRe
     // Reports of 0.2.0 have no concerns.
     for finding in cluster.findings.iter_mut().filter(|finding| finding.concern.is_empty()) {
         finding.concern = find_check(finding.check).map_or(Concern::Availability, find_concern).name();
+    }
+    // The JSON of a report has only the summary, and the table groups findings by their reasons.
+    for finding in cluster.findings.iter_mut().filter(|finding| finding.status == Status::Unknown) {
+        let words = finding.summary.strip_prefix(UNKNOWN_PREFIX).unwrap_or(&finding.summary);
+        finding.reason = Some(Reason::from_stored_text(words));
     }
     let unasked = Some(cluster.verdicts).filter(|verdicts| *verdicts == Verdicts::unknown());
     let judged = cluster.judge(fail_on);

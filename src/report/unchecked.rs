@@ -33,6 +33,7 @@ impl ClusterReport {
             remedy: Some(remedy.to_owned()),
             next: Vec::new(),
             advice: None,
+            reason: Some(why.into()),
             runbook: None,
             waiver: None,
             out_of_sight: false,

@@ -5,6 +5,7 @@ mod prohibition;
 mod singular;
 mod tally;
 
+use crate::facts::{Reason, ReasonKind};
 pub use crate::value::{Value, format_bytes, format_millis};
 pub use check::{Check, Remedy, Rule};
 pub use prohibition::Prohibition;
@@ -227,8 +228,8 @@ pub fn fill_template(template: &str, values: &[(&'static str, Value)]) -> String
 pub struct Gap {
     /// The member it is about, by label; `None` for the cluster.
     pub member: Option<String>,
-    /// What is missing and why: a sentence fragment.
-    pub missing: String,
+    /// What is missing, and why.
+    pub missing: Reason,
     /// The highest severity that the check could have reported with this datum. If it is at or above `--fail-on`, the
     /// exit code is 3.
     pub at_worst: Severity,
@@ -241,7 +242,7 @@ pub struct Gap {
 }
 
 impl Gap {
-    pub fn new(member: Option<String>, missing: impl Into<String>, at_worst: Severity) -> Gap {
+    pub fn new(member: Option<String>, missing: impl Into<Reason>, at_worst: Severity) -> Gap {
         Gap {
             member,
             missing: missing.into(),
@@ -278,7 +279,7 @@ impl Outcome {
     }
 
     /// Not decidable for the whole cluster.
-    pub fn unknown(missing: impl Into<String>, at_worst: Severity) -> Outcome {
+    pub fn unknown(missing: impl Into<Reason>, at_worst: Severity) -> Outcome {
         Outcome::Judged { problems: Vec::new(), gaps: vec![Gap::new(None, missing, at_worst)] }
     }
 
@@ -370,6 +371,8 @@ pub struct Finding {
     pub basis: Option<Basis>,
     /// The sentence. Server-supplied text in it is not yet escaped.
     pub summary: String,
+    /// Why it is unknown; `summary` has the same words.
+    pub reason: Option<Reason>,
     /// The member's label, when it is about one.
     pub member: Option<String>,
     pub evidence: Vec<(&'static str, Value)>,
@@ -379,6 +382,12 @@ pub struct Finding {
     pub waiver: Option<Waiver>,
     /// Whether it is unknown only because it cannot be seen from here, or not yet. Then it decides no verdict.
     pub is_out_of_sight: bool,
+}
+
+impl Finding {
+    pub fn is_unknown_for(&self, kind: ReasonKind) -> bool {
+        self.reason.as_ref().is_some_and(|reason| reason.is(kind))
+    }
 }
 
 /// Begins the summary of a finding that is unknown.

@@ -29,16 +29,15 @@ struct WithContext {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[error("{source}{}", self.format_advice())]
+#[error("{source}{}", format_fix(advice))]
 struct Advised {
     source: ErrorChain,
     advice: Advice,
 }
 
-impl Advised {
-    fn format_advice(&self) -> String {
-        format!(". Fix: {}", self.advice)
-    }
+/// How advice follows the words of an error or a reason.
+pub(crate) fn format_fix(advice: &Advice) -> String {
+    format!(". Fix: {advice}")
 }
 
 impl ErrorChain {
@@ -61,10 +60,21 @@ impl ErrorChain {
     /// What has happened, and what to do about it.
     pub fn split_advice(&self) -> (String, Option<Advice>) {
         let text = self.to_string();
-        match self.find::<Advised>() {
-            Some(advised) => (text.replacen(&advised.format_advice(), "", 1), Some(advised.advice.clone())),
+        match self.find_advice() {
+            Some(advice) => (text.replacen(&format_fix(advice), "", 1), Some(advice.clone())),
             None => (text, None),
         }
+    }
+
+    pub fn find_advice(&self) -> Option<&Advice> {
+        self.find::<Advised>()
+            .map(|advised| &advised.advice)
+            .or_else(|| self.find::<crate::facts::Reason>()?.advice())
+    }
+
+    /// The outermost context and what it is about, if the error begins with one.
+    pub fn split_context(&self) -> Option<(&str, &ErrorChain)> {
+        self.0.downcast_ref().map(|WithContext { context, source }| (context.as_str(), source))
     }
 
     /// The outermost error of this type.

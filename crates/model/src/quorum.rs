@@ -260,7 +260,7 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
         return forming::judge_forming(forming);
     }
     if voters == 0 {
-        let why = facts.membership.reason().unwrap_or("no voter is known").to_owned();
+        let why = facts.membership.reason_or("no voter is known").to_string();
         return (QuorumState::Unknown, None, why);
     }
     let reads = || facts.voters().filter_map(|m| m.quorum_read.known());

@@ -3,7 +3,7 @@
 use super::LockCluster;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::cli::Context;
-use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::facts::{BackendKind, ReasonKind, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::lock::LockError;
 use std::time::Duration;
@@ -58,7 +58,7 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
     let failure = Failure::failed(format!("{}: {trouble}", cluster.name));
     match trouble.kind {
         // It names its own cause and cure.
-        TroubleKind::Unauthenticated if crate::facts::Reason::KerberosFailed.is_in(&trouble.detail) => failure,
+        TroubleKind::Unauthenticated if trouble.detail.is(ReasonKind::KerberosFailed) => failure,
         TroubleKind::Unauthenticated => failure.hint("check the user and its password, token or certificate"),
         TroubleKind::PermissionDenied if cluster.system == "kubernetes" => {
             failure.hint("the user must be allowed to get, list, create and update leases (coordination.k8s.io) in this namespace")
@@ -79,9 +79,9 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
 
 /// Other errors of a server name their own cause.
 fn suggests_lost_quorum(trouble: &Trouble) -> bool {
-    let mentions = |words: &str| trouble.detail.contains(words);
+    let mentions = |words: &str| trouble.detail.as_str().contains(words);
     match trouble.kind {
-        TroubleKind::NoAnswer => !mentions("quorum"),
+        TroubleKind::NoAnswer => !trouble.detail.is(ReasonKind::LoginUnanswered),
         TroubleKind::ServerError => (mentions("leader") || mentions("timed out")) && !mentions("quorum"),
         _ => false,
     }

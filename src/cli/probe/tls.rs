@@ -183,7 +183,7 @@ impl TlsReport {
                     name: args.server_name.clone().unwrap_or_else(|| address.host.clone()),
                     ca: args.cacert.as_ref().map_or_else(|| "system".into(), |p| p.display().to_string()),
                     diagnosis: trouble.map(|t| t.name()),
-                    detail: trouble.map(|t| t.detail.clone()),
+                    detail: trouble.map(|t| t.detail.to_string()),
                 }
             }),
             chain: survey.chain.iter().map(|c| certificate_report(c, now)).collect(),

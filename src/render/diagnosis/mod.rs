@@ -198,7 +198,7 @@ fn write_unread(activity: &Activity, detail: Detail, page: &mut Page) {
 pub(super) fn list_unread(activity: &Activity, is_wanted: fn(Topic) -> bool) -> Vec<String> {
     let mut by_reason = BTreeMap::<&str, (Vec<&str>, Vec<&str>)>::new();
     for unread in activity.unread.iter().filter(|unread| is_wanted(unread.topic)) {
-        let (topics, members) = by_reason.entry(&unread.why).or_default();
+        let (topics, members) = by_reason.entry(unread.why.as_str()).or_default();
         topics.extend(Some(unread.topic.label()).filter(|topic| !topics.contains(topic)));
         members.extend(unread.member.as_deref().filter(|member| !members.contains(member)));
     }

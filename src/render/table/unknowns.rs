@@ -1,8 +1,8 @@
 //! Checks that are unknown for one cause are one entry.
 
 use super::entries::{Detail, Entry, unique};
-use crate::facts::Reason;
-use crate::finding::{Status, UNKNOWN_PREFIX};
+use crate::facts::{Reason, ReasonKind, TroubleKind};
+use crate::finding::Status;
 use crate::quorum::QuorumState;
 use crate::report::{ClusterReport, FindingReport, Standing};
 use crate::value::format_count;
@@ -18,7 +18,9 @@ pub(super) fn group_by_cause<'a>(cluster: &ClusterReport, entries: &mut Vec<Entr
     let is_silent = cluster.members.iter().all(|member| !member.reachable) && !cluster.unreachable.is_empty();
     let lacks_token = lacks_token(cluster);
     let find_known_cause = |finding: &FindingReport| match cluster.quorum.state {
-        _ if lacks_token && (is_silent || finding.summary.to_lowercase().contains("permission")) => {
+        _ if lacks_token
+            && (is_silent || is_unknown_for(finding, ReasonKind::Trouble(TroubleKind::PermissionDenied))) =>
+        {
             Some("they need a token with more rights; see token-rights")
         }
         _ if is_silent => Some("no member answers; the reasons are above"),
@@ -27,7 +29,7 @@ pub(super) fn group_by_cause<'a>(cluster: &ClusterReport, entries: &mut Vec<Entr
     };
     let find_cause = |entry: &Entry<'a>| {
         let finding: &'a FindingReport = entry.findings[0];
-        find_known_cause(finding).or_else(|| finding.summary.rsplit(": ").next())
+        find_known_cause(finding).or_else(|| finding.reason.as_ref().map(Reason::root_cause))
     };
     let mut merged: Vec<Entry<'a>> = Vec::new();
     for entry in entries.drain(..) {
@@ -62,7 +64,7 @@ pub(super) fn merge_unknowns(entries: &mut Vec<Entry<'_>>) {
     let entry = &mut entries[first];
     entry.findings.extend(others.into_iter().flat_map(|other| other.findings));
     // The default of ZooKeeper, which stops other monitors too.
-    let is_refused = |finding: &&FindingReport| Reason::NotWhitelisted.is_in(&finding.summary);
+    let is_refused = |finding: &&FindingReport| is_unknown_for(finding, ReasonKind::NotWhitelisted);
     let why = if let Some(failed) = entry.findings.iter().find_map(|finding| find_login_failure(finding)) {
         failed
     } else if entry.findings.iter().any(is_refused) {
@@ -73,12 +75,15 @@ pub(super) fn merge_unknowns(entries: &mut Vec<Entry<'_>>) {
     entry.digest = Some(format!("{}: {why}", name_checks(&entry.list_checks())));
 }
 
-/// From its cause to its end.
+fn is_unknown_for(finding: &FindingReport, kind: ReasonKind) -> bool {
+    finding.reason.as_ref().is_some_and(|reason| reason.is(kind))
+}
+
+/// The cause and its cure.
 fn find_login_failure(finding: &FindingReport) -> Option<&str> {
-    let mut starts = [Reason::KerberosFailed, Reason::LoginRequired]
-        .into_iter()
-        .filter_map(|reason| finding.summary.find(reason.words()));
-    starts.next().map(|at| &finding.summary[at..])
+    let reason = finding.reason.as_ref()?;
+    (reason.is(ReasonKind::KerberosFailed) || reason.is(ReasonKind::LoginRequired))
+        .then(|| reason.root_cause())
 }
 
 fn name_checks(checks: &[&str]) -> String {
@@ -96,14 +101,11 @@ fn describe_one_check(entry: &Entry<'_>) -> String {
     }
 }
 
-/// A summary goes from what is missing to why, and to the cure, with colons between the parts.
+/// The parts that the reasons of all checks of this entry end with.
 fn find_common_end(entry: &Entry<'_>) -> String {
-    let first = entry.findings[0].summary.as_str();
-    let first = first.strip_prefix(UNKNOWN_PREFIX).unwrap_or(first);
-    let starts = std::iter::once(0).chain(first.match_indices(": ").map(|(at, _)| at + 2));
-    let is_common = |end: &&str| {
-        let is_first_of_check = |pair: &&[&FindingReport]| pair[0].check != pair[1].check;
-        entry.findings.windows(2).filter(is_first_of_check).all(|pair| pair[1].summary.ends_with(end))
-    };
-    starts.map(|start| &first[start..]).find(is_common).unwrap_or(first).to_owned()
+    let Some(first) = &entry.findings[0].reason else { return entry.findings[0].summary.clone() };
+    let firsts = entry.findings.windows(2).filter(|pair| pair[0].check != pair[1].check);
+    let others: Vec<&Reason> = firsts.filter_map(|pair| pair[1].reason.as_ref()).collect();
+    let is_common = |end: &&str| others.iter().all(|other| other.list_endings().any(|own| own == *end));
+    first.list_endings().find(is_common).unwrap_or(first.as_str()).to_owned()
 }

@@ -3,7 +3,7 @@
 use super::fetch::BackupRequest;
 use super::replay::RebuildError;
 use super::{Access, ClusterFilter, HashingWriter, Identities, Moment, Repository, Tolerance, is_bucket};
-use crate::facts::{FileFacts, FilesVerdict};
+use crate::facts::{FileFacts, FilesVerdict, Reason};
 use crate::failure::Failure;
 use crate::offline::{ReadOptions, SnapshotManifest, manifest_path};
 use crate::snapshot::{
@@ -118,7 +118,10 @@ fn judge_files(files: &FileFacts, has_manifest: bool) -> Result<Reading, Failure
         }
         FilesVerdict::Damaged if has_manifest => Ok(Reading::Damaged(BackupDamage::Changed)),
         FilesVerdict::Damaged => Ok(Reading::Damaged(BackupDamage::Content)),
-        FilesVerdict::Undecided => Err(Failure::failed(files.unread_reasons().join("; "))),
+        FilesVerdict::Undecided => {
+            let reasons: Vec<&str> = files.unread_reasons().into_iter().map(Reason::as_str).collect();
+            Err(Failure::failed(reasons.join("; ")))
+        }
     }
 }
 

@@ -15,6 +15,7 @@ use super::{
 };
 use crate::backend::Backend;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
+use crate::error::ErrorChain;
 use crate::facts::{Facts, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::host::{Host, open_host};
@@ -212,13 +213,12 @@ impl SaveRun<'_> {
             if let Some((platform, container)) = find_container(self.target, self.facts, &choice.member) {
                 let opened =
                     ContainerDisk::open(platform, container, Deadline::after(self.options.idle)).await;
-                let (disk, files) =
-                    opened.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why.to_string()))?;
+                let (disk, files) = opened.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why))?;
                 return Ok(OpenedSource::Container(disk, files));
             }
             if let Some((host, files)) = find_server_files(self.target, self.facts, &choice.member) {
                 let host = open_host(&host)
-                    .map_err(|error| Trouble::new(TroubleKind::HostUnreachable, error.to_string()))?;
+                    .map_err(|error| Trouble::new(TroubleKind::HostUnreachable, ErrorChain::from(error)))?;
                 return Ok(OpenedSource::Files { host, files });
             }
             require_snapshot_command(&choice.member)?;

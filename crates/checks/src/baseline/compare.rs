@@ -4,7 +4,7 @@ use super::settings::{CurrentSettings, read_cluster_settings, read_member_settin
 use super::{find_recorded, has_seen_chain, list_client_urls, list_leaves, sort_urls};
 use crate::address::Address;
 use crate::facts::{
-    Baseline, BaselineCertificate, BaselineMember, Certificate, CommonFacts, Facts, Member, Observed,
+    Baseline, BaselineCertificate, BaselineMember, Certificate, CommonFacts, Facts, Member, Observed, Reason,
     SecuritySettings, TroubleKind,
 };
 use crate::finding::{Gap, Outcome, Problem, Severity};
@@ -37,7 +37,7 @@ impl Comparison {
 pub fn compare_members(baseline: &Baseline, facts: &CommonFacts) -> Comparison {
     let mut found = Comparison::default();
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        found.gaps.push(Gap::new(None, format!("the members: {why}"), Severity::Critical));
+        found.gaps.push(Gap::new(None, Reason::about("the members", why), Severity::Critical));
         return found;
     }
     let mut missing: Vec<&BaselineMember> = baseline.members.iter().collect();
@@ -133,16 +133,16 @@ fn compare_member(old: &BaselineMember, member: &Member, facts: &CommonFacts, fo
 pub fn compare_security(baseline: &Baseline, facts: &Facts) -> Comparison {
     let mut found = Comparison::default();
     if facts.common.reachable_members().next().is_none() {
-        found.gaps.push(Gap::new(None, "no member answered", Severity::Warning));
+        found.gaps.push(Gap::new(None, Reason::nobody_to_ask("no member answered"), Severity::Warning));
         return found;
     }
     compare_settings(&baseline.settings, &read_cluster_settings(facts), None, &mut found);
     for member in &facts.common.members {
         let Some(old) = find_recorded(baseline, member) else { continue };
         let missing = match explain_unseen(member) {
-            Some(why) => format!("its protection: {why}"),
+            Some(why) => Reason::about("its protection", why),
             None if old.settings.is_empty() => {
-                "its protection: the baseline does not have it; save the baseline again".to_owned()
+                "its protection: the baseline does not have it; save the baseline again".into()
             }
             None => {
                 compare_settings(
@@ -187,10 +187,12 @@ fn compare_settings(
                 ("stronger-setting", Severity::Info, "{setting} is on, and off in the baseline")
             }
             (true, unseen @ (None | Some(Observed::Unknown(_)))) => {
-                let why = unseen.and_then(Observed::reason).unwrap_or("it cannot be seen from here");
+                let why = unseen
+                    .and_then(Observed::reason)
+                    .map_or_else(|| "it cannot be seen from here".into(), Reason::clone);
                 found.gaps.push(Gap::new(
                     label(),
-                    format!("whether {name} is still on: {why}"),
+                    Reason::about(format!("whether {name} is still on"), why),
                     Severity::Warning,
                 ));
                 continue;

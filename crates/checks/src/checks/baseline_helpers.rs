@@ -1,7 +1,7 @@
 //! What the checks that compare with a baseline share.
 
 use crate::baseline::Comparison;
-use crate::facts::{Baseline, CommonFacts, Observed};
+use crate::facts::{Baseline, CommonFacts, Observed, Reason};
 use crate::finding::{Outcome, Severity};
 
 pub(super) fn judge_by_baseline(
@@ -13,7 +13,7 @@ pub(super) fn judge_by_baseline(
         None => Outcome::NotApplicable(
             "the config file names no baseline: write one with `quorate baseline save`, and set clusters.NAME.baseline".into(),
         ),
-        Some(Observed::Unknown(why)) => Outcome::unknown(format!("the baseline: {why}"), at_worst),
+        Some(Observed::Unknown(why)) => Outcome::unknown(Reason::about("the baseline", why), at_worst),
         Some(Observed::Known(baseline)) => compare(baseline).into_outcome(),
     }
 }

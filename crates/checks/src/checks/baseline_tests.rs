@@ -154,7 +154,9 @@ fn what_the_baseline_lacks_of_a_member_is_unknown() {
     assert_eq!(list_changes(&baseline, &etcd_cluster(3)), ["n2 unknown"; 2]);
     baseline.members[1].settings.clear();
     assert_eq!(list_changes(&baseline, &etcd_cluster(3)), ["n2 unknown"]);
-    assert!(compare_security(&baseline, &hidden.0).gaps[0].missing.contains("add it to the endpoints"));
+    assert!(
+        compare_security(&baseline, &hidden.0).gaps[0].missing.as_str().contains("add it to the endpoints")
+    );
 }
 
 #[test]

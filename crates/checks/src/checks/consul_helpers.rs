@@ -1,6 +1,8 @@
 //! Shared code of the Consul checks.
 
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member, Reason};
+use crate::facts::{
+    CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member, Reason, ReasonKind,
+};
 use crate::finding::{Severity, Tally};
 use crate::quorum;
 
@@ -23,7 +25,9 @@ pub(super) fn judge_leader_metrics<'a>(
         }
     });
     if leaders == 0 {
-        tally.add_gap(format!("{what}: {}", Reason::LeaderNotReached), Severity::Warning);
+        let why =
+            Reason::new(ReasonKind::LeaderNotReached, "only a leader reports that, and none was reached");
+        tally.add_gap(Reason::about(what, why), Severity::Warning);
     }
     tally
 }

@@ -46,7 +46,7 @@ mod way_out;
 mod second_cluster;
 mod zookeeper_helpers;
 
-use crate::facts::{CommonFacts, Facts, FileFacts, MembershipSource, NO_LEADER_SINCE_START};
+use crate::facts::{CommonFacts, Facts, FileFacts, MembershipSource, Reason, ReasonKind};
 use crate::finding::{
     Basis, Check, Family, Finding, Gap, Outcome, Problem, Severity, Status, UNKNOWN_PREFIX, Value, Waiver,
 };
@@ -233,7 +233,7 @@ fn collect_findings(
 fn drop_gaps_of_forming_cluster(outcome: Outcome, facts: &Facts) -> Outcome {
     match outcome {
         Outcome::Judged { problems, mut gaps } if facts.common.forming.is_some() => {
-            gaps.retain(|gap| gap.member.is_some() && !gap.missing.contains(NO_LEADER_SINCE_START));
+            gaps.retain(|gap| gap.member.is_some() && !gap.missing.is(ReasonKind::NoLeaderSinceStart));
             if problems.is_empty() && gaps.is_empty() {
                 return Outcome::NotApplicable("the servers have not formed a cluster yet".into());
             }
@@ -262,8 +262,8 @@ pub fn check_restart(
         }
         [_, _, ..] => before_restart::judge_uncertain_restart(facts, member, &prohibitions, policy),
         [] if facts.common.members.is_empty() => {
-            let why = facts.common.membership.reason().unwrap_or("the member list is empty");
-            Outcome::unknown(format!("the members: {why}"), Severity::Critical)
+            let why = facts.common.membership.reason_or("the member list is empty");
+            Outcome::unknown(Reason::about("the members", why), Severity::Critical)
         }
         [] => return None,
     };
@@ -317,6 +317,7 @@ fn passed_finding(check: &'static Check, evidence: Vec<(&'static str, Value)>, f
         severity: None,
         basis: Some(basis_of_members(check, facts)),
         summary: check.question.to_owned(),
+        reason: None,
         member: None,
         evidence,
         remedy: None,
@@ -327,7 +328,7 @@ fn passed_finding(check: &'static Check, evidence: Vec<(&'static str, Value)>, f
 
 /// Critical, because nothing limits what a check that did not run could have found.
 fn finding_without_judgement(check: &'static Check, why: &str) -> Finding {
-    let gap = Gap::new(None, "", Severity::Critical);
+    let gap = Gap::new(None, why, Severity::Critical);
     Finding { summary: format!("not evaluated: {why}"), ..finding_from_gap(check, gap) }
 }
 
@@ -359,6 +360,7 @@ fn finding_from_problem(
         severity: Some(problem.severity),
         basis: Some(problem.basis.unwrap_or_else(|| basis_of_members(check, facts))),
         summary: problem.sentence(),
+        reason: None,
         member: problem.member,
         evidence: problem.values,
         remedy: problem.remedy,
@@ -374,6 +376,7 @@ fn finding_from_gap(check: &'static Check, gap: Gap) -> Finding {
         severity: Some(gap.at_worst),
         basis: None,
         summary: format!("{UNKNOWN_PREFIX}{}", gap.missing),
+        reason: Some(gap.missing),
         member: gap.member,
         evidence: Vec::new(),
         remedy: gap.remedy,

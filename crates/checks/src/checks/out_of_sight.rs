@@ -1,26 +1,23 @@
 //! Tells what cannot be seen from this machine, or not yet, from what should have answered. A cause that is not named here decides.
 
 use super::Selection;
-use crate::facts::{CommonFacts, Listener, Member, Reason, TroubleKind};
+use crate::facts::{CommonFacts, Listener, Member, Reason, ReasonKind, TroubleKind};
 use crate::finding::{Family, Finding, Status};
 use crate::quorum::Quorum;
 
 /// How a cluster was set up, or how young a server is. No fault gives these.
-const REASONS: [Reason; 10] = [
-    Reason::CredentialsWithheld,
-    Reason::SharedEndpoint,
-    Reason::LeaderNotReached,
-    Reason::NotWhitelisted,
-    Reason::NoAdminServer,
-    Reason::NoHttpPages,
-    Reason::NoWholeInterval,
-    Reason::TooFewSamples,
-    Reason::NeedsDeep,
-    Reason::KeyringNotAsked,
+const REASONS: [ReasonKind; 10] = [
+    ReasonKind::CredentialsWithheld,
+    ReasonKind::SharedEndpoint,
+    ReasonKind::LeaderNotReached,
+    ReasonKind::NotWhitelisted,
+    ReasonKind::NoAdminServer,
+    ReasonKind::NoHttpPages,
+    ReasonKind::NoWholeInterval,
+    ReasonKind::TooFewSamples,
+    ReasonKind::NeedsDeep,
+    ReasonKind::KeyringNotAsked,
 ];
-
-/// How checks say that they had nobody to ask.
-const NOBODY: [&str; 5] = ["no member ", "no server ", "no voter ", "no address ", "the leader is unknown"];
 
 /// What a firewall does to a connection.
 const CLOSED: [TroubleKind; 4] = [
@@ -39,7 +36,7 @@ pub(super) fn mark_findings(
 ) {
     let is_margin_known = quorum.state.is_serving() && quorum.failures_until_stuck.is_some();
     let is_relayed = is_relayed(facts)
-        || findings.iter().any(|finding| Reason::CredentialsWithheld.is_in(finding.summary.as_str()));
+        || findings.iter().any(|finding| finding.is_unknown_for(ReasonKind::CredentialsWithheld));
     for finding in findings.iter_mut().filter(|finding| finding.status == Status::Unknown) {
         finding.is_out_of_sight = is_margin_known
             && !selection.names(finding.check)
@@ -48,13 +45,13 @@ pub(super) fn mark_findings(
 }
 
 fn is_out_of_sight(finding: &Finding, facts: &CommonFacts, is_relayed: bool) -> bool {
-    let text = finding.summary.as_str();
+    let Some(reason) = &finding.reason else { return false };
     let is_its_own = |member: &&Member| finding.member.as_ref().is_none_or(|label| *label == member.label());
     let members = || facts.members.iter().filter(is_its_own);
     let names_closed_port =
-        |listener: &Listener| find_closed_port(listener, facts).is_some_and(|why| text.contains(why));
-    REASONS.iter().any(|reason| reason.is_in(text))
-        || is_relayed && NOBODY.iter().any(|words| text.contains(words))
+        |listener: &Listener| find_closed_port(listener, facts).is_some_and(|why| reason.is_caused_by(why));
+    REASONS.iter().any(|kind| reason.is(*kind))
+        || is_relayed && reason.is(ReasonKind::NobodyToAsk)
         || finding.member.is_some() && members().any(|member| member.is_vouched_for)
         || finding.check.family == Family::Transport
             && members()
@@ -71,8 +68,9 @@ fn is_relayed(facts: &CommonFacts) -> bool {
 }
 
 /// The reason, for another port than one that has answered.
-fn find_closed_port<'a>(listener: &'a Listener, facts: &CommonFacts) -> Option<&'a str> {
+fn find_closed_port<'a>(listener: &'a Listener, facts: &CommonFacts) -> Option<&'a Reason> {
     let mut answered = facts.endpoints.iter().filter(|endpoint| endpoint.reach.is_answered());
-    let why = listener.chain.reason().filter(|why| CLOSED.iter().any(|kind| why.contains(kind.name())))?;
+    let why =
+        listener.chain.reason().filter(|why| CLOSED.iter().any(|kind| why.is(ReasonKind::Trouble(*kind))))?;
     (!answered.any(|endpoint| endpoint.url.ends_with(&listener.address))).then_some(why)
 }

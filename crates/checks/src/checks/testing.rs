@@ -67,7 +67,7 @@ pub fn etcd_cluster(n: usize) -> TestFacts {
         kubernetes: Observed::Known(KubernetesStore::default()),
         auth_enabled: Observed::Known(true),
         login_refused: None,
-        hashes: Observed::unknown(ASKED_ONLY_BY_DEEP),
+        hashes: Observed::unknown(Reason::needs_deep()),
         remembered: None,
         serves_unseen: Default::default(),
     };

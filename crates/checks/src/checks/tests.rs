@@ -16,27 +16,27 @@ fn silent_cluster(mut sample: TestFacts) -> Facts {
     facts.common.members.clear();
     facts.common.views.clear();
     facts.common.cluster_ids.clear();
-    facts.common.membership = Observed::unknown("no member answered");
+    facts.common.membership = Observed::unknown(Reason::nobody_to_ask("no member answered"));
     match &mut facts.native {
         NativeFacts::Etcd(etcd) => {
             etcd.members.clear();
-            etcd.auth_enabled = Observed::unknown("no member answered");
-            etcd.kubernetes = Observed::unknown("no member answered");
+            etcd.auth_enabled = Observed::unknown(Reason::nobody_to_ask("no member answered"));
+            etcd.kubernetes = Observed::unknown(Reason::nobody_to_ask("no member answered"));
         }
         NativeFacts::Zookeeper(zookeeper) => {
             zookeeper.members.clear();
-            zookeeper.root_open = Observed::unknown("no server answered");
-            zookeeper.root_digest = Observed::unknown("no server answered");
-            zookeeper.quorum_port = Observed::unknown("no server answered");
+            zookeeper.root_open = Observed::unknown(Reason::nobody_to_ask("no server answered"));
+            zookeeper.root_digest = Observed::unknown(Reason::nobody_to_ask("no server answered"));
+            zookeeper.quorum_port = Observed::unknown(Reason::nobody_to_ask("no server answered"));
         }
         NativeFacts::Vault(vault) => {
             *vault = crate::facts::VaultFacts { has_token: true, ..Default::default() }
         }
         NativeFacts::Consul(consul) => {
             consul.members.clear();
-            consul.autopilot = Observed::unknown("no server answered");
-            consul.health = Observed::unknown("no server answered");
-            consul.roots = Observed::unknown("no server answered");
+            consul.autopilot = Observed::unknown(Reason::nobody_to_ask("no server answered"));
+            consul.health = Observed::unknown(Reason::nobody_to_ask("no server answered"));
+            consul.roots = Observed::unknown(Reason::nobody_to_ask("no server answered"));
         }
     }
     facts

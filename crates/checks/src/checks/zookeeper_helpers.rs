@@ -1,6 +1,6 @@
 //! Shared code of the ZooKeeper checks: they go through the servers that answered.
 
-use crate::facts::{Observed, ZookeeperFacts, ZookeeperMember, ZookeeperSrvr};
+use crate::facts::{Observed, Reason, ZookeeperFacts, ZookeeperMember, ZookeeperSrvr};
 use crate::finding::{Outcome, Severity, Tally, each_member};
 
 /// Judges every server that answered. If no server answered, the outcome is unknown.
@@ -22,7 +22,7 @@ pub(super) fn each_serving_server<'a>(
 ) -> Tally {
     let mut tally = Tally::new();
     if tally.judge_each(facts.serving_members(), judge) == 0 {
-        tally.add_gap("no server serves", at_worst);
+        tally.add_gap(Reason::nobody_to_ask("no server serves"), at_worst);
     }
     tally
 }
@@ -34,7 +34,7 @@ pub(super) fn each_server_with_metrics<'a>(
     judge: impl FnMut(&'a ZookeeperMember, &mut Tally),
 ) -> Outcome {
     match shared_unknown_reason(facts, |member| &member.metrics) {
-        Some(why) => Outcome::unknown(format!("the servers' metrics: {why}"), at_worst),
+        Some(why) => Outcome::unknown(Reason::about("the servers' metrics", why), at_worst),
         None => each_server(facts, at_worst, judge),
     }
 }
@@ -51,7 +51,7 @@ pub(super) fn each_server_with_settings<'a>(
         .max()
         .unwrap_or(at_worst);
     match shared_unknown_reason(facts, |member| &member.settings.properties) {
-        Some(why) => Outcome::unknown(format!("the servers' settings: {why}"), worst),
+        Some(why) => Outcome::unknown(Reason::about("the servers' settings", why), worst),
         None => each_server(facts, at_worst, judge),
     }
 }
@@ -61,7 +61,7 @@ pub(super) fn each_server_with_settings<'a>(
 pub(super) fn shared_unknown_reason<'a, T: 'a>(
     facts: &'a ZookeeperFacts,
     datum: impl Fn(&'a ZookeeperMember) -> &'a Observed<T>,
-) -> Option<&'a str> {
+) -> Option<&'a Reason> {
     let mut servers = facts.responding_members().map(datum);
     let why = servers.next()?.reason()?;
     servers.all(|other| other.reason() == Some(why)).then_some(why)
@@ -91,11 +91,11 @@ pub(super) fn need_metric(
     let why = match &member.metrics {
         Observed::Known(metrics) => match metrics.numbers.get(name) {
             Some(value) => return Some(*value),
-            None => "this version does not publish it",
+            None => "this version does not publish it".into(),
         },
-        Observed::Unknown(why) => why.as_str(),
+        Observed::Unknown(why) => why.clone(),
     };
-    tally.add_gap(format!("{what}: {why}"), at_worst);
+    tally.add_gap(Reason::about(what, why), at_worst);
     None
 }
 
@@ -124,7 +124,7 @@ pub(super) fn need_property<'a>(
     match member.settings.property_setting(key) {
         Observed::Known(value) => value,
         Observed::Unknown(why) => {
-            tally.add_gap(format!("{key}: {why}"), at_worst);
+            tally.add_gap(Reason::about(key, why), at_worst);
             None
         }
     }

@@ -1,7 +1,7 @@
 //! Collects the results of a rule over several members.
 
 use super::{Gap, Outcome, Problem, Severity, Value};
-use crate::facts::{EtcdMember, Member, Observed, ZookeeperMember};
+use crate::facts::{EtcdMember, Member, Observed, Reason, ZookeeperMember};
 
 /// What a rule judges at a time: a member, alone or with what it reported.
 pub trait Subject {
@@ -64,7 +64,7 @@ pub fn each_member<S: Subject>(
 ) -> Tally {
     let mut tally = Tally::new();
     if tally.judge_each(members, judge) == 0 {
-        tally.add_gap("no member answered", at_worst);
+        tally.add_gap(Reason::nobody_to_ask("no member answered"), at_worst);
     }
     tally
 }
@@ -101,17 +101,17 @@ impl Tally {
     }
 
     /// Records what could not be read.
-    pub fn add_gap(&mut self, missing: impl Into<String>, at_worst: Severity) {
+    pub fn add_gap(&mut self, missing: impl Into<Reason>, at_worst: Severity) {
         self.gaps.push(Gap::new(self.member.clone(), missing, at_worst));
     }
 
     /// Records what a healthy cluster never shows to this machine.
-    pub fn add_gap_out_of_sight(&mut self, missing: impl Into<String>, at_worst: Severity) {
+    pub fn add_gap_out_of_sight(&mut self, missing: impl Into<Reason>, at_worst: Severity) {
         self.gaps.push(Gap { is_out_of_sight: true, ..Gap::new(self.member.clone(), missing, at_worst) });
     }
 
     /// Records what could not be read from this member.
-    pub fn add_gap_on(&mut self, member: impl Into<String>, missing: impl Into<String>, at_worst: Severity) {
+    pub fn add_gap_on(&mut self, member: impl Into<String>, missing: impl Into<Reason>, at_worst: Severity) {
         self.gaps.push(Gap::new(Some(member.into()), missing, at_worst));
     }
 
@@ -125,7 +125,7 @@ impl Tally {
         match observed {
             Observed::Known(value) => Some(value),
             Observed::Unknown(why) => {
-                self.add_gap(format!("{what}: {why}"), at_worst);
+                self.add_gap(Reason::about(what, why), at_worst);
                 None
             }
         }
@@ -134,7 +134,7 @@ impl Tally {
     /// Like [`Tally::need`], for a datum without which a restart of the member cannot be allowed.
     pub fn need_for_restart<'a, T>(&mut self, what: &str, observed: &'a Observed<T>) -> Option<&'a T> {
         if let Observed::Unknown(why) = observed {
-            let gap = Gap::new(self.member.clone(), format!("{what}: {why}"), Severity::Critical);
+            let gap = Gap::new(self.member.clone(), Reason::about(what, why), Severity::Critical);
             self.gaps.push(Gap { decides_restart: true, ..gap });
         }
         observed.known()

@@ -33,7 +33,7 @@ pub(super) fn compare_etcd_file(path: &Path, files: &mut EtcdFiles) {
             describe_other_file(content.size_bytes, &content.sha256)
         }
         Err(error) if NewerFormat::find_in(&error).is_some() => {
-            return files.add_unread("its manifest", error.to_string());
+            return files.add_unread("its manifest", error);
         }
         Err(error) => format!("its manifest cannot be used: {error}"),
     };

@@ -73,7 +73,7 @@ pub fn read_etcd_files(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles,
     if let Err(why) = holder
         && facts.kind != EtcdFilesKind::Snapshot
     {
-        facts.add_unread("the locks", why.to_string());
+        facts.add_unread("the locks", why);
     }
     Ok(facts)
 }
@@ -132,7 +132,7 @@ fn read_snap_files(folder: &Path, facts: &mut EtcdFiles) -> Option<SnapFile> {
             // a server that goes on removes old ones
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => {
-                facts.add_unread(name, error.to_string());
+                facts.add_unread(name, error);
                 continue;
             }
         };

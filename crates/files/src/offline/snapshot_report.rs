@@ -206,7 +206,8 @@ fn list_damages(files: &EtcdFiles) -> Vec<StoredDamage> {
         let at = if inside { format!("{}, {}", damage.file, damage.place) } else { damage.place.clone() };
         StoredDamage { at, what: damage.what.clone() }
     });
-    let unread = files.gaps.iter().map(|gap| StoredDamage { at: gap.what.clone(), what: gap.why.clone() });
+    let unread =
+        files.gaps.iter().map(|gap| StoredDamage { at: gap.what.clone(), what: gap.why.to_string() });
     damages.chain(unread).collect()
 }
 

@@ -108,7 +108,7 @@ fn read_database_file(
             return Ok(());
         }
     }
-    files.unread.push(format!("{DATABASE_FILE}: {}", Reason::KeptChanging));
+    files.unread.push(Reason::about(DATABASE_FILE, Reason::kept_changing()));
     Ok(())
 }
 
@@ -151,7 +151,7 @@ fn read_raft_dir(raft: &Path, files: &mut VaultFiles, damages: &mut Damages) {
     }
     let peers = match trust::read_limited(&raft.join("peers.json"), trust::SETTINGS_LIMIT) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return,
-        Err(error) => return files.unread.push(format!("raft/peers.json: {error}")),
+        Err(error) => return files.unread.push(Reason::about("raft/peers.json", error)),
         Ok(bytes) => parse_peers(&bytes),
     };
     files.has_peers_file = true;

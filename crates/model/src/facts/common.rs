@@ -4,6 +4,7 @@ use super::{
     BackendKind, Backups, Baseline, Certificate, DataDir, DrillFacts, FormingCluster, MemberMachine,
     Observed, OwnCertificate, Reachability, SyncLatency, Trouble, Workload,
 };
+use crate::facts::Reason;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -38,10 +39,6 @@ impl Endpoint {
         !self.shared_by.is_empty()
     }
 }
-
-/// Why a datum that came through a shared endpoint is not used.
-pub const FROM_SHARED_ENDPOINT: &str =
-    "it was asked through a load balancer, and another member may have answered: give its own address";
 
 /// What a member is doing in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
@@ -368,11 +365,11 @@ pub enum MembershipSource {
 
 impl CommonFacts {
     /// Why the membership was not read from the cluster now, and may be outdated.
-    pub fn unconfirmed_membership_reason(&self) -> Option<&str> {
+    pub fn unconfirmed_membership_reason(&self) -> Option<Reason> {
         match &self.membership {
             Observed::Known(MembershipSource::Cluster) => None,
-            Observed::Known(_) => Some("no member reported the membership"),
-            Observed::Unknown(why) => Some(why),
+            Observed::Known(_) => Some(Reason::nobody_to_ask("no member reported the membership")),
+            Observed::Unknown(why) => Some(why.clone()),
         }
     }
 

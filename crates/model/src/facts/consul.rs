@@ -7,6 +7,7 @@ mod local;
 pub use local::*;
 
 use super::{CommonFacts, Member, Observed, Role};
+use crate::facts::Reason;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -88,7 +89,7 @@ pub struct ConsulMember {
     /// What it lets be read without a token.
     pub anonymous: Observed<AnonymousAccess>,
     /// Requests that the token given may not make, with the permission that they need.
-    pub denied: BTreeMap<String, String>,
+    pub denied: BTreeMap<String, Reason>,
 }
 
 /// `Stats.raft` of `/v1/agent/self`.
@@ -394,9 +395,6 @@ impl ConsulFacts {
             .max_by_key(|(_, native)| native.raft.known().map(|raft| raft.term))
     }
 }
-
-/// How the reason begins if `ConsulFacts::keyring` is unknown because it was not safe to ask.
-pub const KEYRING_NOT_ASKED: &str = super::Reason::KeyringNotAsked.words();
 
 impl GossipServer {
     /// `status` of a server that takes part in gossip.

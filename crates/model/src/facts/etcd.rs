@@ -33,9 +33,6 @@ pub struct EtcdFacts {
     pub remembered: Option<RememberedRevision>,
 }
 
-/// The reason why `EtcdFacts::hashes` is unknown without `--deep`. This is not a gap.
-pub const ASKED_ONLY_BY_DEEP: &str = super::Reason::NeedsDeep.words();
-
 /// In a listener's `legacy_tls`: TLS 1.2 with a cipher broken in any version, RC4 (RFC 7465) or 3DES (CVE-2016-2183).
 pub const WEAK_CIPHER: &str = "TLS 1.2 with RC4 or 3DES";
 

@@ -3,9 +3,6 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Part of every reason for a datum that a server gives only after it has had a leader.
-pub const NO_LEADER_SINCE_START: &str = super::Reason::NoLeaderSinceStart.words();
-
 /// Servers that answer but have no data and have never had a leader: they wait for the first election (Consul).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]

@@ -61,7 +61,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// The version of the facts file of `check --save-facts`.
-pub const FACTS_FORMAT: u32 = 2;
+pub const FACTS_FORMAT: u32 = 3;
 
 fn first_format() -> u32 {
     1
@@ -72,8 +72,7 @@ fn first_format() -> u32 {
 #[serde(rename_all = "kebab-case")]
 pub enum Observed<T> {
     Known(T),
-    /// Not read; a lower-case phrase that fits after "unknown: ".
-    Unknown(String),
+    Unknown(Reason),
 }
 
 impl<T> Observed<T> {
@@ -86,30 +85,34 @@ impl<T> Observed<T> {
     }
 
     /// The reason, when it was not read.
-    pub fn reason(&self) -> Option<&str> {
+    pub fn reason(&self) -> Option<&Reason> {
         match self {
             Observed::Known(_) => None,
             Observed::Unknown(why) => Some(why),
         }
     }
 
-    /// An unread value.
-    pub fn unknown(why: impl Into<String>) -> Self {
+    /// The reason if it was not read, and else `otherwise`: for a value that was read and is of no use.
+    pub fn reason_or(&self, otherwise: impl Into<Reason>) -> Reason {
+        self.reason().cloned().unwrap_or_else(|| otherwise.into())
+    }
+
+    pub fn unknown(why: impl Into<Reason>) -> Self {
         Observed::Unknown(why.into())
     }
 
     /// A value, or `why` when there is none.
-    pub fn from_option(value: Option<T>, why: impl Into<String>) -> Self {
+    pub fn from_option(value: Option<T>, why: impl Into<Reason>) -> Self {
         value.map_or_else(|| Observed::Unknown(why.into()), Observed::Known)
     }
 
     /// A value, or the error as the reason.
-    pub fn from_result(result: Result<T, impl std::fmt::Display>) -> Self {
-        result.map_or_else(|error| Observed::Unknown(error.to_string()), Observed::Known)
+    pub fn from_result(result: Result<T, impl Into<Reason>>) -> Self {
+        result.map_or_else(|error| Observed::Unknown(error.into()), Observed::Known)
     }
 
-    /// The first value that was read, else the first reason, else `why`.
-    pub fn first_known(candidates: impl IntoIterator<Item = Self>, why: &str) -> Self {
+    /// The first value that was read, else the first reason. `nobody` says that there was no candidate to ask.
+    pub fn first_known(candidates: impl IntoIterator<Item = Self>, nobody: &str) -> Self {
         let mut first_unknown = None;
         for candidate in candidates {
             match candidate {
@@ -117,7 +120,7 @@ impl<T> Observed<T> {
                 Observed::Unknown(_) => first_unknown = first_unknown.or(Some(candidate)),
             }
         }
-        first_unknown.unwrap_or_else(|| Observed::unknown(why))
+        first_unknown.unwrap_or_else(|| Observed::Unknown(Reason::nobody_to_ask(nobody)))
     }
 
     /// Applies `f` to a known value and keeps the reason of an unknown one.

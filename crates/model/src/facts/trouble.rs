@@ -1,6 +1,6 @@
 //! Why an address or a member does not answer.
 
-use super::Reason;
+use super::{Reason, ReasonKind};
 use crate::error::ErrorChain;
 use serde::{Deserialize, Serialize};
 
@@ -121,32 +121,38 @@ impl TroubleKind {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trouble {
     pub kind: TroubleKind,
-    /// A lower-case phrase: what was seen. Server-supplied text in it is not yet escaped.
-    pub detail: String,
+    /// What was seen.
+    pub detail: Reason,
 }
 
 impl Trouble {
-    /// Makes one.
-    pub fn new(kind: TroubleKind, detail: impl Into<String>) -> Self {
+    pub fn new(kind: TroubleKind, detail: impl Into<Reason>) -> Self {
         Trouble { kind, detail: detail.into() }
     }
 
-    /// An etcd member that does not answer for this reason. It has no kind of its own: saved facts keep their format.
+    /// An etcd member that does not answer for this reason. Rules about members that hang apply to it too.
     pub fn defragmenting() -> Trouble {
-        Trouble::new(TroubleKind::NoAnswer, Reason::Defragmenting.words())
+        let words = "it answers again when its database is written (etcd_disk_defrag_inflight is 1)";
+        Trouble::new(TroubleKind::NoAnswer, Reason::new(ReasonKind::Defragmenting, words))
     }
 
     pub fn is_defragmenting(&self) -> bool {
-        self.kind == TroubleKind::NoAnswer && self.detail == Reason::Defragmenting.words()
+        self.kind == TroubleKind::NoAnswer && self.detail.is(ReasonKind::Defragmenting)
     }
 
     /// Notes that the peer port of an etcd member accepts connections and answers none, like its client port.
     pub fn add_silent_peer_port(&mut self) {
-        self.detail.push_str(Reason::SilentPeerPort.words());
+        let note = Reason::new(ReasonKind::SilentPeerPort, "; its peer port is silent too");
+        self.detail = std::mem::take(&mut self.detail).followed_by(note);
     }
 
     pub fn includes_peer_port(&self) -> bool {
-        self.kind == TroubleKind::NoAnswer && Reason::SilentPeerPort.is_in(&self.detail)
+        self.kind == TroubleKind::NoAnswer && self.detail.is(ReasonKind::SilentPeerPort)
+    }
+
+    /// A reason that shows only the name, where the report has the detail elsewhere.
+    pub fn without_detail(&self) -> Reason {
+        Reason::new(ReasonKind::Trouble(self.kind), self.name())
     }
 
     /// An error that shows only the detail.
@@ -165,11 +171,7 @@ impl Trouble {
 
 impl std::fmt::Display for Trouble {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if self.detail.is_empty() {
-            f.write_str(self.name())
-        } else {
-            write!(f, "{}: {}", self.name(), self.detail)
-        }
+        Reason::from(self).fmt(f)
     }
 }
 

@@ -4,6 +4,7 @@
 use super::{
     AutopilotConfig, AutopilotHealth, CommonFacts, ConsulMetrics, Member, Observed, TermGrowth, Workload,
 };
+use crate::facts::Reason;
 use crate::quote::shell_join;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -23,7 +24,7 @@ pub struct VaultFacts {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sealed_retired: Vec<String>,
     /// Paths for which the token was refused, with the reason.
-    pub denied: BTreeMap<String, String>,
+    pub denied: BTreeMap<String, Reason>,
     /// Since each earlier run that is remembered.
     pub term_growth: Vec<TermGrowth>,
     /// The raft index at an earlier check.

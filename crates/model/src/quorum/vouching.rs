@@ -2,8 +2,8 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    CommonFacts, ConsulFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Reason, Role, Trouble,
-    TroubleKind, VaultFacts, ZookeeperFacts,
+    CommonFacts, ConsulFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, Trouble, TroubleKind,
+    VaultFacts, ZookeeperFacts,
 };
 use crate::profile::ClientProtocol;
 
@@ -67,8 +67,8 @@ fn has_served(member: &Member) -> bool {
 
 /// Autopilot can miss that: it sees only whether the leader hears of the server (agent/structs/errors.go, ErrLeaderNotTracked).
 fn has_lost_leader_in_gossip(member: &Member) -> bool {
-    let is_untracked = |why: &str| Reason::UntrackedLeader.is_in(why);
-    matches!(member.quorum_read.known(), Some(QuorumRead::Failed { why, .. }) if is_untracked(why))
+    const CONSULS_WORDS: &str = "Raft leader not found in server lookup mapping";
+    matches!(member.quorum_read.known(), Some(QuorumRead::Failed { why, .. }) if why.contains(CONSULS_WORDS))
 }
 
 /// Whether this voter fails a quorum read that another member serves.

@@ -15,7 +15,8 @@ pub mod run_guards;
 use crate::facts::{Facts, Member, Role};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    MemberOutcome, MemberPlan, MemberRef, PLAN_SCHEMA, Plan, Purpose, Statement, StepList, identify_cluster,
+    MemberOutcome, MemberPlan, MemberRef, PLAN_SCHEMA, Plan, Purpose, Statement, StatementKind, StepList,
+    identify_cluster,
 };
 use crate::quorum::{self, QuorumState};
 use crate::target::Target;
@@ -121,8 +122,12 @@ impl Upkeep<'_> {
 
 /// The record of guards that the operator has switched off.
 fn state_skipped<S: AsRef<str>>(skipped: impl IntoIterator<Item = S>) -> Vec<Statement> {
-    let state =
-        |name: S| Statement { member: None, says: format!("The check {} is skipped.", name.as_ref()) };
+    let state = |name: S| {
+        Statement::about_cluster(
+            StatementKind::SkippedCheck,
+            format!("The check {} is skipped.", name.as_ref()),
+        )
+    };
     skipped.into_iter().map(state).collect()
 }
 

@@ -92,7 +92,7 @@ pub async fn read_member_files(
     };
     match copy {
         Observed::Known(files) => Ok(*files),
-        Observed::Unknown(why) => Err(why_not_live.unwrap_or(ErrorChain::msg(why))),
+        Observed::Unknown(why) => Err(why_not_live.unwrap_or(why.into())),
     }
 }
 

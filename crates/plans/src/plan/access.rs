@@ -2,7 +2,7 @@
 
 use crate::advice::{Advice, Repeat};
 use crate::error::ErrorChain;
-use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::facts::{BackendKind, ReasonKind, Trouble, TroubleKind};
 
 /// A request of a step that has failed.
 pub(super) struct RequestError {
@@ -23,7 +23,7 @@ impl RequestError {
         let names =
             options.map(|options| options.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(" and "));
         // That message names its own cure.
-        let names = names.filter(|_| !crate::facts::Reason::KerberosFailed.is_in(&trouble.detail));
+        let names = names.filter(|_| !trouble.detail.is(ReasonKind::KerberosFailed));
         let why =
             names.map_or_else(|| trouble.to_string(), |names| format!("{trouble}. Resume with {names}"));
         RequestError { why: ErrorChain::msg(why), is_refused: options.is_some() }

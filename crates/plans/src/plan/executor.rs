@@ -352,8 +352,9 @@ impl<'a> Executor<'a> {
         let limit = self.driver.extend_wait(Duration::from_secs(u64::from(step.settle_s)));
         let settled = Deadline::after(limit);
         // The caller names the step.
-        let describe = |unseen: ExecutionError| {
-            unseen.to_string().trim_start_matches(&format!("step {}: ", step.id)).to_owned()
+        let describe = |unseen: ExecutionError| match unseen {
+            ExecutionError::CannotSee { what, why, .. } => format!("cannot check whether {what}: {why}"),
+            other => other.to_string(),
         };
         loop {
             let not = match (self.find_unmet(step, &step.effect).await, &answer) {

@@ -3,7 +3,7 @@
 //! executor is the only code that makes its changes; the journal is what a killed run leaves for the next. None of the three
 //! knows the system: that is in the variants `Etcd(…)` of conditions and operations.
 //!
-//! - `step.rs`, `places.rs`, `outcome.rs`: the parts of a plan.
+//! - `step.rs`, `places.rs`, `outcome.rs`, `statement.rs`: the parts of a plan.
 //! - `operation/`, `condition/`: one file for each. `model/` says what each does to a model, on which generated histories look for lost
 //!   writes.
 //! - `executor.rs`, `journal.rs`, `runs.rs`, `open_runs.rs`: a run, its record, its directory, and which run a command means.
@@ -71,6 +71,7 @@ mod service;
 pub mod session;
 pub mod shared;
 pub mod shell;
+mod statement;
 mod step;
 mod step_list;
 pub mod undone_restore;
@@ -95,9 +96,10 @@ pub(crate) use identity::parse_run_time;
 pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;
 pub use operation::*;
-pub use outcome::{CopyKind, CopyStanding, DataLoss, MemberOutcome, MemberPlan, PlannedCopy, Statement};
+pub use outcome::{CopyKind, CopyStanding, DataLoss, MemberOutcome, MemberPlan, PlannedCopy};
 pub use places::{MemberDirs, Ownership, ProcessSpec, ServiceSpec};
 pub use purpose::Purpose;
+pub use statement::{Statement, StatementKind};
 pub use step::{Phase, Step, Undo};
 pub use step_list::StepList;
 
@@ -219,7 +221,7 @@ impl Plan {
     }
 
     pub fn replaces_data(&self) -> bool {
-        self.statements.iter().any(|one| one.says == REPLACES_DATA)
+        self.statements.iter().any(|one| one.is(&StatementKind::ReplacesData))
     }
 
     /// Where the run saves the data that it replaces.
@@ -245,8 +247,7 @@ impl Plan {
     }
 }
 
-/// Stored plans are recognised by these two: they must not change.
-pub const REPLACES_DATA: &str = "the backup replaces newer data (--replace-data)";
+/// Stored plans are recognised by this end of a step's id: it must not change.
 pub(crate) const SAVE_PRESENT: &str = "save-present";
 
 #[cfg(test)]

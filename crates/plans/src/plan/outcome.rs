@@ -95,16 +95,6 @@ pub enum CopyStanding {
     Unknown,
 }
 
-/// A fact that the operator confirmed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Statement {
-    /// About which member; null if it is about the cluster.
-    pub member: Option<String>,
-    /// What, as a sentence.
-    pub says: String,
-}
-
 /// What becomes of one member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -57,7 +57,7 @@ pub async fn find_missing_lock(backend: &dyn Backend, facts: &Facts) -> Option<H
     let voter = choose_voter(backend, facts, false).filter(|_| serves);
     let endpoint = voter?.endpoint.as_ref()?;
     let required = backend.marks().require_mark(endpoint, Deadline::after(QUERY_TIMEOUT)).await;
-    required.err().map(|trouble| describe_missing_lock(&trouble.detail, backend.kind().name()))
+    required.err().map(|trouble| describe_missing_lock(trouble.detail.as_str(), backend.kind().name()))
 }
 
 /// `why` is a clause.

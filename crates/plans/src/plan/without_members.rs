@@ -9,6 +9,7 @@ use super::{
     AnyCondition, AnyOperation, EtcdCondition, LOCAL_HOST, MemberOutcome, MemberPlan, Phase, Plan, Position,
     Resource, SeenCopy, Statement, Step, Undo, Unmoved, WriteFile,
 };
+use crate::plan::StatementKind;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -59,7 +60,7 @@ impl Plan {
         for member in plan.members.iter_mut().filter(|member| names.contains(&member.name)) {
             member.becomes = MemberOutcome::LeftOut;
             let says = format!("{} was lost during the run (--assume-dead)", member.name);
-            plan.statements.push(Statement { member: Some(member.name.clone()), says });
+            plan.statements.push(Statement::about_member(&member.name, StatementKind::Dead, says));
         }
         plan
     }

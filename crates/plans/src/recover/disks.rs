@@ -63,12 +63,11 @@ impl Situation {
         let is_unwritten = self.find_position(name).is_some_and(|end| !has_writes(site.backend, end));
         let disk = match &site.disk {
             _ if self.given_up.iter().any(|other| other == name) => return DiskContent::Empty,
-            Observed::Unknown(why) => return DiskContent::Unread(why.clone()),
+            Observed::Unknown(why) => return DiskContent::Unread(why.to_string()),
             Observed::Known(Some(disk)) if disk.db_bytes > 0 => disk,
             Observed::Known(_) => return DiskContent::Empty,
         };
-        let unread =
-            || DiskContent::Unread(disk.copy.reason().unwrap_or("its files were not read").to_owned());
+        let unread = || DiskContent::Unread(disk.copy.reason_or("its files were not read").to_string());
         let damage = match site.backend {
             BackendKind::Etcd => {
                 let Some(files) = site.etcd_files() else { return unread() };
@@ -92,7 +91,7 @@ impl Situation {
                 Some(Observed::Known(files)) => {
                     files.find_harmful_damage().map(|damage| format!("{}: {}", damage.at, damage.what))
                 }
-                Some(Observed::Unknown(why)) => return DiskContent::Unread(why.clone()),
+                Some(Observed::Unknown(why)) => return DiskContent::Unread(why.to_string()),
                 None => return unread(),
             },
             BackendKind::Consul | BackendKind::Vault if is_unwritten => return DiskContent::Empty,

@@ -5,19 +5,15 @@ use super::expected_loss::have_every_write;
 use super::situation::is_called;
 use super::situation::{Replacement, Situation};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
-use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::facts::{BackendKind, CommonFacts, Member, Reason};
 use crate::format::consul::explain_refused_start;
 use crate::plan::refusal::{Refusal, RefusalRule, StoppedMembers};
-use crate::plan::{MemberOutcome, Plan, Statement};
+use crate::plan::{MemberOutcome, Plan, Statement, StatementKind};
 use crate::quorum::{self, QuorumState};
 use crate::service::ServiceState;
 use crate::site::Site;
 use crate::site::gather::BOOT_TIME_S;
 use crate::start::{ExpectedData, StartProblem};
-
-// Stored plans are recognised by these words: they must not change.
-pub(super) const STARTED_EMPTY: &str = "has started without its data";
-pub(super) const HAS_OTHER_DATA: &str = "has the data of another cluster";
 
 /// What the operator confirmed, for the plan. `assumed`: the old members among those that were named.
 pub(super) fn describe_assumed_dead(
@@ -28,22 +24,32 @@ pub(super) fn describe_assumed_dead(
     let others =
         situation.assumed_dead.iter().filter(|name| !assumed.iter().any(|member| is_called(member, name)));
     let stated = assumed.iter().map(|member| member.label()).chain(others.cloned()).map(|name| {
-        let says = match situation.given_up.contains(&name) {
-            true if situation.other_disks.names.contains(&name) => {
-                format!("{name} {HAS_OTHER_DATA} or history, which is set aside (--assume-dead)")
-            }
-            true => format!("{name} {STARTED_EMPTY}, and what it has now is set aside (--assume-dead)"),
+        let (kind, says) = match situation.given_up.contains(&name) {
+            true if situation.other_disks.names.contains(&name) => (
+                StatementKind::OtherData,
+                format!(
+                    "{name} has the data of another cluster or history, which is set aside (--assume-dead)"
+                ),
+            ),
+            true => (
+                StatementKind::StartedEmpty,
+                format!(
+                    "{name} has started without its data, and what it has now is set aside (--assume-dead)"
+                ),
+            ),
             false
                 if plan
                     .members
                     .iter()
                     .any(|member| member.name == name && member.becomes != MemberOutcome::LeftOut) =>
             {
-                format!("{name} cannot bring the old quorum back (--assume-dead)")
+                (StatementKind::Dead, format!("{name} cannot bring the old quorum back (--assume-dead)"))
             }
-            false => format!("{name} is dead and will not start again (--assume-dead)"),
+            false => {
+                (StatementKind::Dead, format!("{name} is dead and will not start again (--assume-dead)"))
+            }
         };
-        Statement { member: Some(name), says }
+        Statement::about_member(name, kind, says)
     });
     stated.chain(situation.replacements.iter().map(Replacement::to_statement)).collect()
 }
@@ -113,7 +119,10 @@ fn refuse_unseen_members(situation: &Situation, common: &CommonFacts) -> Option<
             .as_ref()
             .filter(|_| quorum::lacks_address(voter))
             .map(|trouble| trouble.detail.clone());
-        unseen.push((voter.label(), detail.unwrap_or_else(|| situation.explain_unusable_host(&voter.name))));
+        unseen.push((
+            voter.label(),
+            detail.map_or_else(|| situation.explain_unusable_host(&voter.name), |why| why.to_string()),
+        ));
         super::restarted_empty::show_as_silent(voter, "it is supposed to be dead");
     }
     if !unseen.is_empty() && quorum::assess_quorum(&supposed).state == QuorumState::Lost {
@@ -426,7 +435,7 @@ impl Situation {
     /// Why the host of a member cannot be used, as a phrase.
     pub(super) fn explain_unusable_host(&self, name: &str) -> String {
         let why = self.sites.get(name).and_then(|site| site.running.reason());
-        why.map_or_else(|| self.explain_no_site(name), str::to_owned)
+        why.map_or_else(|| self.explain_no_site(name), Reason::to_string)
     }
 }
 

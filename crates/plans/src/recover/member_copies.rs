@@ -5,7 +5,7 @@ use super::destination::Destination;
 use super::situation::Situation;
 use crate::copies::{DataCopy, MemberList, Verdict, relate};
 use crate::error::{ErrorChain, format_err};
-use crate::facts::{BackendKind, EtcdStatus, LogPosition, Member, Observed, ZookeeperFiles};
+use crate::facts::{BackendKind, EtcdStatus, LogPosition, Member, Observed, Reason, ZookeeperFiles};
 use crate::plan::Position;
 use crate::profile::Consensus;
 use crate::site::{Site, UnusableData};
@@ -41,7 +41,7 @@ impl Situation {
                     Ok(DataCopy::from_zookeeper_disk(files))
                 }
                 Some(Observed::Known(_)) => Err(UnusableData::Damaged(format_err!("its files are damaged"))),
-                other => Err(unread(other.and_then(Observed::reason))),
+                other => Err(unread(other.and_then(Observed::reason).map(Reason::as_str))),
             },
             BackendKind::Consul | BackendKind::Vault => {
                 match site.raft.landmarks.as_ref().ok_or_else(|| unread(None))? {

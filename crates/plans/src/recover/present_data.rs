@@ -7,8 +7,8 @@ use crate::facts::{CommonFacts, Member};
 use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyOperation, DataLoss, LOCAL_HOST, MemberDirs, Phase, Plan, REPLACES_DATA, SAVE_PRESENT, SaveBackup,
-    SaveSnapshot, SnapshotWhole, Statement, StepList,
+    AnyOperation, DataLoss, LOCAL_HOST, MemberDirs, Phase, Plan, SAVE_PRESENT, SaveBackup, SaveSnapshot,
+    SnapshotWhole, Statement, StatementKind, StepList,
 };
 use crate::profile::SnapshotFormat;
 use crate::quorum::{assess_quorum, list_serving_voters};
@@ -33,7 +33,7 @@ impl Situation {
                     results.push(check_startable([(member, site)], common));
                     continue;
                 }
-                Some((_, Some(why))) => why.to_owned(),
+                Some((_, Some(why))) => why.to_string(),
                 None => self.explain_no_site(&member.name),
             };
             if member.reachable {
@@ -114,7 +114,8 @@ impl Situation {
         if !self.replaces_data {
             return;
         }
-        plan.statements.push(Statement { member: None, says: REPLACES_DATA.to_owned() });
+        let says = "the backup replaces newer data (--replace-data)";
+        plan.statements.push(Statement::about_cluster(StatementKind::ReplacesData, says));
         let kept = match self.find_present_source(common) {
             Some(_) => format!("The present data is saved first, to {}.", self.present_path().display()),
             None => "There is no quorum to save the present data from. Its directories are kept.".to_owned(),

@@ -9,15 +9,12 @@ use crate::facts::BackendKind;
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::{HostSpec, open_host};
-use crate::plan::{Plan, Statement};
+use crate::plan::{Plan, Statement, StatementKind};
 use crate::site::parse_peer_urls;
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use std::fmt;
 use std::time::Duration;
-
-/// Stored plans are recognised by it: it must not change.
-const OPTION_START: &str = " (--replace=";
 
 /// For the machine of the new member.
 const MACHINE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -65,8 +62,8 @@ impl fmt::Display for GivenReplacement {
 
 impl Replacement {
     pub(super) fn to_statement(&self) -> Statement {
-        let says = format!("{} takes the place of {}{OPTION_START}{})", self.new.name, self.old, self.given);
-        Statement { member: None, says }
+        let says = format!("{} takes the place of {} (--replace={})", self.new.name, self.old, self.given);
+        Statement::about_cluster(StatementKind::Replacement(self.given.to_string()), says)
     }
 }
 
@@ -80,9 +77,11 @@ pub(super) fn list_stated_replacements(plan: &Plan, lost: &[String]) -> Vec<Stri
 }
 
 pub fn list_given_replacements(plan: &Plan) -> Vec<GivenReplacement> {
-    let texts =
-        plan.statements.iter().filter_map(|one| one.says.split_once(OPTION_START)?.1.strip_suffix(')'));
-    texts.filter_map(|text| parse_replacement(text).ok()).collect()
+    let parse = |kind| match kind {
+        StatementKind::Replacement(value) => parse_replacement(&value).ok(),
+        _ => None,
+    };
+    plan.statements.iter().filter_map(Statement::kind).filter_map(parse).collect()
 }
 
 impl GivenReplacement {

@@ -2,7 +2,6 @@
 
 use super::abandoned_run::AbandonedRun;
 use super::fetched_files::describe_files;
-use super::lost_members::{HAS_OTHER_DATA, STARTED_EMPTY};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
 use crate::failure::Failure;
 use crate::hazard::{HazardName, accept_by_options};
@@ -10,7 +9,7 @@ use crate::plan::journal::{self, JournalLine, StepProgress};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, CopyKind, CopyStanding, DataLoss, EtcdCondition, EtcdOperation,
-    MemberOutcome, MemberPlan, Phase, Plan, Step,
+    MemberOutcome, MemberPlan, Phase, Plan, StatementKind, Step,
 };
 use std::path::{Path, PathBuf};
 
@@ -23,10 +22,13 @@ const HAZARDS_OF_CLUSTER: [HazardName; 5] = [
     HazardName::SecondCluster,
 ];
 
-/// A statement ends with the name of its option. Plans before version 15 record their hazards in that form too.
-const ABOUT_CLUSTER: [&str; 1] = ["--assume-paused"];
-const NO_JOBS: &str = "no job uses fencing tokens of this cluster until the recovery ends";
-const ABOUT_BACKUP: [&str; 3] = ["--replace-data", "--allow-foreign-snapshot", "--skip-trial"];
+/// The statements that a successor inherits, and the options that make them again.
+const ABOUT_CLUSTER: [(StatementKind, &str); 1] = [(StatementKind::OwnerPaused, "--assume-paused")];
+const ABOUT_BACKUP: [(StatementKind, &str); 3] = [
+    (StatementKind::ReplacesData, "--replace-data"),
+    (StatementKind::ForeignBackup, "--allow-foreign-snapshot"),
+    (StatementKind::SkippedTrial, "--skip-trial"),
+];
 
 /// The best first; the others are for the case that its source is gone too. `exists` is asked about files of this machine.
 pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path) -> bool) -> Vec<Repeat> {
@@ -38,13 +40,13 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
     for given in super::replacement::list_stated_replacements(plan, &lost) {
         from_disks = from_disks.and("--replace", [given]);
     }
-    if plan.statements.iter().any(|one| one.says.starts_with(NO_JOBS)) {
+    if plan.statements.iter().any(|one| one.is(&StatementKind::NoJobs)) {
         from_disks = from_disks.and_switch("--assume-no-jobs");
     }
     let (mut of_cluster, of_backup): (Vec<HazardName>, Vec<HazardName>) =
         plan.hazards.iter().map(|hazard| hazard.name).partition(|name| HAZARDS_OF_CLUSTER.contains(name));
     // The operator has already chosen against the members that had begun again. Once they are stopped, they are foreign disks.
-    if plan.statements.iter().any(|one| one.says.contains(STARTED_EMPTY))
+    if plan.statements.iter().any(|one| one.is(&StatementKind::StartedEmpty))
         && !of_cluster.contains(&HazardName::ForeignDisk)
     {
         of_cluster.push(HazardName::ForeignDisk);
@@ -109,7 +111,7 @@ fn has_only_given_up_disks(plan: &Plan, lines: &[JournalLine]) -> bool {
 
 pub(super) fn has_given_up_disk(member: &MemberPlan, plan: &Plan, lines: &[JournalLine]) -> bool {
     let mut own = plan.statements.iter().filter(|one| one.member.as_ref() == Some(&member.name));
-    own.any(|one| one.says.contains(STARTED_EMPTY) || one.says.contains(HAS_OTHER_DATA))
+    own.any(|one| one.is(&StatementKind::StartedEmpty) || one.is(&StatementKind::OtherData))
         && !(journal::keeps_new_data(lines) && was_started(member, plan, lines))
 }
 
@@ -161,9 +163,9 @@ fn find_fetched_database(step: &Step) -> Option<PathBuf> {
     fetch.to.ends_with("member").then(|| fetch.to.join("snap/db"))
 }
 
-fn inherit(plan: &Plan, options: Repeat, names: &[&'static str]) -> Repeat {
-    let is_stated = |name: &&&str| plan.statements.iter().any(|one| one.says.ends_with(&format!("({name})")));
-    names.iter().filter(is_stated).fold(options, |options, name| options.and_switch(name))
+fn inherit(plan: &Plan, options: Repeat, options_by_kind: &[(StatementKind, &'static str)]) -> Repeat {
+    let stated = options_by_kind.iter().filter(|(kind, _)| plan.statements.iter().any(|one| one.is(kind)));
+    stated.fold(options, |options, (_, name)| options.and_switch(name))
 }
 
 pub(super) fn find_given_backup(step: &Step) -> Option<&PathBuf> {

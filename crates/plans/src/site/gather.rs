@@ -32,7 +32,7 @@ use super::observe::{Depth, HostObservation, MemberFiles, MemberHost, ServiceRea
 use super::{MemberDisk, Site};
 use crate::diagnostic::Wait;
 use crate::error::ErrorChain;
-use crate::facts::{BackendKind, Observed};
+use crate::facts::{BackendKind, Observed, Reason};
 use crate::host::{Host, HostError, HostSpec, Hosts};
 use crate::offline::{self, EtcdFiles};
 use crate::plan::driver::free_space_near;
@@ -135,7 +135,7 @@ async fn inspect_site(
         Ok(host) if host.is_local() && !crate::os::IS_LINUX => {
             site.running = Observed::unknown(crate::os::NO_LOCAL_SERVERS)
         }
-        Err(error) => site.running = Observed::unknown(error.to_string()),
+        Err(error) => site.running = Observed::unknown(ErrorChain::from(error)),
         Ok(host) => {
             let host = host.as_ref();
             match host.volumes() {
@@ -144,7 +144,7 @@ async fn inspect_site(
             }
             if site.running.known().is_some() {
                 let boot = Service::new(host, by, None).read_boot(Deadline::after(HOST_TIMEOUT)).await;
-                site.boot = Observed::from_result(boot);
+                site.boot = Observed::from_result(boot.map_err(ErrorChain::from));
             }
         }
     }
@@ -156,7 +156,7 @@ async fn inspect_machine(site: &mut Site, place: MemberHost<'_>, reading: FileRe
     let deadline = Deadline::after(HOST_TIMEOUT);
     let mut seen = match observe_host(place, Depth::Plan, deadline).await {
         Ok(seen) => seen,
-        Err(error) => return note_failure(site, &error.into(), host, deadline).await,
+        Err(error) => return note_failure(site, error.into(), host, deadline).await,
     };
     if let Some(trace) = &seen.found.trace {
         site.service.trace = trace.clone();
@@ -198,20 +198,21 @@ async fn note_service(site: &mut Site, state: ServiceReading, host: &dyn Host, d
             true
         }
         (Err(error), _) | (_, Err(error)) => {
-            note_failure(site, &error, host, deadline).await;
-            matches!(error, ServiceError::Missing { .. })
+            let is_missing = matches!(error, ServiceError::Missing { .. });
+            note_failure(site, error, host, deadline).await;
+            is_missing
         }
     }
 }
 
-async fn note_failure(site: &mut Site, error: &ServiceError, host: &dyn Host, deadline: Deadline) {
-    site.running = Observed::unknown(error.to_string());
-    match error {
+async fn note_failure(site: &mut Site, error: ServiceError, host: &dyn Host, deadline: Deadline) {
+    match &error {
         ServiceError::Host(error) if error.is_slow_answer() => site.timed_out = Some(error.to_string()),
         ServiceError::Host(HostError::Unreachable { .. }) => {}
         ServiceError::Host(_) => site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await,
         _ => {}
     }
+    site.running = Observed::unknown(ErrorChain::from(error));
 }
 
 async fn inspect_etcd(
@@ -238,7 +239,7 @@ async fn inspect_etcd(
         }
         _ => setup.wal_dir,
     };
-    site.wal_unknown = wal_dir.reason().map(str::to_owned);
+    site.wal_unknown = wal_dir.reason().map(Reason::to_string);
     let inside = site.data_dir.join("member/wal");
     site.wal_dir = wal_dir.known().cloned().flatten().filter(|dir| *dir != inside);
     // The programs are asked for their versions while the files are fetched and verified.
@@ -261,7 +262,7 @@ async fn inspect_etcd(
     let data = site.data_part();
     site.free = free_space_near(host, data.parent().unwrap_or(&data), deadline)
         .await
-        .map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
+        .map_or_else(|why| Observed::unknown(why), Observed::Known);
 }
 
 async fn inspect_disk(
@@ -271,28 +272,28 @@ async fn inspect_disk(
     deadline: Deadline,
 ) -> Observed<Option<MemberDisk>> {
     if let Err(why) = layout::find_movable_parts(site, host, deadline).await {
-        return Observed::unknown(why.to_string());
+        return Observed::unknown(why);
     }
     let found = match host.stat(&site.data_part(), deadline).await {
         Ok(None) => return Observed::Known(None),
         Ok(Some(found)) => found,
-        Err(error) => return Observed::unknown(error.to_string()),
+        Err(error) => return Observed::unknown(ErrorChain::from(error)),
     };
     let db = match host.stat(&site.data_dir.join("member/snap/db"), deadline).await {
         Ok(db) => db,
-        Err(error) => return Observed::unknown(error.to_string()),
+        Err(error) => return Observed::unknown(ErrorChain::from(error)),
     };
     let copy = match (&db, &site.spec, reading) {
         (None, _, _) => Observed::unknown("it has no database"),
         (_, _, FileReading::None) => Observed::unknown("its files were not read"),
         (_, HostSpec::Local, _) => match read_copy(&site.data_dir, site.wal_dir.as_deref()).await {
             Ok(copy) => Observed::Known(Box::new(copy)),
-            Err(why) => Observed::unknown(why.to_string()),
+            Err(why) => Observed::unknown(why),
         },
         (_, _, FileReading::Local) => Observed::unknown("its files are on another host and were not read"),
         (_, _, FileReading::All(scratch)) => match read_remote_copy(site, host, scratch).await {
             Ok(copy) => Observed::Known(Box::new(copy)),
-            Err(why) => Observed::unknown(why.to_string()),
+            Err(why) => Observed::unknown(why),
         },
     };
     Observed::Known(Some(MemberDisk {

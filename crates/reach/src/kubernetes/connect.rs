@@ -1,7 +1,7 @@
 //! Connections to an API server, under kube's client. kube's own would run a login program three times, refuse client certificates
 //! of X.509 version 1, and delay small writes.
 
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, Trouble, TroubleKind};
 use crate::transport::tls::parse_server_name;
 use crate::transport::trouble::format_error_chain;
 use futures_util::future::{BoxFuture, FutureExt, TryFutureExt};
@@ -94,7 +94,7 @@ fn open_through_proxy(proxy: &Intercept, tls: Arc<ClientConfig>, server: Uri) ->
     let uri = proxy.uri().clone();
     let name = format!("the proxy {uri}");
     let describe =
-        move |why| io::Error::other(Trouble::new(TroubleKind::HostUnreachable, format!("{name}: {why}")));
+        move |why| io::Error::other(Trouble::new(TroubleKind::HostUnreachable, Reason::about(name, why)));
     if uri.scheme_str().is_some_and(|scheme| scheme.starts_with("socks5")) {
         let mut socks = SocksV5::new(uri, to_proxy);
         if let Some((user, password)) = proxy.raw_auth() {

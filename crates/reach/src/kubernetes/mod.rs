@@ -14,7 +14,8 @@ pub use login::{ApiAccess, Surroundings};
 use crate::deadline::Deadline;
 use crate::diagnostic::Activity;
 use crate::dialer::run_shared;
-use crate::facts::{Trouble, TroubleKind};
+use crate::error::ErrorChain;
+use crate::facts::{Reason, Trouble, TroubleKind};
 use crate::transport::http::{HttpResponse, end_request};
 use crate::transport::limits::MAX_BODY_BYTES;
 use crate::transport::trouble::{classify_error, format_error_chain};
@@ -134,7 +135,7 @@ async fn run_request<T: Send + 'static>(
 ) -> Result<T, Trouble> {
     match deadline.run(run_shared(request)).await {
         Some(Ok(result)) => result,
-        Some(Err(error)) => Err(Trouble::new(TroubleKind::NoAnswer, error.to_string())),
+        Some(Err(error)) => Err(Trouble::new(TroubleKind::NoAnswer, error)),
         None => Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")),
     }
 }
@@ -148,7 +149,9 @@ pub fn encode(text: &str) -> String {
 fn build_request(method: Method, path: &str, body: Vec<u8>) -> Result<http::Request<Vec<u8>>, Trouble> {
     let kind = if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
     let request = http::Request::builder().method(method).uri(path).header(CONTENT_TYPE, kind);
-    request.body(body).map_err(|error| Trouble::new(TroubleKind::Garbage, format!("{path}: {error}")))
+    request
+        .body(body)
+        .map_err(|error| Trouble::new(TroubleKind::Garbage, Reason::about(path, ErrorChain::from(error))))
 }
 
 /// For an answer that is not the wanted one.

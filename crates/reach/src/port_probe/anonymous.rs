@@ -3,7 +3,8 @@
 
 use super::{certificate, legacy};
 use crate::dialer::Dialer;
-use crate::facts::{ASKED_ONLY_BY_DEEP, Certificate, Listener, ListenerKind, Observed, Trouble, TroubleKind};
+use crate::error::ErrorChain;
+use crate::facts::{Certificate, Listener, ListenerKind, Observed, Reason, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::{Reply, connect_probe, connect_tls, request_page};
@@ -67,7 +68,7 @@ async fn probe_listener(dialer: &Dialer, socket: &Socket, deep: bool, deadline: 
         return plaintext_listener(socket, anonymous);
     }
     if let PlaintextReply::Unreachable(trouble) = &plain {
-        return unknown_listener(socket, &trouble.to_string());
+        return unknown_listener(socket, trouble);
     }
     let tls = probe_tls(dialer, &socket.address, socket.path, None, deadline).await;
     let speaks_tls = tls.version.is_some() || !tls.chain.is_empty();
@@ -82,7 +83,7 @@ async fn probe_listener(dialer: &Dialer, socket: &Socket, deep: bool, deadline: 
         chain: tls.certificates(),
         legacy_tls: match deep {
             true => legacy::find_accepted_versions(dialer, &socket.address, deadline).await,
-            false => Observed::unknown(ASKED_ONLY_BY_DEEP),
+            false => Observed::unknown(Reason::needs_deep()),
         },
         name_mismatch: tls.name_mismatch(&socket.address.host),
         ..unknown_listener(socket, "")
@@ -101,7 +102,8 @@ pub fn plaintext_listener(socket: &Socket, anonymous: bool) -> Listener {
     }
 }
 
-pub fn unknown_listener(socket: &Socket, why: &str) -> Listener {
+pub fn unknown_listener(socket: &Socket, why: impl Into<Reason>) -> Listener {
+    let why = &why.into();
     Listener {
         kind: socket.kind,
         address: socket.address.authority(),
@@ -201,16 +203,16 @@ impl TlsProbe {
             Ok(Reply::Closed(_)) | Err(_) if self.asked => Observed::Known(false),
             Ok(Reply::Silent) => Observed::unknown("the request in TLS got no answer"),
             Ok(_) => Observed::unknown("the answer in TLS is not HTTP"),
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
         }
     }
 
     /// The chain, read.
     pub fn certificates(&self) -> Observed<Vec<Certificate>> {
         match (&self.reply, certificate::parse_chain(&self.chain)) {
-            (Err(trouble), Ok(chain)) if chain.is_empty() => Observed::unknown(trouble.to_string()),
+            (Err(trouble), Ok(chain)) if chain.is_empty() => Observed::unknown(trouble),
             (_, Ok(chain)) => Observed::Known(chain),
-            (_, Err(why)) => Observed::unknown(why.to_string()),
+            (_, Err(why)) => Observed::unknown(why),
         }
     }
 
@@ -224,9 +226,9 @@ impl TlsProbe {
             (Ok(parsed), Ok(name)) => Observed::Known(
                 rustls::client::verify_server_name(&parsed, &name)
                     .err()
-                    .map(|error| from_tls_error(&error).detail),
+                    .map(|error| from_tls_error(&error).detail.to_string()),
             ),
-            (Err(error), _) => Observed::unknown(error.to_string()),
+            (Err(error), _) => Observed::unknown(ErrorChain::from(error)),
             (_, Err(_)) => Observed::unknown(format!("`{host}` is not a valid name")),
         }
     }

@@ -3,7 +3,7 @@
 //! answer.
 
 use crate::dialer::Dialer;
-use crate::facts::{Observed, TroubleKind, WEAK_CIPHER};
+use crate::facts::{Observed, Reason, Trouble, TroubleKind, WEAK_CIPHER};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::connect_probe;
@@ -50,7 +50,7 @@ pub async fn find_accepted_versions(
         .collect();
     match answers.iter().find_map(|(name, answer)| Some((name, answer.reason()?))) {
         Some((name, why)) if accepted.is_empty() => {
-            Observed::unknown(format!("{name} could not be asked: {why}"))
+            Observed::unknown(Reason::about(format!("{name} could not be asked"), why))
         }
         _ => Observed::Known(accepted),
     }
@@ -65,7 +65,7 @@ pub async fn probe_versions(
     let asked = VERSIONS.map(|version| async move {
         let answer = match probe_version(dialer, address, version, deadline).await {
             Ok(accepts) => Observed::Known(accepts),
-            Err(kind) => Observed::unknown(kind.name()),
+            Err(kind) => Observed::unknown(Trouble::new(kind, "")),
         };
         (version.name, answer)
     });

@@ -3,7 +3,7 @@
 use super::anonymous::{PlaintextReply, TlsProbe, probe_plaintext, probe_tls};
 use super::{certificate, legacy};
 use crate::dialer::Dialer;
-use crate::facts::{Certificate, Observed, Trouble, TroubleKind};
+use crate::facts::{Certificate, Observed, Reason, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::Reply;
@@ -92,7 +92,7 @@ pub async fn survey_tls(
     } else if answers_four_letter_word(dialer, address, deadline).await {
         Observed::Known(true)
     } else {
-        return Err(explain_unknown_protocol(&newer.reply, plaintext.reason()));
+        return Err(explain_unknown_protocol(&newer.reply, plaintext.reason().map(Reason::as_str)));
     };
     let mut versions = vec![version_support("TLS 1.3", &newer), version_support("TLS 1.2", &older)];
     versions.extend(legacy.into_iter().rev().map(|(name, accepted)| VersionSupport {
@@ -104,7 +104,7 @@ pub async fn survey_tls(
         plaintext,
         versions: if spoken { versions } else { Vec::new() },
         chain: certificate::parse_chain(&best.chain)
-            .map_err(|why| Trouble::new(TroubleKind::TlsFailure, why.to_string()))?,
+            .map_err(|why| Trouble::new(TroubleKind::TlsFailure, why))?,
         client_certificate: client_certificate_policy(&newer, &older),
         verification: verify_chain(&best.chain, address, material, now),
     })
@@ -121,7 +121,9 @@ async fn answers_four_letter_word(dialer: &Dialer, address: &Address, deadline: 
 
 fn explain_unknown_protocol(tls_reply: &Result<Reply, Trouble>, silent: Option<&str>) -> Trouble {
     match (tls_reply, silent) {
-        (_, Some(why)) => Trouble::new(TroubleKind::NoAnswer, format!("neither TLS nor plaintext: {why}")),
+        (_, Some(why)) => {
+            Trouble::new(TroubleKind::NoAnswer, Reason::about("neither TLS nor plaintext", why))
+        }
         // A TLS port would answer the handshake, if only with an alert.
         (Err(trouble), None)
             if matches!(trouble.kind, TroubleKind::EmptyReply | TroubleKind::ConnectionReset) =>
@@ -141,7 +143,7 @@ fn version_support(name: &'static str, session: &TlsProbe) -> VersionSupport {
     // A chain is presented only after the version is agreed: a later refusal does not undo it.
     let accepted = match &session.reply {
         _ if session.version.is_some() || !session.chain.is_empty() => Observed::Known(true),
-        Err(trouble) if trouble.kind == TroubleKind::NoAnswer => Observed::unknown(trouble.to_string()),
+        Err(trouble) if trouble.kind == TroubleKind::NoAnswer => Observed::unknown(trouble),
         _ => Observed::Known(false),
     };
     VersionSupport { name, accepted, suite: session.version.as_ref().map(|(_, suite)| suite.clone()) }

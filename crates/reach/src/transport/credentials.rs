@@ -4,12 +4,11 @@
 use super::address::Address;
 use super::tls::{TlsFileError, TlsMaterial};
 use crate::dialer::Dialer;
-use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::facts::{BackendKind, Reason, ReasonKind, Trouble, TroubleKind};
 use crate::target::{Auth, Secret, Target};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// It begins with the words of `Reason::CredentialsWithheld`.
 const WITHHELD: &str = "no credentials are sent to this address, because only a member reports it: add it to the \
                         endpoints or to its member in the config file, or use https with a CA file (tls.ca, --cacert)";
 
@@ -112,7 +111,9 @@ impl Credentials {
     pub fn withheld_reason(&self, address: &Address) -> Option<Trouble> {
         let has_any = self.login.is_some() || self.client_certificate().is_some();
         let withheld = has_any && !self.recipients.contains(address);
-        withheld.then(|| Trouble::new(TroubleKind::Unauthenticated, WITHHELD))
+        withheld.then(|| {
+            Trouble::new(TroubleKind::Unauthenticated, Reason::new(ReasonKind::CredentialsWithheld, WITHHELD))
+        })
     }
 
     /// Adds to a refusal that credentials were withheld, if so.
@@ -123,7 +124,7 @@ impl Credentials {
         );
         match self.withheld_reason(address) {
             Some(withheld) if refused && !is_withheld(&trouble) => {
-                Trouble::new(trouble.kind, format!("{}; {}", trouble.detail, withheld.detail))
+                Trouble::new(trouble.kind, trouble.detail.followed_by("; ").followed_by(withheld.detail))
             }
             _ => trouble,
         }
@@ -152,7 +153,7 @@ impl Credentials {
 
 /// Whether credentials were withheld, rather than refused by a server.
 pub fn is_withheld(trouble: &Trouble) -> bool {
-    trouble.detail.contains(WITHHELD)
+    trouble.detail.is(ReasonKind::CredentialsWithheld)
 }
 
 #[cfg(test)]
@@ -250,7 +251,11 @@ mod tests {
         let credentials = credentials(TlsFiles::default());
         let refused = || Trouble::new(TroubleKind::PermissionDenied, "user name is empty");
         assert!(
-            credentials.explain_refusal(refused(), &address("http://n3:2379")).detail.contains("endpoints")
+            credentials
+                .explain_refusal(refused(), &address("http://n3:2379"))
+                .detail
+                .as_str()
+                .contains("endpoints")
         );
         assert_eq!(credentials.explain_refusal(refused(), &address("http://n1:2379")), refused());
         let silent = Trouble::new(TroubleKind::NoAnswer, "silent");

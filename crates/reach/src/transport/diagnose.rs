@@ -114,12 +114,14 @@ async fn diagnose_missing_tls(
     deadline: Deadline,
 ) -> Trouble {
     let closed = trouble.kind != TroubleKind::TlsOnPlaintext;
+    let (listener, scheme) = if address.is_socket() { ("socket", "unix") } else { ("port", "http") };
     let detail = match diagnose_plaintext(dialer, address, expected, deadline).await {
         Ok(found) if found.kind == TroubleKind::ServerError => {
-            format!("the port speaks plaintext: use http://, or turn TLS on in {}", expected.name)
+            format!("the {listener} speaks plaintext: use {scheme}://, or turn TLS on in {}", expected.name)
+                .into()
         }
         _ if closed => return trouble,
-        Ok(found) => format!("the port does not speak TLS; {}", found.detail),
+        Ok(found) => format!("the {listener} does not speak TLS; {}", found.detail).into(),
         Err(_) => trouble.detail,
     };
     Trouble::new(TroubleKind::TlsOnPlaintext, detail)

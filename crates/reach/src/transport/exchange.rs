@@ -70,8 +70,7 @@ pub async fn await_connection<T>(
     match deadline.run(connection).await {
         None => Err(Trouble::new(TroubleKind::ConnectTimeout, "no answer to the connection attempt")),
         Some(result) => result.map_err(|error| {
-            classify_error(&error)
-                .unwrap_or_else(|| Trouble::new(TroubleKind::HostUnreachable, error.to_string()))
+            classify_error(&error).unwrap_or_else(|| Trouble::new(TroubleKind::HostUnreachable, error))
         }),
     }
 }
@@ -94,8 +93,9 @@ pub async fn connect_tls(
         Some(Err(error)) if unanswered.was_received() && is_handshake_failure(&error) => {
             Err(from_tls_error(&TlsError::AlertReceived(AlertDescription::CertificateRequired)))
         }
-        Some(Err(error)) => Err(classify_error(&error)
-            .unwrap_or_else(|| Trouble::new(TroubleKind::TlsFailure, error.to_string()))),
+        Some(Err(error)) => {
+            Err(classify_error(&error).unwrap_or_else(|| Trouble::new(TroubleKind::TlsFailure, error)))
+        }
         Some(Ok(stream)) => Ok(stream),
     }
 }
@@ -123,8 +123,7 @@ pub async fn request_page(
         None => Reply::Silent,
         Some(Ok(())) => Reply::Closed(empty_reply()),
         Some(Err(error)) => Reply::Closed(
-            classify_error(&error)
-                .unwrap_or_else(|| Trouble::new(TroubleKind::ConnectionReset, error.to_string())),
+            classify_error(&error).unwrap_or_else(|| Trouble::new(TroubleKind::ConnectionReset, error)),
         ),
     }
 }
@@ -152,10 +151,9 @@ pub async fn request_until_closed(
         None => Some(Trouble::new(TroubleKind::NoAnswer, "the answer did not end within the deadline")),
         // The answer is complete even if the service closes the connection without TLS's close_notify.
         Some(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof && !bytes.is_empty() => None,
-        Some(Err(error)) => Some(
-            classify_error(&error)
-                .unwrap_or_else(|| Trouble::new(TroubleKind::ConnectionReset, error.to_string())),
-        ),
+        Some(Err(error)) => {
+            Some(classify_error(&error).unwrap_or_else(|| Trouble::new(TroubleKind::ConnectionReset, error)))
+        }
         Some(Ok(())) if bytes.is_empty() => Some(empty_reply()),
         Some(Ok(())) if bytes.len() >= limit => {
             Some(Trouble::new(TroubleKind::Garbage, format!("the answer is longer than {limit} bytes")))

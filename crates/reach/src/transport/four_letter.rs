@@ -7,7 +7,7 @@ use super::tls::TlsMaterial;
 use crate::diagnostic::Activity;
 use crate::dialer::Dialer;
 use crate::error::{ErrorChain, bail};
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, Trouble, TroubleKind};
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -101,7 +101,7 @@ fn require_complete(reply: RawReply) -> Result<String, Trouble> {
         RawReply { cut: Some(trouble), bytes } => Err(Trouble::new(
             // The server answers, so it does not hang.
             if trouble.kind == TroubleKind::NoAnswer { TroubleKind::Garbage } else { trouble.kind },
-            format!("the answer was cut after {} bytes: {}", bytes.len(), trouble.detail),
+            Reason::about(format!("the answer was cut after {} bytes", bytes.len()), &trouble.detail),
         )),
     }
 }

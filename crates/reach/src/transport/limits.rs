@@ -76,7 +76,7 @@ mod tests {
     fn a_list_beyond_any_cluster_is_refused_with_its_size() {
         assert!(check_member_list(MAX_MEMBERS, MAX_ADDRESSES).is_ok());
         let why = check_member_list(3, 10_000).expect_err("too many").detail;
-        assert!(why.contains("10000 addresses (limit 256)"), "{why}");
+        assert!(why.as_str().contains("10000 addresses (limit 256)"), "{why}");
         assert!(check_member_list(MAX_MEMBERS + 1, 1).is_err());
     }
 

@@ -38,13 +38,26 @@ pub enum TlsFileError {
         if *is_given { "the password does not open it" } else { "needs a password" })]
     Password { what: &'static str, path: PathBuf, format: &'static str, is_given: bool },
     /// A private key in PEM form that needs a passphrase, or another one.
-    #[error("the client key {} is encrypted", path.display())]
+    #[error("the private key {} is encrypted", path.display())]
     Encrypted { path: PathBuf },
     /// A certificate without its key, or the reverse.
-    #[error("a client certificate and its key go together: {given} is given, {missing} is not")]
+    #[error("a certificate and its key go together: {given} is given, {missing} is not")]
     HalfAPair { given: &'static str, missing: &'static str },
-    #[error("the client key {} does not belong to the certificate {}", key.display(), cert.display())]
+    #[error("the private key {} does not belong to the certificate {}", key.display(), cert.display())]
     Mismatch { key: PathBuf, cert: PathBuf },
+}
+
+impl TlsFileError {
+    /// For the files of a listener, which are loaded like those of a client.
+    #[must_use]
+    pub fn for_server(mut self) -> TlsFileError {
+        if let Self::Unreadable { what, .. } | Self::WrongContent { what, .. } | Self::Password { what, .. } =
+            &mut self
+        {
+            *what = if *what == CLIENT_KEY { "key" } else { "certificate" };
+        }
+        self
+    }
 }
 
 impl From<TlsFileError> for Failure {

@@ -196,13 +196,16 @@ mod tests {
             CertificateError::ExpiredContext { time: at(1_800_000_000), not_after: at(1_600_000_000) };
         let trouble = from_tls_error(&TlsError::InvalidCertificate(expired));
         assert_eq!(trouble.kind, TroubleKind::CertificateExpired);
-        assert_eq!(trouble.detail, "the server's certificate expired on 2020-09-13");
+        assert_eq!(trouble.detail, "the server's certificate expired on 2020-09-13".into());
         let name = CertificateError::NotValidForNameContext {
             expected: rustls::pki_types::ServerName::try_from("n1").expect("a name"),
             presented: vec!["DnsName(\"n2\")".into(), "IpAddress(10.0.0.2)".into()],
         };
         let trouble = from_tls_error(&TlsError::InvalidCertificate(name));
-        assert_eq!(trouble.detail, "the server's certificate does not name n1 (it names n2, 10.0.0.2)");
+        assert_eq!(
+            trouble.detail,
+            "the server's certificate does not name n1 (it names n2, 10.0.0.2)".into()
+        );
     }
 
     #[test]

@@ -133,13 +133,13 @@ impl Connection {
         } else {
             trouble
         };
-        let detail = match address.is_socket() {
-            true => trouble
-                .detail
-                .replace("use https://", "use unixs://")
-                .replace("use http://", "use unix://")
-                .replace(" port", " socket"),
-            false => trouble.detail,
+        // An answer does not show what kind of address it came from.
+        let detail = match trouble.kind {
+            TroubleKind::PlaintextOnTls if address.is_socket() => {
+                "the socket speaks TLS: use unixs://".into()
+            }
+            TroubleKind::ConnectionRefused if address.is_socket() => "nothing listens on that socket".into(),
+            _ => trouble.detail,
         };
         self.credentials.explain_refusal(Trouble::new(trouble.kind, detail), address)
     }

@@ -2,7 +2,7 @@
 
 use super::ObserveOptions;
 use crate::diagnostic;
-use crate::facts::{Facts, Observed, QuorumRead, Reason};
+use crate::facts::{Facts, Observed, QuorumRead, Reason, ReasonKind};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use std::time::Duration;
@@ -61,7 +61,7 @@ pub(crate) async fn time_read<T, E>(read: impl Future<Output = Result<T, E>>) ->
 
 /// For an error that does not speak of the quorum, such as that of a rate limit. It proves neither a quorum nor its loss.
 pub(crate) fn record_other_refusal(words: &str) -> Observed<QuorumRead> {
-    Observed::unknown(format!("{}: {words}", Reason::RefusesRequests))
+    Observed::unknown(Reason::new(ReasonKind::RefusesRequests, Reason::about("it refuses requests", words)))
 }
 
 /// Awaits `read`, which started at `began`. `lacks_quorum` resolves to true when too few voters answer.

@@ -1,6 +1,6 @@
 //! Free space and permissions of the data directories of members that run on this machine according to the config file.
 
-use crate::facts::{DataDir, DirAccess, Facts, NativeFacts, Observed};
+use crate::facts::{DataDir, DirAccess, Facts, NativeFacts, Observed, Reason};
 use crate::host::HostSpec;
 use crate::host::local::has_mount_between;
 use crate::target::Target;
@@ -28,7 +28,7 @@ pub fn observe_data_dirs(target: &Target, facts: &mut Facts) {
         };
         let found = match inspect_data_dir(&dir) {
             Ok(found) => Observed::Known(found),
-            Err(error) => Observed::unknown(format!("{}: {error}", dir.display())),
+            Err(error) => Observed::unknown(Reason::about(format!("{}", dir.display()), error)),
         };
         facts.common.data_dirs.insert(name.clone(), found);
     }

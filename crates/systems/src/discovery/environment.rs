@@ -1,6 +1,7 @@
 //! Environment variables of etcd members. A member publishes its arguments, but not its environment, which can
 //! set everything too.
 
+use crate::error::ErrorChain;
 use crate::facts::{
     BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed, PeerFiles, ProcessMemory,
 };
@@ -160,7 +161,7 @@ pub(super) async fn read_variables_on_host(
 ) -> Observed<BTreeMap<String, String>> {
     match host.list_processes(&[PREFIX], deadline).await {
         Ok(processes) => find_variables_of_member(member, cmdline, &processes),
-        Err(error) => Observed::unknown(error.to_string()),
+        Err(error) => Observed::unknown(ErrorChain::from(error)),
     }
 }
 
@@ -226,7 +227,9 @@ mod tests {
         assert!(find(&[process("n1")]).reason().is_some());
         assert!(find(&[process("n2"), process("n2")]).reason().is_some());
         assert!(
-            find(&[Process { env: None, ..process("n2") }]).reason().is_some_and(|why| why.contains("root"))
+            find(&[Process { env: None, ..process("n2") }])
+                .reason()
+                .is_some_and(|why| why.as_str().contains("root"))
         );
     }
 
@@ -259,7 +262,9 @@ mod tests {
         assert!(find_environment(&k3s, Some(1000.0), &[titled]).known().is_some());
         let hidden = Process { env: None, ..process(1000) };
         assert!(
-            find_environment(&vars, Some(1000.0), &[hidden]).reason().is_some_and(|why| why.contains("root"))
+            find_environment(&vars, Some(1000.0), &[hidden])
+                .reason()
+                .is_some_and(|why| why.as_str().contains("root"))
         );
         assert_eq!(parse_boot_time("cpu 1 2\nbtime 1795600000\n"), Some(1_795_600_000.0));
     }

@@ -46,7 +46,7 @@ impl ServiceStart {
                             });
                         }
                     }
-                    Err(why) => start.server = Observed::Unknown(why.to_string()),
+                    Err(why) => start.server = Observed::unknown(why),
                 }
             }
             Some(service) => match service.kind().read_launch(host, deadline).await {
@@ -54,7 +54,7 @@ impl ServiceStart {
                     start.server = find_server(backend, service, &launch);
                     start.launch = Some(launch);
                 }
-                Err(why) => start.server = Observed::Unknown(why.to_string()),
+                Err(why) => start.server = Observed::unknown(why),
             },
         }
         start

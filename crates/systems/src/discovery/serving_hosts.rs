@@ -2,6 +2,7 @@
 //! which the API server beside it connects.
 
 use super::environment::read_variables_on_host;
+use crate::error::ErrorChain;
 use crate::facts::{Facts, Observed, OwnCertificate};
 use crate::host::{Host, HostError, HostSpec, Hosts};
 use crate::port_probe::certificate::parse_certificate;
@@ -74,8 +75,8 @@ pub async fn ask_hosts(questions: &[HostQuestion], deadline: Deadline) -> Vec<Ho
         };
         HostAnswer {
             member: question.member.clone(),
-            variables: question.cmdline.as_ref().map(|_| Observed::unknown(why.as_str())),
-            certificate: question.manifest.as_ref().map(|_| Observed::unknown(why.as_str())),
+            variables: question.cmdline.as_ref().map(|_| Observed::unknown(&why)),
+            certificate: question.manifest.as_ref().map(|_| Observed::unknown(&why)),
         }
     };
     join_all(questions.iter().map(ask)).await
@@ -88,7 +89,7 @@ async fn ask_host(host: &dyn Host, question: &HostQuestion, deadline: Deadline) 
     }
     if let Some(manifest) = &question.manifest {
         let read = read_api_server_certificate(host, manifest, deadline).await;
-        answer.certificate = read.unwrap_or_else(|error| Some(Observed::unknown(error.to_string())));
+        answer.certificate = read.unwrap_or_else(|error| Some(Observed::unknown(ErrorChain::from(error))));
     }
     answer
 }

@@ -196,7 +196,7 @@ async fn read_settings(
 ) -> Result<DeclaredStart, ErrorChain> {
     let (server, is_guessed) = match place.service.find_complete_server() {
         Observed::Known(server) => (server, false),
-        Observed::Unknown(why) => (guess_server(place, host, deadline).await.context(why)?, true),
+        Observed::Unknown(why) => (guess_server(place, host, deadline).await.context(why.as_str())?, true),
     };
     let discovery = find_system(place.service.backend).discovery();
     let mut reading = discovery.read_start_settings(&server, place.data_dir, host, deadline).await?;

@@ -7,6 +7,7 @@ use super::client::{Etcd, EtcdError, await_response, list_lock_keys};
 use crate::backend::{LOCK_EPOCH_KEY, OpenError};
 use crate::consent::Consent;
 use crate::diagnostic;
+use crate::error::ErrorChain;
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::clock::boot_time;
 use crate::lock::deadline::Renewal;
@@ -122,7 +123,7 @@ async fn wait_for_event(stream: &mut WatchStream) -> Result<(), Trouble> {
     while let Some(answer) = stream
         .message()
         .await
-        .map_err(|error| Trouble::new(TroubleKind::ConnectionReset, error.to_string()))?
+        .map_err(|error| Trouble::new(TroubleKind::ConnectionReset, ErrorChain::from(error)))?
     {
         if answer.canceled() {
             let why = format!("the server has canceled the watch {}", answer.cancel_reason());

@@ -2,7 +2,8 @@
 
 use super::discovery::Settings;
 use crate::discovery::{LaunchedServer, ServiceStart, find_process_path};
-use crate::facts::{BackendKind, Observed, Quota};
+use crate::error::ErrorChain;
+use crate::facts::{BackendKind, Observed, Quota, Reason};
 use crate::host::Host;
 use crate::service::Launch;
 use crate::transport::Deadline;
@@ -35,7 +36,7 @@ pub struct EtcdPeerUrls {
 }
 
 impl EtcdSetup {
-    fn unknown(why: &str) -> EtcdSetup {
+    fn unknown(why: &Reason) -> EtcdSetup {
         EtcdSetup {
             data_dir: Observed::unknown(why),
             wal_dir: Observed::unknown(why),
@@ -64,7 +65,12 @@ impl EtcdSetup {
     pub async fn read(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> EtcdSetup {
         let settings = match Settings::read(server, host, deadline).await {
             Ok(settings) => settings,
-            Err(why) => return EtcdSetup::unknown(&format!("its settings could not be read: {why}")),
+            Err(why) => {
+                return EtcdSetup::unknown(&Reason::about(
+                    "its settings could not be read",
+                    ErrorChain::from(why),
+                ));
+            }
         };
         let command = &server.command;
         let is_open = |text: &str| server.pid.is_none() && text.contains(SUBSTITUTIONS);
@@ -77,7 +83,7 @@ impl EtcdSetup {
         };
         let on_host = |dir: &str| match is_open(dir) {
             true => Observed::unknown(by_shell()),
-            false => Observed::from_result(server.on_host(dir)),
+            false => Observed::from_result(server.on_host(dir).map_err(ErrorChain::from)),
         };
         let urls =
             |flag: &str| settings.urls(flag).into_iter().filter(|url| !is_open(url.as_str())).collect();
@@ -147,7 +153,7 @@ mod tests {
         assert_eq!(found.process_path, Some("/var/lib/etcd/a".into()), "as its process will show it");
         let found = read_dirs("    - etcd\n    - --data-dir=/data\n    # - --wal-dir=/wal\n", "").await;
         assert!(
-            found.data_dir.reason().is_some_and(|why| why.contains("only in its container")),
+            found.data_dir.reason().is_some_and(|why| why.as_str().contains("only in its container")),
             "{found:?}"
         );
         assert_eq!(found.wal_dir, Observed::Known(None));
@@ -189,7 +195,7 @@ mod tests {
     async fn a_number_is_a_name_too() {
         let command = "    - etcd\n    - --config-file=/var/lib/etcd/etcd.conf\n";
         let found = read_dirs(command, "name: 1\n").await;
-        assert!(found.data_dir.reason().is_some_and(|why| why.contains("1.etcd")), "{found:?}");
+        assert!(found.data_dir.reason().is_some_and(|why| why.as_str().contains("1.etcd")), "{found:?}");
     }
 
     #[tokio::test]

@@ -1,7 +1,7 @@
 //! HTTP answers that say nothing about a lock: those of a gateway in front of the servers, and of a server that limits requests.
 
 use super::repeat::REPEAT_PAUSE;
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, ReasonKind, Trouble, TroubleKind};
 use crate::transport::http::HttpResponse;
 use std::cell::Cell;
 use std::time::Duration;
@@ -9,13 +9,12 @@ use std::time::Duration;
 /// Longest part of an answer that is shown.
 const MAX_SHOWN_CHARS: usize = 200;
 
-const FROM_GATEWAY: &str = "a gateway or proxy answers";
-
 /// `system`: whose answer was expected.
 pub(crate) fn describe_gateway_answer(answer: &HttpResponse, system: &str) -> Trouble {
     let text = shorten(&String::from_utf8_lossy(&answer.body));
-    let detail = format!("{FROM_GATEWAY} instead of {system}, with HTTP status {}{text}", answer.status);
-    Trouble::new(TroubleKind::WrongService, detail)
+    let detail =
+        format!("a gateway or proxy answers instead of {system}, with HTTP status {}{text}", answer.status);
+    Trouble::new(TroubleKind::WrongService, Reason::new(ReasonKind::GatewayAnswered, detail))
 }
 
 /// For HTTP status 429.
@@ -46,7 +45,8 @@ impl RetryAfter {
 
     /// `None` if the trouble is in the settings or the network: its cause is reported at once.
     pub(crate) fn pause_after(&self, trouble: &Trouble) -> Option<Duration> {
-        let may_pass = trouble.kind == TroubleKind::ServerError || trouble.detail.starts_with(FROM_GATEWAY);
+        let may_pass =
+            trouble.kind == TroubleKind::ServerError || trouble.detail.is(ReasonKind::GatewayAnswered);
         may_pass.then(|| self.0.take().max(REPEAT_PAUSE))
     }
 }

@@ -155,9 +155,9 @@ impl CommitMeasurement {
     fn add_failure(&mut self, trouble: Trouble) {
         let diagnosis = trouble.kind.name();
         let detail = trouble.detail;
-        match self.errors.iter_mut().find(|e| e.diagnosis == diagnosis && e.detail == detail) {
+        match self.errors.iter_mut().find(|e| e.diagnosis == diagnosis && e.detail == detail.as_str()) {
             Some(error) => error.count += 1,
-            None => self.errors.push(WriteFailure { diagnosis, detail, count: 1 }),
+            None => self.errors.push(WriteFailure { diagnosis, detail: detail.to_string(), count: 1 }),
         }
     }
 

@@ -9,6 +9,7 @@ use super::client::{EnsembleSession, Zookeeper};
 use crate::backend::OpenError;
 use crate::consent::Consent;
 use crate::diagnostic::{self, Activity};
+use crate::error::ErrorChain;
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::clock::boot_time;
 use crate::lock::deadline::Renewal;
@@ -120,7 +121,7 @@ fn explain_error(error: Error) -> LockError {
         Error::ConnectionLoss | Error::Timeout => TroubleKind::ConnectionReset,
         _ => TroubleKind::ServerError,
     };
-    Trouble::new(kind, error.to_string()).into()
+    Trouble::new(kind, ErrorChain::from(error)).into()
 }
 
 fn record_path(lock_path: &str) -> String {
@@ -451,7 +452,7 @@ impl LockSession for ZookeeperEntry<'_> {
             writer.commit().await.map(drop).map_err(Error::from)
         };
         match answer(deadline, write).await {
-            Err(LockError::Trouble(trouble)) if trouble.detail == Error::NoNode.to_string() => {
+            Err(LockError::Trouble(trouble)) if trouble.detail.as_str() == Error::NoNode.to_string() => {
                 Err(deleted(&own))
             }
             other => other,

@@ -294,7 +294,7 @@ impl fmt::Display for Fault {
                     TroubleKind::WrongCa => "its certificate is not signed by a trusted CA",
                     TroubleKind::CertificateName => "its certificate is for another name",
                     TroubleKind::ClientCertificate => "it requires a client certificate",
-                    _ => &trouble.detail,
+                    _ => trouble.detail.as_str(),
                 };
                 write!(f, "{host}: {why}")
             }

@@ -1,7 +1,7 @@
 //! Facts about unpacked files name the file that the user gave: the temporary one is gone when they are read.
 
 use super::OpenedBackup;
-use crate::facts::{EtcdFiles, FileFacts, FileNote, NoteSeverity, UNPACKED_NOTE};
+use crate::facts::{EtcdFiles, FileFacts, FileNote, NoteSeverity, Reason, UNPACKED_NOTE};
 use crate::failure::Failure;
 use crate::files::check_read_access;
 
@@ -29,16 +29,14 @@ impl OpenedBackup {
             }
             FileFacts::Vault(files) => {
                 let damages = files.damages.iter_mut().flat_map(|damage| [&mut damage.at, &mut damage.what]);
-                self.relabel_all(
-                    damages.chain(&mut files.notes).chain(&mut files.unread).chain([&mut files.path]),
-                );
+                self.relabel_all(damages.chain(&mut files.notes).chain([&mut files.path]));
+                self.relabel_reasons(files.unread.iter_mut());
                 files.notes.insert(0, unpacked.note.clone());
             }
             FileFacts::Consul(files) => {
                 let damages = files.damages.iter_mut().flat_map(|damage| [&mut damage.at, &mut damage.what]);
-                self.relabel_all(
-                    damages.chain(&mut files.notes).chain(&mut files.unread).chain([&mut files.path]),
-                );
+                self.relabel_all(damages.chain(&mut files.notes).chain([&mut files.path]));
+                self.relabel_reasons(files.unread.iter_mut());
                 files.notes.insert(0, unpacked.note.clone());
                 if let Some(snapshot) = &mut files.snapshot {
                     snapshot.file = self.relabel_text(&snapshot.file);
@@ -53,7 +51,8 @@ impl OpenedBackup {
     pub(super) fn relabel_etcd(&self, files: &mut EtcdFiles) {
         let Some(unpacked) = &self.unpacked else { return };
         self.relabel_all(files.damage.iter_mut().flat_map(|damage| [&mut damage.file, &mut damage.what]));
-        self.relabel_all(files.gaps.iter_mut().flat_map(|gap| [&mut gap.what, &mut gap.why]));
+        self.relabel_all(files.gaps.iter_mut().map(|gap| &mut gap.what));
+        self.relabel_reasons(files.gaps.iter_mut().map(|gap| &mut gap.why));
         self.relabel_all(files.notes.iter_mut().map(|note| &mut note.says));
         self.relabel_all(files.database.iter_mut().map(|database| &mut database.path));
         self.relabel_all(files.log.iter_mut().map(|log| &mut log.path));
@@ -65,6 +64,11 @@ impl OpenedBackup {
             weight: NoteSeverity::Info,
             says: unpacked.note.clone(),
         });
+    }
+
+    fn relabel_reasons<'a>(&self, reasons: impl Iterator<Item = &'a mut Reason>) {
+        let (read, shown) = (self.content.to_string_lossy(), self.given.to_string_lossy());
+        reasons.for_each(|reason| *reason = reason.replace_path(&read, &shown));
     }
 
     fn relabel_all<'a>(&self, texts: impl Iterator<Item = &'a mut String>) {

@@ -1,7 +1,9 @@
 mod consul;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Listener, ListenerKind, Observed};
+use crate::facts::{
+    CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Listener, ListenerKind, Observed, Reason,
+};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
@@ -70,7 +72,7 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
             }
         }
         Observed::Unknown(why) => {
-            Outcome::unknown(format!("whether authentication is on: {why}"), worst_severity(&clients))
+            Outcome::unknown(Reason::about("whether authentication is on", why), worst_severity(&clients))
         }
     }
 }
@@ -119,7 +121,7 @@ fn judge_auth_off(clients: &[&Listener]) -> Outcome {
         return Outcome::from_problem(Problem::new(severity, message).with_value("listeners", addresses));
     }
     if let Some(why) = unread {
-        let missing = format!("authentication is off; whether client certificates are required: {why}");
+        let missing = Reason::about("authentication is off; whether client certificates are required", why);
         return Outcome::unknown(missing, worst_severity(clients));
     }
     Outcome::from_problem(Problem::new(
@@ -150,7 +152,7 @@ fn check_token_type(etcd: &EtcdFacts, clients: &[&Listener]) -> Outcome {
         if kind.is_none()
             && let Some(why) = vars.unread_settings()
         {
-            tally.add_gap(format!("whether authentication uses signed tokens: {why}"), severity);
+            tally.add_gap(Reason::about("whether authentication uses signed tokens", why), severity);
         } else if kind.is_none_or(|kind| kind.starts_with("simple")) {
             let problem = Problem::new(severity, "authentication uses simple tokens, which are not signed");
             tally.add_problem(problem.with_remedy(
@@ -218,7 +220,8 @@ mod tests {
     #[test]
     fn an_unknown_state_is_undecided() {
         let mut unknown = with_anonymous_clients(etcd_cluster(3), false);
-        unknown.etcd_facts_mut().auth_enabled = Observed::unknown("no member answered");
+        unknown.etcd_facts_mut().auth_enabled =
+            Observed::unknown(Reason::nobody_to_ask("no member answered"));
         assert_unknown(&CHECK, &unknown, Severity::Critical);
         let mut unseen = with_auth_off();
         for name in ["n1", "n2", "n3"] {

@@ -1,8 +1,8 @@
 use crate::address::Address;
 use crate::checks::consul_pools::{SAME_KEY, Separation, find_separated};
 use crate::facts::{
-    CommonFacts, ConfiguredKey, ConsulFacts, ConsulMember, GossipServer, KEYRING_NOT_ASKED, KeyringFile,
-    Member, Observed, TroubleKind,
+    CommonFacts, ConfiguredKey, ConsulFacts, ConsulMember, GossipServer, KeyringFile, Member, Observed,
+    Reason, ReasonKind, TroubleKind,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
@@ -83,9 +83,9 @@ fn has_only_local_peers(member: &Member) -> bool {
 /// From the keyring: how many nodes have each key, never the keys.
 fn check_key_distribution(consul: &ConsulFacts, tally: &mut Tally) {
     if let Observed::Unknown(why) = &consul.keyring
-        && why.starts_with(KEYRING_NOT_ASKED)
+        && why.is(ReasonKind::KeyringNotAsked)
     {
-        tally.add_gap(format!("the gossip keys: {why}"), Severity::Info);
+        tally.add_gap(Reason::about("the gossip keys", why), Severity::Info);
     }
     for pool in consul.keyring.known().into_iter().flatten() {
         let partial = pool.held_by.iter().filter(|held| **held < pool.nodes).count();

@@ -1,7 +1,7 @@
 mod files;
 
 use crate::checks::consul_helpers::open_api_severity;
-use crate::facts::{CommonFacts, ConsulFacts, Member, Observed, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, Member, Observed, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 
@@ -40,7 +40,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
         )),
         Observed::Known(false) => Outcome::clear(),
         Observed::Unknown(why) => {
-            Outcome::unknown(format!("the ACL of the root node: {why}"), Severity::Info)
+            Outcome::unknown(Reason::about("the ACL of the root node", why), Severity::Info)
         }
     }
 }

@@ -1,6 +1,6 @@
 use crate::checks::versions::release::Release;
 use crate::checks::zookeeper_helpers::{each_server, is_true, shared_unknown_reason};
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
@@ -30,7 +30,7 @@ const SASL_SETTINGS: [&str; 3] =
 
 fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.settings.file) {
-        return Outcome::unknown(format!("the servers' settings: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' settings", why), Severity::Warning);
     }
     let mut all_off = true;
     let outcome = each_server(zookeeper, Severity::Warning, |member, tally| {

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts, Reason, VaultFacts, VaultState};
+use crate::facts::{CommonFacts, ConsulFacts, Reason, ReasonKind, VaultFacts, VaultState};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -32,17 +32,17 @@ const PASS_TOKEN: &str = "Pass a token with --token-file FILE, or auth.token_fil
                           needs read access to operator, keyring, agent_prefix \"\" and node_prefix \"\".";
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let mut denied: BTreeMap<&str, (&str, usize)> = BTreeMap::new();
+    let mut denied: BTreeMap<&str, (&Reason, usize)> = BTreeMap::new();
     for (path, why) in consul.members.iter().flat_map(|m| &m.denied) {
         denied.entry(path).or_insert((why, 0)).1 += 1;
     }
     if denied.is_empty() && facts.answering_servers().next().is_none() {
-        return Outcome::unknown("no member answered", Severity::Warning);
+        return Outcome::unknown(Reason::nobody_to_ask("no member answered"), Severity::Warning);
     }
-    if consul.token && denied.values().any(|(why, _)| Reason::UnknownToken.is_in(why)) {
+    if consul.token && denied.values().any(|(why, _)| why.is(ReasonKind::UnknownToken)) {
         return Outcome::NotApplicable("the cluster does not know the token: see auth".into());
     }
-    if denied.values().any(|(why, _)| Reason::PrimaryDatacenterDown.is_in(why)) {
+    if denied.values().any(|(why, _)| why.is(ReasonKind::PrimaryDatacenterDown)) {
         let message =
             "the servers cannot resolve the token, because they do not reach the primary datacenter";
         let remedy = "Repair the primary datacenter or the way to it: `consul members -wan` shows its servers. The token itself may \
@@ -61,7 +61,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
                 .with_remedy(PASS_TOKEN)
         };
         tally.add_problem(
-            problem.with_value("path", path).with_value("why", why).with_value("servers", servers),
+            problem.with_value("path", path).with_value("why", why.as_str()).with_value("servers", servers),
         );
     }
     tally.add_evidence("token", if consul.token { "given" } else { "none" });
@@ -80,7 +80,7 @@ fn judge_vault(vault: &VaultFacts, _: &CommonFacts, _: &Policy) -> Outcome {
         } else if !vault.has_token {
             warn("without a token, the member list, autopilot and the metrics cannot be read")
                 .with_remedy(pass_token)
-        } else if vault.denied.values().any(|why| Reason::InvalidToken.is_in(why)) {
+        } else if vault.denied.values().any(|why| why.is(ReasonKind::UnknownToken)) {
             warn("the token is unknown or has expired").with_remedy(pass_token)
         } else if !vault.denied.is_empty() {
             warn("the token may not read {paths}")

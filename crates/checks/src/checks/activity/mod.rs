@@ -23,9 +23,9 @@ pub(crate) use memory_use::estimate_raft_log;
 pub(crate) use restarts::list_crashes;
 pub(crate) use slow_requests::MEAN_WARN as SLOW_REQUEST;
 
-use crate::facts::Facts;
 use crate::facts::activity::{Activity, KeyTotals, KeyUse, Topic};
 use crate::facts::history::{EventKind, TimelineEvent};
+use crate::facts::{Facts, Reason};
 use crate::finding::{Check, Outcome, Severity, Tally, Value};
 use jiff::Timestamp;
 
@@ -74,11 +74,11 @@ fn judge_activity(facts: &Facts, topics: &[Topic], judge: impl FnOnce(&Activity,
     };
     let mut tally = Tally::new();
     if activity.members.is_empty() {
-        tally.add_gap("no member answered", Severity::Warning);
+        tally.add_gap(Reason::nobody_to_ask("no member answered"), Severity::Warning);
     }
     judge(activity, &mut tally);
     for unread in activity.unread.iter().filter(|unread| topics.contains(&unread.topic)) {
-        let missing = format!("{}: {}", unread.topic.label(), unread.why);
+        let missing = Reason::about(unread.topic.label(), &unread.why);
         match &unread.member {
             Some(member) => tally.add_gap_on(member, missing, Severity::Warning),
             None => tally.add_gap(missing, Severity::Warning),

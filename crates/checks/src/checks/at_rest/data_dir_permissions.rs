@@ -1,5 +1,5 @@
 use crate::checks::NO_LOCAL_DISK;
-use crate::facts::{CommonFacts, ConsulFacts, DataDir, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, DataDir, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -71,8 +71,8 @@ fn check_data_dirs(facts: &CommonFacts) -> Tally {
         let Some(dir) = tally.need(what, dir, Severity::Critical) else { return };
         tally.add_problems(find_open_permissions(dir));
         match &dir.not_all_seen {
-            Some(why) if dir.access.is_open() => tally.add_gap(format!("{what}: {why}"), Severity::Critical),
-            Some(why) => tally.add_gap_out_of_sight(format!("{what}: {why}"), Severity::Critical),
+            Some(why) if dir.access.is_open() => tally.add_gap(Reason::about(what, why), Severity::Critical),
+            Some(why) => tally.add_gap_out_of_sight(Reason::about(what, why), Severity::Critical),
             None => {}
         }
     });

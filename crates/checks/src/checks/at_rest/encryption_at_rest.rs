@@ -1,5 +1,5 @@
 use crate::facts::{
-    CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, KubernetesStore, Observed, ResourceStorage,
+    CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, KubernetesStore, Observed, Reason, ResourceStorage,
     ZookeeperFacts,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
@@ -55,7 +55,7 @@ const SECRETS: &str = "secrets";
 /// ZooKeeper does not encrypt data; disk encryption cannot be seen over the network.
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     if zookeeper.responding_members().next().is_none() {
-        return Outcome::unknown("no server answered", Severity::Info);
+        return Outcome::unknown(Reason::nobody_to_ask("no server answered"), Severity::Info);
     }
     Outcome::from_problem(
         Problem::new(Severity::Info, "ZooKeeper stores logs and snapshots unencrypted")
@@ -77,7 +77,7 @@ fn judge(etcd: &EtcdFacts, _: &CommonFacts, policy: &Policy) -> Outcome {
         }
         Observed::Known(store) => store,
         Observed::Unknown(why) => {
-            let missing = format!("whether Kubernetes secrets are stored in plaintext: {why}");
+            let missing = Reason::about("whether Kubernetes secrets are stored in plaintext", why);
             return Outcome::unknown(missing, plaintext_severity(u64::MAX, policy));
         }
     };
@@ -246,7 +246,7 @@ fn check_providers(store: &KubernetesStore, tally: &mut Tally) {
 fn report_unchecked_data(store: &KubernetesStore, policy: &Policy, tally: &mut Tally) {
     let at_worst = plaintext_severity(u64::MAX, policy);
     if let Some(why) = &store.unfinished {
-        tally.add_gap(format!("how all objects are stored: {why}"), at_worst);
+        tally.add_gap(Reason::about("how all objects are stored", why), at_worst);
     }
     for (name, storage) in store.resources.iter().filter(|(_, s)| s.unrecognised > 0) {
         let missing = format!(

@@ -102,7 +102,7 @@ mod tests {
         };
         match (problems.first(), gaps.first()) {
             (Some(problem), _) => (problem.severity, problem.sentence()),
-            (_, Some(gap)) => (gap.at_worst, gap.missing.clone()),
+            (_, Some(gap)) => (gap.at_worst, gap.missing.to_string()),
             _ => (Severity::Info, "nothing".into()),
         }
     }

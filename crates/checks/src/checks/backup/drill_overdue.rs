@@ -1,4 +1,4 @@
-use crate::facts::{BackendKind, CommonFacts, Observed};
+use crate::facts::{BackendKind, CommonFacts, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -46,7 +46,7 @@ fn judge(common: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             ));
         }
         Some(Observed::Unknown(why)) => {
-            return Outcome::unknown(format!("the drill evidence: {why}"), Severity::Warning);
+            return Outcome::unknown(Reason::about("the drill evidence", why), Severity::Warning);
         }
         Some(Observed::Known(drills)) => drills,
     };

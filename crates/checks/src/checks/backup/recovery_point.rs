@@ -1,4 +1,4 @@
-use crate::facts::{Backups, CommonFacts, Observed, RecoveryPoint};
+use crate::facts::{Backups, CommonFacts, Observed, Reason, RecoveryPoint};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -58,7 +58,10 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
             Observed::Unknown(why)
             | Observed::Known(Backups { recovery_point: Some(Observed::Unknown(why)), .. }),
         ) => {
-            return Outcome::unknown(format!("the newest moment of the backups: {why}"), Severity::Warning);
+            return Outcome::unknown(
+                Reason::about("the newest moment of the backups", why),
+                Severity::Warning,
+            );
         }
         Some(Observed::Known(backups @ Backups { recovery_point: Some(Observed::Known(point)), .. })) => {
             (backups, point)
@@ -132,7 +135,7 @@ fn check_keys(backups: &Backups, point: &RecoveryPoint, tally: &mut Tally) {
         None => {}
         Some(Observed::Unknown(why)) => {
             tally.add_gap(
-                format!("whether the configured keys open the newest moment: {why}"),
+                Reason::about("whether the configured keys open the newest moment", why),
                 Severity::Warning,
             );
         }

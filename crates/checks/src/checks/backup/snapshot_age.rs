@@ -1,6 +1,7 @@
 use crate::checks::finding_without_judgement;
 use crate::facts::{
-    Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed, UnreadBackup, UnreadEvidence,
+    Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed, Reason, UnreadBackup,
+    UnreadEvidence,
 };
 use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
@@ -123,7 +124,10 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             return Outcome::NotApplicable(why.into());
         }
         Some(Observed::Unknown(why)) => {
-            return Outcome::unknown(format!("the age of the newest snapshot: {why}"), Severity::Critical);
+            return Outcome::unknown(
+                Reason::about("the age of the newest snapshot", why),
+                Severity::Critical,
+            );
         }
         Some(Observed::Known(backups)) => backups,
     };
@@ -217,7 +221,7 @@ fn check_was_compared(backups: &Backups, tally: &mut Tally) {
         }
     };
     tally.add_gap(
-        format!("whether the cluster has the data of the newest snapshot: {why}"),
+        Reason::about("whether the cluster has the data of the newest snapshot", why),
         Severity::Warning,
     );
 }
@@ -296,7 +300,7 @@ fn check_missing_key(backups: &Backups, tally: &mut Tally) {
             tally.add_problem(problem.with_remedy(KEEP_KEY));
         }
         Observed::Unknown(why) => {
-            let missing = format!("whether the API servers can decrypt the newest snapshot: {why}");
+            let missing = Reason::about("whether the API servers can decrypt the newest snapshot", why);
             tally.add_gap_out_of_sight(missing, Severity::Critical);
         }
     }
@@ -325,7 +329,7 @@ fn check_newest_is_current(backups: &Backups, tally: &mut Tally) {
             add_problem(Severity::Critical, message, KEEP_UNSEAL_KEYS);
         }
         Some(Observed::Unknown(why)) => {
-            let missing = format!("whether the present keys unseal the newest snapshot: {why}");
+            let missing = Reason::about("whether the present keys unseal the newest snapshot", why);
             tally.add_gap_out_of_sight(missing, Severity::Critical);
         }
         Some(Observed::Known(false)) | None => {}

@@ -1,4 +1,4 @@
-use crate::facts::{Backups, CommonFacts, Observed};
+use crate::facts::{Backups, CommonFacts, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -28,7 +28,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         }
         Some(Observed::Unknown(why)) => {
             return Outcome::unknown(
-                format!("whether the snapshots are encrypted: {why}"),
+                Reason::about("whether the snapshots are encrypted", why),
                 Severity::Warning,
             );
         }

@@ -1,5 +1,5 @@
 use crate::checks::consul_snapshot::require_snapshot;
-use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot, VaultFiles};
+use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot, Reason, VaultFiles};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 
@@ -42,7 +42,7 @@ fn judge(files: &ConsulFiles, _: &Policy) -> Outcome {
     };
     let mut tally = Tally::new();
     for unread in &files.unread {
-        tally.add_gap(format!("what is only in the log: {unread}"), Severity::Critical);
+        tally.add_gap(Reason::about("what is only in the log", unread), Severity::Critical);
     }
     if matches!(files.kind, ConsulFilesKind::SnapshotDirectory | ConsulFilesKind::State) {
         let message = "this is not an archive: `consul snapshot restore` refuses it";

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -30,12 +30,12 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
         .responding_members(facts)
         .filter_map(|(_, native)| native.metrics.known()?.gauges.get("system.licenseExpiration").copied());
     if consul.responding_members(facts).next().is_none() {
-        return Outcome::unknown("no server answered", Severity::Critical);
+        return Outcome::unknown(Reason::nobody_to_ask("no server answered"), Severity::Critical);
     }
     let Some(days) = hours.map(|hours| hours / 24.0).min_by(f64::total_cmp) else {
         let mut servers = consul.responding_members(facts);
         return match servers.find_map(|(_, native)| explain_no_licence(native)) {
-            Some(why) => Outcome::unknown(format!("the licence: {why}"), Severity::Critical),
+            Some(why) => Outcome::unknown(Reason::about("the licence", why), Severity::Critical),
             None => Outcome::NothingToCheck("no server reports a licence".into()),
         };
     };
@@ -50,12 +50,12 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
 }
 
 /// Why a server may have a licence that it does not report; `None` for the Community edition, which has none.
-fn explain_no_licence(native: &ConsulMember) -> Option<String> {
+fn explain_no_licence(native: &ConsulMember) -> Option<Reason> {
     let is_enterprise = native.settings.known().map(|settings| settings.enterprise);
     match (is_enterprise, &native.metrics) {
         (Some(false), _) | (None, Observed::Known(_)) => None,
         (_, Observed::Unknown(why)) => Some(why.clone()),
-        (Some(true), Observed::Known(_)) => Some("the server's metrics do not contain it yet".to_owned()),
+        (Some(true), Observed::Known(_)) => Some("the server's metrics do not contain it yet".into()),
     }
 }
 

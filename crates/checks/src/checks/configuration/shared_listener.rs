@@ -1,6 +1,6 @@
 use super::need_settings;
 use crate::checks::versions::release::Release;
-use crate::facts::{CommonFacts, EtcdFacts};
+use crate::facts::{CommonFacts, EtcdFacts, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
@@ -22,7 +22,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     if etcd.responding_members(common).next().is_none() {
-        return Outcome::unknown("no member answered", Severity::Info);
+        return Outcome::unknown(Reason::nobody_to_ask("no member answered"), Severity::Info);
     }
     let mut shared = Vec::new();
     // Without TLS etcd separates the two itself; older releases do not have the flag.

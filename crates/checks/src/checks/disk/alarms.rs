@@ -1,5 +1,5 @@
+use crate::facts::parse_alarm;
 use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member, Quota};
-use crate::facts::{Reason, parse_alarm};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,8 +41,8 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
         for error in &status.errors {
             match parse_alarm(error) {
                 Some(alarm) => alarms.entry(alarm).or_default().push(member.label()),
-                // leader-agreement reports this.
-                None if Reason::NoLeader.is_in(error) => {}
+                // These are etcd's words, and leader-agreement reports them.
+                None if error.contains("no leader") => {}
                 None => _ = other.insert(error),
             }
         }

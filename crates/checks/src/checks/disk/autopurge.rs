@@ -1,5 +1,5 @@
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
@@ -24,7 +24,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.settings.file) {
-        return Outcome::unknown(format!("the servers' settings: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' settings", why), Severity::Warning);
     }
     each_server(zookeeper, Severity::Warning, |member, tally| {
         let key = "autopurge.purgeInterval";

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Observed};
+use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -40,8 +40,8 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
     let known = || histories.iter().filter_map(Observed::known);
     let Some(backlog) = known().map(|history| history.revisions).min() else {
         let missing = match histories.first().and_then(Observed::reason) {
-            Some(why) => format!("the compacted revision: {why}"),
-            None => "no member answered".into(),
+            Some(why) => Reason::about("the compacted revision", why),
+            None => Reason::nobody_to_ask("no member answered"),
         };
         return Outcome::unknown(missing, Severity::Warning);
     };
@@ -63,7 +63,10 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
             }
             Observed::Unknown(why) => {
                 let missing = "revisions are not compacted; whether automatic compaction is on";
-                return Outcome::unknown(format!("{backlog} {missing}: {why}"), Severity::Warning);
+                return Outcome::unknown(
+                    Reason::about(format!("{backlog} {missing}"), why),
+                    Severity::Warning,
+                );
             }
         }
     };
@@ -105,17 +108,17 @@ fn compacts_automatically(etcd: &EtcdFacts, common: &CommonFacts) -> Observed<bo
         let vars = match &member.vars {
             Observed::Known(vars) => vars,
             Observed::Unknown(why) => {
-                unseen = Some(format!("the start arguments: {why}"));
+                unseen = Some(Reason::about("the start arguments", why));
                 continue;
             }
         };
         match vars.flag_value("auto-compaction-retention") {
             Some(retention) if !is_zero_retention(retention) => return Observed::Known(true),
             Some(_) => {}
-            None => unseen = vars.unread_settings().or(unseen),
+            None => unseen = vars.unread_settings().map(Reason::from).or(unseen),
         }
     }
-    unseen.map_or(Observed::Known(false), Observed::Unknown)
+    unseen.map_or(Observed::Known(false), Observed::unknown)
 }
 
 /// `0`, `0s`, `0h`: off.

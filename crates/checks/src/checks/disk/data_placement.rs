@@ -1,5 +1,5 @@
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
-use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperMember};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
@@ -30,12 +30,12 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.settings.running)
         && zookeeper.responding_members().all(|member| configured_directory(member, "dataDir").is_none())
     {
-        return Outcome::unknown(format!("the servers' directories: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' directories", why), Severity::Warning);
     }
     each_server(zookeeper, Severity::Warning, |member, tally| {
         let Some(data) = configured_directory(member, "dataDir") else {
-            let why = member.settings.running.reason().unwrap_or("the server does not report it");
-            return tally.add_gap(format!("dataDir: {why}"), Severity::Warning);
+            let why = member.settings.running.reason_or("the server does not report it");
+            return tally.add_gap(Reason::about("dataDir", why), Severity::Warning);
         };
         let log = configured_directory(member, "dataLogDir").unwrap_or(data);
         if let Some(lost) = [data, log].into_iter().find(|path| is_temporary(path)) {

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, EtcdFacts};
+use crate::facts::{CommonFacts, EtcdFacts, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -42,7 +42,7 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
         .collect();
     sizes.sort();
     let ([(smallest, _), ..], Some((largest, fullest))) = (&sizes[..], sizes.last()) else {
-        return Outcome::unknown("no member answered", Severity::Warning);
+        return Outcome::unknown(Reason::nobody_to_ask("no member answered"), Severity::Warning);
     };
     if common.voters().count() == 1 {
         return Outcome::NothingToCheck("there is only one voter: nothing to compare".into());

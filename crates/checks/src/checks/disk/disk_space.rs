@@ -1,5 +1,5 @@
 use crate::checks::NO_LOCAL_DISK;
-use crate::facts::{CommonFacts, DataDir, DirAccess, ZookeeperFacts};
+use crate::facts::{CommonFacts, DataDir, DirAccess, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -72,11 +72,11 @@ fn judge_data_dirs(facts: &CommonFacts, policy: &Policy) -> Tally {
         let why = dir.not_all_seen.as_deref().unwrap_or_default();
         match (dir.access, low_space_problem(dir, policy)) {
             (DirAccess::Hidden, _) => {
-                tally.add_gap_out_of_sight(format!("its free disk space: {why}"), Severity::Critical)
+                tally.add_gap_out_of_sight(Reason::about("its free disk space", why), Severity::Critical)
             }
             (_, Some(problem)) => tally.add_problem(problem),
             (DirAccess::Closed, None) => {
-                let missing = format!("whether its disk has room for a copy of its data: {why}");
+                let missing = Reason::about("whether its disk has room for a copy of its data", why);
                 tally.add_gap_out_of_sight(missing, Severity::Warning);
             }
             (DirAccess::Open, None) => tally.keep_nearest(-free_percent(dir), disk_values(dir)),

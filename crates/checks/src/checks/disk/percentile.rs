@@ -2,7 +2,7 @@
 //! between 8 and 16 ms), and more samples would never decide. So a limit between the bounds is compared with the
 //! estimate, as etcd's own alerts do. Without an estimate, the result is unknown.
 
-use crate::facts::{CommonFacts, EtcdFacts, Member, Observed, SyncLatency, Window};
+use crate::facts::{CommonFacts, EtcdFacts, Member, Observed, Reason, ReasonKind, SyncLatency, Window};
 use crate::finding::{Outcome, Problem, Severity, Tally, Value, each_member, fill_template};
 use crate::policy::{Policy, Threshold};
 
@@ -34,10 +34,14 @@ pub(super) fn judge_percentile(
             }
             // The metrics have no sample: a server without writes cannot be too slow.
             (Observed::Known(_), latency) => {
-                let why = latency.and_then(Observed::reason).unwrap_or("it is not in the member list");
+                let why = latency
+                    .and_then(Observed::reason)
+                    .map_or_else(|| "it is not in the member list".into(), Reason::clone);
                 tally.add_gap(why, Severity::Warning);
             }
-            (Observed::Unknown(why), _) => tally.add_gap(format!("its metrics: {why}"), Severity::Critical),
+            (Observed::Unknown(why), _) => {
+                tally.add_gap(Reason::about("its metrics", why), Severity::Critical)
+            }
         }
     });
     // A balancer has fetched their metrics.
@@ -86,7 +90,8 @@ fn judge_member(
     }
     let may_be_critical = !few && latency.p99_high_ms.is_none_or(|high| high > critical);
     let at_worst = if may_be_critical { Severity::Critical } else { Severity::Warning };
-    tally.add_gap(fill_template(message, &values), at_worst);
+    let missing = Reason::from(fill_template(message, &values));
+    tally.add_gap(if few { missing.with_kind(ReasonKind::TooFewSamples) } else { missing }, at_worst);
 }
 
 fn message_for(latency: &SyncLatency, limit: f64) -> &'static str {

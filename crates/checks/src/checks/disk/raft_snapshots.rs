@@ -1,5 +1,7 @@
 use crate::checks::consul_helpers::recreate_if_others_serve;
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed, RaftSnapshot, RaftSnapshotsDir};
+use crate::facts::{
+    CommonFacts, ConsulFacts, ConsulMember, Observed, RaftSnapshot, RaftSnapshotsDir, Reason,
+};
 use crate::finding::{
     Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value, each_member,
 };
@@ -81,7 +83,8 @@ fn judge_snapshots_dir(dir: &RaftSnapshotsDir, repair: &'static str, policy: &Po
             }
             // A snapshot that was not checked is neither damaged nor undamaged.
             Observed::Unknown(why) if at == 0 => {
-                let missing = format!("whether its newest snapshot {} is undamaged: {why}", snapshot.name);
+                let missing =
+                    Reason::about(format!("whether its newest snapshot {} is undamaged", snapshot.name), why);
                 tally.add_gap(missing, Severity::Info);
             }
             Observed::Unknown(_) => {}

@@ -1,7 +1,7 @@
 mod files;
 
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
-use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember, ZookeeperSnapshot};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperMember, ZookeeperSnapshot};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -52,7 +52,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcome {
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.snapshot) {
-        return Outcome::unknown(format!("the servers' snapshots: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' snapshots", why), Severity::Warning);
     }
     each_server(zookeeper, Severity::Warning, |member, tally| {
         tally.add_problems(slow_snapshot_problem(member, policy));

@@ -1,5 +1,5 @@
 use crate::address::Address;
-use crate::facts::{CommonFacts, Endpoint, FROM_SHARED_ENDPOINT, Member, ZookeeperFacts};
+use crate::facts::{CommonFacts, Endpoint, Member, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 
 pub(super) const CHECK: Check = Check {
@@ -34,11 +34,11 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(facts: &CommonFacts, is_advertised: impl Fn(&str) -> bool) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Warning);
     }
     if facts.members.is_empty() {
-        let why = facts.membership.reason().unwrap_or("the member list is empty");
-        return Outcome::unknown(format!("the advertised URLs: {why}"), Severity::Warning);
+        let why = facts.membership.reason_or("the member list is empty");
+        return Outcome::unknown(Reason::about("the advertised URLs", why), Severity::Warning);
     }
     let mut tally = Tally::new();
     let mut judged = 0_usize;
@@ -50,7 +50,10 @@ fn judge(facts: &CommonFacts, is_advertised: impl Fn(&str) -> bool) -> Outcome {
             for url in member.client_urls.iter().filter(|url| is_advertised(url)) {
                 judged += 1;
                 if is_hidden_by_balancer(facts, member, url) {
-                    tally.add_gap(format!("where {url} leads: {FROM_SHARED_ENDPOINT}"), Severity::Warning);
+                    tally.add_gap(
+                        Reason::about(format!("where {url} leads"), Reason::shared_endpoint()),
+                        Severity::Warning,
+                    );
                     continue;
                 }
                 let problem = check_url(facts, member, url);

@@ -1,6 +1,7 @@
 use crate::checks::consul_pools::NEW_NODE_ID;
 use crate::facts::{
-    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, GossipServer, ProcessComparison, compare_processes,
+    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, GossipServer, ProcessComparison, Reason,
+    compare_processes,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
@@ -43,7 +44,7 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
         }
     }
     if by_identity.is_empty() {
-        return Outcome::unknown("no member answered", Severity::Critical);
+        return Outcome::unknown(Reason::nobody_to_ask("no member answered"), Severity::Critical);
     }
     let is_shared = |native: &EtcdMember| common.is_shared_endpoint(&native.endpoint);
     let mut tally = Tally::new();
@@ -92,7 +93,10 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
     let pools: Vec<&Vec<GossipServer>> =
         consul.responding_members(facts).filter_map(|(_, native)| native.gossip.known()).collect();
     if pools.is_empty() {
-        return Outcome::unknown("no server reported its gossip members", Severity::Critical);
+        return Outcome::unknown(
+            Reason::nobody_to_ask("no server reported its gossip members"),
+            Severity::Critical,
+        );
     }
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for server in pools.into_iter().flatten() {

@@ -1,5 +1,7 @@
 use crate::checks::consul_pools::{find_separated, separation_problems};
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer, Member, Role};
+use crate::facts::{
+    CommonFacts, ConsulFacts, ConsulMember, GossipServer, Member, Reason, ReasonKind, Role, TroubleKind,
+};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
@@ -25,7 +27,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         return Outcome::NotApplicable("the servers have no raft configuration yet: see quorum-lost".into());
     }
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Critical);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Critical);
     }
     let serving = quorum::assess_quorum(facts).state.is_serving();
     let mut differences = GossipDifferences::default();
@@ -35,7 +37,11 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         let Some(pool) = tally.need("its gossip members", &native.gossip, Severity::Critical) else { return };
         // Consul leaves out what the token may not read: the list would look empty.
         if !pool.iter().any(|server| server.id == member.id) {
-            let missing = "its gossip members: the token has no permission to read nodes";
+            let why = Reason::new(
+                ReasonKind::Trouble(TroubleKind::PermissionDenied),
+                "the token has no permission to read nodes",
+            );
+            let missing = Reason::about("its gossip members", why);
             return tally.add_gap(missing, Severity::Critical);
         }
         asked += 1;

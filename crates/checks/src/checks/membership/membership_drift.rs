@@ -1,7 +1,7 @@
 use crate::checks::is_listed_as_voter;
 use crate::facts::{
     CommonFacts, Endpoint, EtcdDatabase, EtcdFiles, ListedMember, Member, MembershipDriftKind,
-    MembershipView, Observed,
+    MembershipView, Observed, Reason,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
@@ -57,7 +57,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let unlisted = facts.unlisted.iter().filter(|server| !has_own_check(facts, server));
     tally.judge_each(unlisted, |server, tally| tally.add_problem(unlisted_problem(facts, server)));
     if lists.is_empty() {
-        tally.add_gap("no member reported its member list", Severity::Critical);
+        tally.add_gap(Reason::nobody_to_ask("no member reported its member list"), Severity::Critical);
         return tally.into_outcome();
     }
     for view in views.iter().filter(|view| view.interface == "raft") {
@@ -157,7 +157,7 @@ fn is_unlisted_server(facts: &CommonFacts, endpoint: &Endpoint) -> bool {
 fn judge_file(_: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
     // Later membership changes are only in the log.
     if let Some(gap) = files.gaps.first() {
-        return Outcome::unknown(format!("{}: {}", gap.what, gap.why), Severity::Critical);
+        return Outcome::unknown(Reason::about(&gap.what, &gap.why), Severity::Critical);
     }
     if files.membership.raft.is_none() {
         return Outcome::NotApplicable(

@@ -1,7 +1,7 @@
 use crate::address::Address;
 use crate::checks::moved_voters::find_address_change;
 use crate::checks::way_out::NEW_ADDRESSES;
-use crate::facts::{CommonFacts, EtcdFacts, Facts, Member, NativeFacts, TroubleKind};
+use crate::facts::{CommonFacts, EtcdFacts, Facts, Member, NativeFacts, Reason, TroubleKind};
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -49,7 +49,7 @@ fn judge(all: &Facts, _: &Policy) -> Outcome {
         return Outcome::from_problem(problem.with_basis(Basis::Inferred).with_remedy(remedy));
     }
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Warning);
     }
     let listed: Vec<(&Member, Address)> = facts
         .members
@@ -63,8 +63,8 @@ fn judge(all: &Facts, _: &Policy) -> Outcome {
         return Outcome::NothingToCheck("there is only one member: no other member connects to it".into());
     }
     if listed.is_empty() {
-        let why = facts.membership.reason().unwrap_or("the member list has no peer URL");
-        return Outcome::unknown(format!("the peer URLs: {why}"), Severity::Critical);
+        let why = facts.membership.reason_or("the member list has no peer URL");
+        return Outcome::unknown(Reason::about("the peer URLs", why), Severity::Critical);
     }
     let mut tally = Tally::new();
     tally.add_problems(moved);
@@ -148,7 +148,10 @@ fn check_connections(member: &Member, tally: &mut Tally) {
                 problem.with_prohibitions((!was_own_machine).then_some(Prohibition::NewConnections));
             tally.add_problem(problem.on_member(member.label()));
         } else if !has_shown_certificate(member, url) {
-            let missing = format!("whether its peer URL {url} works, from this machine: {}", trouble.name());
+            let missing = Reason::about(
+                format!("whether its peer URL {url} works, from this machine"),
+                trouble.without_detail(),
+            );
             tally.add_gap_on(member.label(), missing, Severity::Info);
         }
     }

@@ -2,7 +2,7 @@ mod consul;
 mod foreign_servers;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, VaultFacts, VaultState};
+use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Reason, VaultFacts, VaultState};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use foreign_servers::add_foreign_servers;
@@ -120,7 +120,10 @@ fn report_unidentified_addresses(facts: &CommonFacts, cluster: &str, tally: &mut
         let is_member = facts.members.iter().any(|m| m.endpoint.as_ref() == Some(&endpoint.url));
         let trouble = endpoint.reach.trouble().filter(|trouble| !is_member && !trouble.kind.proves_down());
         if let Some(trouble) = trouble {
-            let missing = format!("which {cluster} {} belongs to: {}", endpoint.url, trouble.name());
+            let missing = Reason::about(
+                format!("which {cluster} {} belongs to", endpoint.url),
+                trouble.without_detail(),
+            );
             tally.add_gap(missing, Severity::Critical);
         }
     }
@@ -128,7 +131,10 @@ fn report_unidentified_addresses(facts: &CommonFacts, cluster: &str, tally: &mut
 
 fn judge_clusters(facts: &CommonFacts, places: AddressesByCluster) -> Outcome {
     if places.is_empty() {
-        return Outcome::unknown("no address reported which cluster it belongs to", Severity::Critical);
+        return Outcome::unknown(
+            Reason::nobody_to_ask("no address reported which cluster it belongs to"),
+            Severity::Critical,
+        );
     }
     if places.len() == 1 {
         return judge_single_cluster(facts, places.into_keys().next().unwrap_or_default());

@@ -1,5 +1,5 @@
 use super::judge_replicas;
-use crate::facts::{CommonFacts, Observed};
+use crate::facts::{CommonFacts, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use crate::quorum::failure_tolerance;
@@ -28,7 +28,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             _ if set.is_static => return Outcome::NotApplicable("a drain does not evict static pods".into()),
             Observed::Known(budgets) => budgets,
             Observed::Unknown(why) => {
-                return Outcome::unknown(format!("the disruption budgets: {why}"), Severity::Warning);
+                return Outcome::unknown(Reason::about("the disruption budgets", why), Severity::Warning);
             }
         };
         // Further pods have no vote. Fewer voters are a finding of their own.

@@ -1,5 +1,5 @@
 use super::{STATEFUL_SETS, judge_set};
-use crate::facts::{Facts, NewVolumes, QuorumNeed, ServerContainer, Workload};
+use crate::facts::{Facts, NewVolumes, QuorumNeed, Reason, ServerContainer, Workload};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::list_serving_voters;
@@ -39,7 +39,7 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
     let now = facts.taken_at;
     judge_set(&facts.common, |workload, set| {
         if let Some(why) = &set.unread_claims {
-            return Outcome::unknown(format!("the age of the claims: {why}"), Severity::Warning);
+            return Outcome::unknown(Reason::about("the age of the claims", why), Severity::Warning);
         }
         match workload.find_new_volumes().and_then(|found| judge_volumes(&found, workload, facts, now)) {
             Some(problem) => Outcome::from_problem(problem),

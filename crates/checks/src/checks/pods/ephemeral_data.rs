@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, DataStorage, ServerContainer};
+use crate::facts::{CommonFacts, DataStorage, Reason, ServerContainer};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -37,7 +37,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let mut tally = Tally::new();
     for container in &workload.containers {
         if let Some(why) = container.storage.reason() {
-            tally.add_gap_on(label(container), format!("where its data is: {why}"), Severity::Warning);
+            tally.add_gap_on(label(container), Reason::about("where its data is", why), Severity::Warning);
         }
     }
     let is_pod = workload.stateful_set.is_some();

@@ -1,5 +1,5 @@
 use super::judge_replicas;
-use crate::facts::{CommonFacts, Observed, QuorumNeed};
+use crate::facts::{CommonFacts, Observed, QuorumNeed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -40,7 +40,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             "the liveness probe fails without a quorum: the kubelet then kills the members that are left",
         )),
         Observed::Unknown(why) => {
-            Outcome::unknown(format!("what the liveness probe does: {why}"), Severity::Warning)
+            Outcome::unknown(Reason::about("what the liveness probe does", why), Severity::Warning)
         }
     })
 }

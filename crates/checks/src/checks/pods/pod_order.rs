@@ -1,5 +1,5 @@
 use super::{NO_STATEFUL_SET, STATEFUL_SETS, judge_replicas};
-use crate::facts::{CommonFacts, Observed, QuorumNeed};
+use crate::facts::{CommonFacts, Observed, QuorumNeed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -34,7 +34,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             ))
         }
         Observed::Unknown(why) => {
-            Outcome::unknown(format!("what the readiness probe does: {why}"), Severity::Warning)
+            Outcome::unknown(Reason::about("what the readiness probe does", why), Severity::Warning)
         }
     })
 }

@@ -1,4 +1,4 @@
-use crate::facts::{BootStart, CommonFacts, Observed};
+use crate::facts::{BootStart, CommonFacts, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -37,7 +37,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             Observed::Unknown(why) => {
                 tally.add_gap_on(
                     member.label(),
-                    format!("whether it starts after a reboot: {why}"),
+                    Reason::about("whether it starts after a reboot", why),
                     Severity::Info,
                 );
             }

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, VoteRule, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, VoteRule, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
@@ -55,7 +55,7 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, policy: &Pol
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Critical);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Critical);
     }
     let voters = facts.voters().count();
     match voters {
@@ -99,8 +99,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
 }
 
 /// Explains why no voter is known.
-pub(super) fn explain_no_voters(facts: &CommonFacts) -> String {
-    format!("the number of voters: {}", facts.membership.reason().unwrap_or("the member list has no voter"))
+pub(super) fn explain_no_voters(facts: &CommonFacts) -> Reason {
+    Reason::about("the number of voters", facts.membership.reason_or("the member list has no voter"))
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@ mod consul;
 mod zookeeper;
 
 use crate::checks::is_listed_as_voter;
-use crate::facts::{CommonFacts, EtcdFacts, Member, RaftProgress};
+use crate::facts::{CommonFacts, EtcdFacts, Member, RaftProgress, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -52,8 +52,8 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     if facts.members.is_empty() {
-        let why = facts.membership.reason().unwrap_or("the member list is empty");
-        return Outcome::unknown(format!("whether there is a learner: {why}"), Severity::Warning);
+        let why = facts.membership.reason_or("the member list is empty");
+        return Outcome::unknown(Reason::about("whether there is a learner", why), Severity::Warning);
     }
     let mut tally = Tally::new();
     let learners = facts.members.iter().filter(|m| !m.voter && m.started);

@@ -1,4 +1,4 @@
-use crate::facts::{BackendKind, CommonFacts, QuorumRead, Reason};
+use crate::facts::{BackendKind, CommonFacts, QuorumRead, Reason, ReasonKind};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, QuorumState};
@@ -52,15 +52,15 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     let mut tally = Tally::new();
     let voters =
         tally.judge_each(facts.voters().filter(|m| m.reachable && !m.role.is_inactive()), |member, tally| {
-            if let Some(why) = member.quorum_read.reason().filter(|why| Reason::RefusesRequests.is_in(why)) {
-                let problem = Problem::new(Severity::Critical, "{why}").with_value("why", why);
+            if let Some(why) = member.quorum_read.reason().filter(|why| why.is(ReasonKind::RefusesRequests)) {
+                let problem = Problem::new(Severity::Critical, "{why}").with_value("why", why.as_str());
                 return tally.add_problem(problem.with_remedy(advise_on_refusal(facts.backend)));
             }
             let read = tally.need("its linearizable read", &member.quorum_read, Severity::Critical);
             read.into_iter().for_each(|read| judge_read(read, state, policy, tally));
         });
     if voters == 0 {
-        tally.add_gap("no voter answered", Severity::Critical);
+        tally.add_gap(Reason::nobody_to_ask("no voter answered"), Severity::Critical);
     }
     tally.into_outcome()
 }
@@ -97,7 +97,7 @@ fn judge_read(read: &QuorumRead, state: QuorumState, policy: &Policy, tally: &mu
         {
             let after = Value::Millis(*after_ms).to_text();
             tally.add_gap(
-                format!("a linearizable read had no result after {after}: {why}"),
+                Reason::about(format!("a linearizable read had no result after {after}"), why),
                 Severity::Critical,
             );
         }
@@ -144,8 +144,10 @@ mod tests {
     fn servers_that_refuse_requests_keep_their_quorum() {
         let mut facts = vault_cluster(3);
         for name in ["n1", "n2", "n3"] {
-            facts.member_mut(name).quorum_read =
-                Observed::unknown(format!("{}: internal error", Reason::RefusesRequests));
+            facts.member_mut(name).quorum_read = Observed::unknown(Reason::new(
+                ReasonKind::RefusesRequests,
+                "it refuses requests: internal error",
+            ));
         }
         assert_eq!(quorum::assess_quorum(&facts.0.common).state, QuorumState::Healthy);
         assert_problems(&CHECK, &facts, &[Severity::Critical; 3]);

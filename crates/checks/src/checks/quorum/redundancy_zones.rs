@@ -1,5 +1,5 @@
 use crate::checks::consul_helpers::runs_enterprise;
-use crate::facts::{CommonFacts, ConsulFacts, RedundancyZone};
+use crate::facts::{CommonFacts, ConsulFacts, Reason, RedundancyZone};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
@@ -26,7 +26,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if consul.responding_members(facts).next().is_none() {
-        return Outcome::unknown("no server answered", Severity::Warning);
+        return Outcome::unknown(Reason::nobody_to_ask("no server answered"), Severity::Warning);
     }
     if !runs_enterprise(consul, facts) {
         return Outcome::NothingToCheck("redundancy zones need Consul Enterprise".into());

@@ -1,5 +1,5 @@
 use super::even_voters::explain_no_voters;
-use crate::facts::CommonFacts;
+use crate::facts::{CommonFacts, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -34,7 +34,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Warning);
     }
     match facts.voters().count() {
         0 => Outcome::unknown(explain_no_voters(facts), Severity::Warning),

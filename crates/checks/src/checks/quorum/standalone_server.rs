@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::Policy;
 
@@ -32,7 +32,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     // A standalone server always serves.
     let serving = zookeeper.serving_members().count();
     if zookeeper.responding_members().next().is_none() {
-        return Outcome::unknown("no member answered", Severity::Critical);
+        return Outcome::unknown(Reason::nobody_to_ask("no member answered"), Severity::Critical);
     }
     let standalone = zookeeper.serving_members().filter(|(_, srvr)| srvr.mode == "standalone");
     let alone: Vec<String> = standalone.map(|(member, _)| member.label()).collect();

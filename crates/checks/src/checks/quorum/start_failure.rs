@@ -6,7 +6,7 @@ mod tests;
 use crate::causes::LastStep;
 use crate::checks::next_start::judge_next_start;
 use crate::facts::{
-    CommonFacts, ConsulFacts, Member, MemberMachine, MembershipSource, Observed, Role, ServerActivity,
+    CommonFacts, ConsulFacts, Member, MemberMachine, MembershipSource, Observed, Reason, Role, ServerActivity,
 };
 use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
 use crate::quorum::{self, QuorumState};
@@ -75,7 +75,7 @@ fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
     for (name, machine) in &facts.machines {
         match machine {
             Observed::Unknown(why) => {
-                gaps.push(Gap::new(Some(name.clone()), format!("its machine: {why}"), Severity::Warning))
+                gaps.push(Gap::new(Some(name.clone()), Reason::about("its machine", why), Severity::Warning))
             }
             Observed::Known(machine) => {
                 let severity = if machine.is_called_by_other_cluster { Severity::Critical } else { severity };

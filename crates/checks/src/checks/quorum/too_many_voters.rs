@@ -1,5 +1,5 @@
 use super::even_voters::explain_no_voters;
-use crate::facts::CommonFacts;
+use crate::facts::{CommonFacts, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -37,7 +37,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Warning);
     }
     let voters = facts.voters().count();
     let most = policy.value(&MOST_VOTERS);

@@ -1,5 +1,5 @@
 use crate::address::Address;
-use crate::facts::{CommonFacts, Member};
+use crate::facts::{CommonFacts, Member, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
@@ -79,11 +79,11 @@ fn list_initial_cluster(facts: &CommonFacts) -> String {
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Critical);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Critical);
     }
     if facts.members.is_empty() {
-        let why = facts.membership.reason().unwrap_or("the member list is empty");
-        return Outcome::unknown(format!("the members: {why}"), Severity::Critical);
+        let why = facts.membership.reason_or("the member list is empty");
+        return Outcome::unknown(Reason::about("the members", why), Severity::Critical);
     }
     let voters = facts.voters().count();
     let started = facts.voters().filter(|m| m.started).count();

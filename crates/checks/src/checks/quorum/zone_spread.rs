@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, Member};
+use crate::facts::{CommonFacts, Member, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::Policy;
 use crate::quorum;
@@ -36,7 +36,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         .filter(|container| container.node.is_some())
         .find_map(|container| container.zone.reason());
     if let Some(why) = unread.filter(|_| !facts.zones_declared) {
-        return Outcome::unknown(format!("the zones of the nodes: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the zones of the nodes", why), Severity::Warning);
     }
     if !facts.zones_declared {
         return Outcome::NotApplicable(
@@ -44,7 +44,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         );
     }
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("the current members: {why}"), Severity::Critical);
+        return Outcome::unknown(Reason::about("the current members", why), Severity::Critical);
     }
     let voters = facts.voters().count();
     match voters {

@@ -2,7 +2,7 @@ use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies
 use crate::checks::NEEDS_DEEP;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
 use crate::facts::{
-    ASKED_ONLY_BY_DEEP, CommonFacts, DIGEST_MISMATCHES, EtcdFacts, HashComparison, MemberHash, Observed,
+    CommonFacts, DIGEST_MISMATCHES, EtcdFacts, HashComparison, MemberHash, Observed, Reason, ReasonKind,
     ZookeeperFacts, ZookeeperMember, ZookeeperSrvr,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
@@ -37,11 +37,11 @@ pub(super) const CHECK: Check = Check {
 fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let comparison = match &etcd.hashes {
         Observed::Known(comparison) => comparison,
-        Observed::Unknown(why) if why == ASKED_ONLY_BY_DEEP => {
+        Observed::Unknown(why) if why.is(ReasonKind::NeedsDeep) => {
             return Outcome::NotApplicable(NEEDS_DEEP.into());
         }
         Observed::Unknown(why) => {
-            return Outcome::unknown(format!("the members' hashes: {why}"), Severity::Critical);
+            return Outcome::unknown(Reason::about("the members' hashes", why), Severity::Critical);
         }
     };
     if facts.voters().count() == 1 {
@@ -255,7 +255,7 @@ mod tests {
         assert_unknown(&CHECK, &cluster_with_hashes(&[Some((7, 5)), None, Some((7, 5))]), Severity::Critical);
         assert_unknown(&CHECK, &cluster_with_hashes(&[Some((7, 5)), None, None]), Severity::Critical);
         let mut refused = etcd_cluster(3);
-        refused.etcd_facts_mut().hashes = Observed::unknown("no voter answered");
+        refused.etcd_facts_mut().hashes = Observed::unknown(Reason::nobody_to_ask("no voter answered"));
         assert_unknown(&CHECK, &refused, Severity::Critical);
     }
 

@@ -1,6 +1,6 @@
 use super::window::WindowText;
 use crate::checks::consul_helpers::judge_leader_metrics;
-use crate::facts::{CommonFacts, ConsulFacts, EtcdCounters, EtcdFacts, Window};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdCounters, EtcdFacts, Reason, Window};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -101,8 +101,8 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
         let lease =
             native.settings.known().and_then(|settings| settings.lease_ms).filter(|lease| *lease > 0.0);
         let (Some(contact), Some(lease)) = (contact, lease) else {
-            let missing = format!("the leader has not led for {}", crate::facts::Reason::NoWholeInterval);
-            return tally.add_gap(format!("{what}: {missing}"), Severity::Warning);
+            let why = Reason::no_whole_interval("the leader has not led for");
+            return tally.add_gap(Reason::about(what, why), Severity::Warning);
         };
         if contact.max / lease * 100.0 > policy.value(&CONTACT_WARN) {
             let message = "no contact with a follower for {longest} in the last 10 s (mean {mean}); after {lease} \

@@ -1,7 +1,9 @@
 use super::window::{self, WindowText};
 use crate::checks::consul_helpers::counter;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, metric_growth, need_metric};
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, TermGrowth, VaultFacts, Window, ZookeeperFacts};
+use crate::facts::{
+    CommonFacts, ConsulFacts, EtcdFacts, Reason, TermGrowth, VaultFacts, Window, ZookeeperFacts,
+};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -139,7 +141,7 @@ fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outc
     match vault.find_active(facts).and_then(|(active, _)| active.term.known()) {
         Some(term) => tally.add_evidence("term", *term),
         None => tally.add_gap(
-            format!("the term: {}", vault.health.reason().unwrap_or("no active server answered")),
+            Reason::about("the term", vault.health.reason_or("no active server answered")),
             Severity::Warning,
         ),
     }

@@ -1,7 +1,9 @@
 mod consul;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RaftProgress, VaultFacts};
+use crate::facts::{
+    CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RaftProgress, Reason, VaultFacts,
+};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -79,7 +81,7 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
         tally.add_problems(leader_lag_problem(etcd, facts, member, status, policy.value(&BEHIND_WARN)));
     });
     if voters == 0 {
-        tally.add_gap("no voter answered", Severity::Critical);
+        tally.add_gap(Reason::nobody_to_ask("no voter answered"), Severity::Critical);
     }
     tally.add_evidence("largest_apply_lag", largest);
     tally.into_outcome()

@@ -1,8 +1,8 @@
 use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
 use crate::copies::lacks_remembered;
 use crate::facts::{
-    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RememberedPosition, VaultFacts,
-    ZookeeperFacts,
+    CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, Reason, RememberedPosition,
+    VaultFacts, ZookeeperFacts,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
@@ -104,7 +104,7 @@ struct Reading {
 fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let answered: Vec<AnsweredMember> = etcd.members_with_status(facts).collect();
     if answered.is_empty() {
-        return Outcome::unknown("no member answered", Severity::Critical);
+        return Outcome::unknown(Reason::nobody_to_ask("no member answered"), Severity::Critical);
     }
     let mut tally = Tally::new();
     if let Some(problem) = lost_revision_problem(etcd, facts) {
@@ -165,9 +165,12 @@ fn explain_no_comparison(answered: &[AnsweredMember]) -> Outcome {
         answered.iter().find_map(|(member, native, _)| Some((member, native.status_again.reason()?)));
     match unread {
         Some((member, why)) => Outcome::unknown(
-            format!(
-                "whether the members are at the same revision: the second reading of {}: {why}",
-                member.label()
+            Reason::about(
+                format!(
+                    "whether the members are at the same revision: the second reading of {}",
+                    member.label()
+                ),
+                why,
             ),
             Severity::Critical,
         ),

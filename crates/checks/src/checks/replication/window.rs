@@ -1,6 +1,6 @@
 //! Shared code of the checks that count events: the words for a time window, and the rate in it.
 
-use crate::facts::{CommonFacts, EtcdFacts, Window};
+use crate::facts::{CommonFacts, EtcdFacts, Reason, Window};
 use crate::finding::format_millis;
 
 /// Shorter windows count as this many seconds: a few events in a member's first seconds are not a rate.
@@ -38,12 +38,12 @@ impl WindowText for Window {
 }
 
 /// Explains why nothing was counted: the reason of the first member that answered.
-pub(super) fn explain_no_counts(etcd: &EtcdFacts, facts: &CommonFacts, what: &str) -> String {
+pub(super) fn explain_no_counts(etcd: &EtcdFacts, facts: &CommonFacts, what: &str) -> Reason {
     let why = match etcd.members_with_status(facts).next() {
-        Some((_, native, _)) => native.window.reason().unwrap_or("this version does not publish this metric"),
-        None => "no member answered",
+        Some((_, native, _)) => native.window.reason_or("this version does not publish this metric"),
+        None => Reason::nobody_to_ask("no member answered"),
     };
-    format!("{what}: {why}")
+    Reason::about(what, why)
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
 use crate::checks::zookeeper_helpers::severity_above;
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -35,7 +35,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
     let Some((member, srvr)) = ensemble.max_by_key(|(_, srvr)| srvr.zxid) else {
         return match zookeeper.serving_members().next() {
             Some(_) => Outcome::NotApplicable("a standalone server has no leader that steps down".into()),
-            None => Outcome::unknown("no server serves", Severity::Critical),
+            None => Outcome::unknown(Reason::nobody_to_ask("no server serves"), Severity::Critical),
         };
     };
     let counter = srvr.zxid & 0xffff_ffff;

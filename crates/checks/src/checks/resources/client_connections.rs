@@ -1,5 +1,5 @@
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
-use crate::facts::{CommonFacts, Observed, ZookeeperFacts, ZookeeperMember};
+use crate::facts::{CommonFacts, Observed, Reason, ZookeeperFacts, ZookeeperMember};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -32,7 +32,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcome {
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.admin) {
-        return Outcome::unknown(format!("the servers' settings: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' settings", why), Severity::Warning);
     }
     each_server(zookeeper, Severity::Warning, |member, tally| {
         let busiest = member.admin.and_then(|admin| admin.busiest.clone());

@@ -1,5 +1,5 @@
 use crate::checks::zookeeper_helpers::shared_unknown_reason;
-use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperMember};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -51,7 +51,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
         }
     });
     if let Some(why) = unread {
-        tally.add_gap(format!("the servers' metrics: {why}"), Severity::Info);
+        tally.add_gap(Reason::about("the servers' metrics", why), Severity::Info);
     }
     tally.add_evidence("servers", zookeeper.responding_members().count());
     tally.into_outcome()

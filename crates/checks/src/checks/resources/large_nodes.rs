@@ -1,5 +1,5 @@
 use crate::checks::zookeeper_helpers::severity_above;
-use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperFiles, ZookeeperLargeItem, ZookeeperTree};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperFiles, ZookeeperLargeItem, ZookeeperTree};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -52,7 +52,7 @@ fn judge_ensemble(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) 
         return judge_files(files, policy);
     }
     match read.iter().find_map(|files| files.reason()) {
-        Some(why) => Outcome::unknown(format!("the servers' snapshots: {why}"), Severity::Critical),
+        Some(why) => Outcome::unknown(Reason::about("the servers' snapshots", why), Severity::Critical),
         None => Outcome::NotApplicable(
             "no server files were read (use --deep on a machine with members.NAME.host = { local = true }, or give a \
              snapshot)"

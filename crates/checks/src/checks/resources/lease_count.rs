@@ -1,5 +1,5 @@
 use crate::checks::vault_helpers::judge_active_metrics;
-use crate::facts::{CommonFacts, VaultFacts};
+use crate::facts::{CommonFacts, Reason, VaultFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -34,7 +34,7 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
         }
         Some(leases) => tally.add_evidence("leases", *leases as u64),
         None => tally.add_gap(
-            format!("its leases: it has not been active for {}", crate::facts::Reason::NoWholeInterval),
+            Reason::about("its leases", Reason::no_whole_interval("it has not been active for")),
             Severity::Warning,
         ),
     })

@@ -2,7 +2,7 @@ mod zookeeper;
 
 use super::listeners::{listeners_of_kind, severity_by_reach};
 use crate::checks::consul_helpers::listens_on_loopback_only;
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Listener, ListenerKind, Member};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Listener, ListenerKind, Member, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 
@@ -53,7 +53,7 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
             Some((Some("false"), _)) | Some((None, None)) | None => {}
             Some((Some(_), _)) => check_profiling(member, tally),
             Some((None, Some(why))) => {
-                tally.add_gap(format!("whether profiling is on: {why}"), Severity::Info);
+                tally.add_gap(Reason::about("whether profiling is on", why), Severity::Info);
             }
         }
     });

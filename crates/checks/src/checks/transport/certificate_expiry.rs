@@ -1,5 +1,5 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
-use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind};
+use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, Reason, TroubleKind};
 use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -54,7 +54,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
     let expired = [TroubleKind::CertificateExpired, TroubleKind::PeerCertificateExpired];
     let refused = refused_endpoints(facts, &expired, "a certificate at {address} has expired: {detail}");
     if members_with_certificates(facts).next().is_none() && refused.is_empty() {
-        tally.add_gap("no member answered", Severity::Critical);
+        tally.add_gap(Reason::nobody_to_ask("no member answered"), Severity::Critical);
     }
     tally.add_problems(refused);
     tally.add_problems(check_simultaneous_expiry(facts, policy, now));
@@ -74,7 +74,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         // A runner of a pipeline has the config file, but often no login to the hosts.
         Observed::Unknown(why) => {
             tally.add_gap_out_of_sight(
-                format!("the API server's client certificate: {why}"),
+                Reason::about("the API server's client certificate", why),
                 Severity::Critical,
             );
         }

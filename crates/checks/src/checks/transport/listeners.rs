@@ -1,6 +1,8 @@
 //! Shared code of the checks that judge the listeners of each member.
 
-use crate::facts::{CommonFacts, Listener, ListenerKind, Member, Observed, Role, TroubleKind};
+use crate::facts::{
+    CommonFacts, Listener, ListenerKind, Member, Observed, Reason, Role, Trouble, TroubleKind,
+};
 use crate::finding::{Outcome, Problem, Severity, Tally, each_member};
 
 /// Critical, but a warning where only the machine itself can connect.
@@ -31,8 +33,9 @@ pub(super) fn add_unseen_certificates(facts: &CommonFacts, tally: &mut Tally) {
         others_use_tls || m.client_urls.iter().chain(&m.peer_urls).any(|url| url.starts_with("https://"))
     };
     for member in facts.members.iter().filter(|m| !m.reachable && uses_tls(m) && !has_certificate(m)) {
-        let why = member.trouble.as_ref().map_or("it does not answer", |trouble| trouble.name());
-        tally.add_gap_on(member.label(), format!("its certificates: {why}"), Severity::Warning);
+        let why =
+            member.trouble.as_ref().map_or_else(|| "it does not answer".into(), Trouble::without_detail);
+        tally.add_gap_on(member.label(), Reason::about("its certificates", why), Severity::Warning);
     }
 }
 

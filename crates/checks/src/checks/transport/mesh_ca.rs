@@ -1,5 +1,5 @@
 use crate::checks::consul_helpers::counter;
-use crate::facts::{CommonFacts, ConsulFacts, Observed, Reason};
+use crate::facts::{CommonFacts, ConsulFacts, Observed, Reason, ReasonKind};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -32,11 +32,11 @@ pub(super) const CHECK: Check = Check {
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let roots = match &consul.roots {
         Observed::Known(roots) => roots,
-        Observed::Unknown(why) if Reason::MeshDisabled.is_in(why) => {
+        Observed::Unknown(why) if why.is(ReasonKind::MeshDisabled) => {
             return Outcome::NothingToCheck("the service mesh is not enabled".into());
         }
         Observed::Unknown(why) => {
-            return Outcome::unknown(format!("the mesh root certificates: {why}"), Severity::Warning);
+            return Outcome::unknown(Reason::about("the mesh root certificates", why), Severity::Warning);
         }
     };
     let mut tally = Tally::new();

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Member, PeerFiles, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Member, PeerFiles, Reason, ZookeeperFacts};
 use crate::finding::{Check, Family, Gap, Outcome, Problem, Prohibition, Rule, Severity};
 use crate::policy::Policy;
 use crate::start::{Distrust, DistrustKind, TrustingPeer, find_distrust};
@@ -66,7 +66,7 @@ fn judge_peers(peers: &[TrustingPeer<'_>]) -> Outcome {
             }
             (None, Some(why)) => gaps.push(Gap::new(
                 Some(own.member.label()),
-                format!("its TLS files: {why}"),
+                Reason::about("its TLS files", why),
                 Severity::Warning,
             )),
             (None, None) => {}

@@ -33,7 +33,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
         Observed::Unknown(why) => {
             // Only with reconfiguration on is an open port critical.
             let at_worst = if reconfig { Severity::Critical } else { Severity::Info };
-            return Outcome::unknown(why.as_str(), at_worst);
+            return Outcome::unknown(why, at_worst);
         }
     };
     // SASL protects the port only if every server requires it.

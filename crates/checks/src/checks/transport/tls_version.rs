@@ -1,6 +1,6 @@
 use super::listeners::severity_by_reach;
 use crate::checks::NEEDS_DEEP;
-use crate::facts::{ASKED_ONLY_BY_DEEP, CommonFacts, Listener, Member, WEAK_CIPHER};
+use crate::facts::{CommonFacts, Listener, Member, ReasonKind, WEAK_CIPHER};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -45,7 +45,10 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     if listeners.is_empty() {
         return Outcome::NotApplicable("no listener uses TLS".into());
     }
-    if listeners.iter().all(|(_, listener)| listener.legacy_tls.reason() == Some(ASKED_ONLY_BY_DEEP)) {
+    if listeners
+        .iter()
+        .all(|(_, listener)| listener.legacy_tls.reason().is_some_and(|why| why.is(ReasonKind::NeedsDeep)))
+    {
         return Outcome::NotApplicable(NEEDS_DEEP.into());
     }
     let mut tally = Tally::new();

@@ -1,4 +1,4 @@
-use crate::facts::{EtcdDatabase, EtcdFiles, EtcdFilesKind, MembershipDriftKind};
+use crate::facts::{EtcdDatabase, EtcdFiles, EtcdFilesKind, MembershipDriftKind, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
@@ -59,7 +59,7 @@ fn judge(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
     }
     add_v2_data(files, &mut tally);
     for part in &files.gaps {
-        tally.add_gap(format!("what {} contains: {}", part.what, part.why), Severity::Critical);
+        tally.add_gap(Reason::about(format!("what {} contains", part.what), &part.why), Severity::Critical);
     }
     if files.kind != EtcdFilesKind::DataDirectory {
         let missing = "whether data of the v2 API is left: only a member's data directory shows it";

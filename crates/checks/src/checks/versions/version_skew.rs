@@ -2,7 +2,7 @@ use super::release::{
     MembersByRelease, Release, describe_releases, group_consul_servers, group_etcd_members,
     group_zookeeper_servers,
 };
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Observed, VaultFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Observed, Reason, VaultFacts, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
@@ -105,11 +105,11 @@ fn check_cluster_version(etcd: &EtcdFacts, common: &CommonFacts, oldest: Release
         None => {
             let why = match reported.first() {
                 // Members report this text until the first leader has set a version.
-                Some(Observed::Known(text)) => format!("the members report `{text}`"),
+                Some(Observed::Known(text)) => format!("the members report `{text}`").into(),
                 Some(Observed::Unknown(why)) => why.clone(),
-                None => "no member reports it".into(),
+                None => Reason::nobody_to_ask("no member reports it"),
             };
-            tally.add_gap(format!("the cluster version: {why}"), Severity::Warning);
+            tally.add_gap(Reason::about("the cluster version", why), Severity::Warning);
         }
     }
 }

@@ -6,7 +6,7 @@ use super::peers_file::{is_node_id, read_node_id, read_peers_file, report_missin
 use super::{describe_snapshot, read_small_file, read_snapshot_parts};
 use crate::facts::{
     ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore, ConsulPeersFile,
-    ConsulRaftSnapshot, ConsulSnapshot,
+    ConsulRaftSnapshot, ConsulSnapshot, Reason,
 };
 use crate::format::consul::{LAST_SEEN_FILE, SnapshotName, explain_refused_start, parse_last_seen};
 use crate::format::source::{Damage, Damages, Location};
@@ -143,7 +143,7 @@ fn read_raft_snapshots(
                 describe_snapshot(&own, &own.join("state.bin"), snapshot, now, &mut wrong)?
             }
             Err((file, error)) => {
-                facts.unread.push(format!("raft/snapshots/{name}/{file}: {error}"));
+                facts.unread.push(Reason::about(format!("raft/snapshots/{name}/{file}"), error));
                 continue;
             }
         };

@@ -70,5 +70,5 @@ fn verify_files(path: &Path, now: Timestamp) -> Result<ConsulFiles, KeysError> {
             "it is of Consul Enterprise, whose namespaces quorate does not tell apart",
         ));
     }
-    files.unread.first().cloned().map_or(Ok(files), |why| Err(KeysError::Insufficient(ErrorChain::msg(why))))
+    files.unread.first().cloned().map_or(Ok(files), |why| Err(KeysError::Insufficient(why.into())))
 }

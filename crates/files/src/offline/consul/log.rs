@@ -5,7 +5,7 @@ use super::super::recognise::{
     Unrecognised, is_raft_log_store, list_names, unexpected_content, unreadable_path,
 };
 use super::super::vault::find_data_dir;
-use crate::facts::{ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore};
+use crate::facts::{ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore, Reason};
 use crate::files::{ConsulLogFiles, FileSource};
 use crate::format::consul::{ConsulEntry, LogStore, is_segment_name, play_back_entries, read_log_store};
 use crate::format::source::{Damage, Damages, Location, Source};
@@ -78,7 +78,7 @@ pub(in crate::offline) fn is_unlocked(file: &Path) -> bool {
 
 pub(in crate::offline) fn name_lock_holder(file: &Path, facts: &mut ConsulFiles) -> Option<String> {
     let holder =
-        lock_holder::find_lock_holder(&[file]).map_err(|why| facts.unread.push(why.to_string())).ok()??;
+        lock_holder::find_lock_holder(&[file]).map_err(|why| facts.unread.push(why.into())).ok()??;
     let name = holder.command.unwrap_or_else(|| "a process".to_owned());
     Some(holder.pid.map_or_else(|| name.clone(), |pid| format!("{name} (pid {pid})")))
 }
@@ -101,7 +101,7 @@ pub(in crate::offline) fn read_log(
                 return None;
             }
             Err(error) => {
-                facts.unread.push(error.to_string());
+                facts.unread.push(error.into());
                 return None;
             }
         };
@@ -137,7 +137,7 @@ pub(in crate::offline) fn read_log(
         earlier = found;
         why = "a server changed it each time while it was read".to_owned();
     }
-    facts.unread.push(format!("{}: {why}", store.entry_name()));
+    facts.unread.push(Reason::about(format!("{}", store.entry_name()), why));
     None
 }
 

@@ -3,7 +3,7 @@
 use super::database::SURGERY;
 use super::layout::{EtcdLayout, as_segments, open_log_files, open_regular_file};
 use super::snapshot_ahead::uses_log_marks;
-use crate::facts::{DATABASE, EtcdFiles, EtcdFilesKind, PARTS_TOGETHER};
+use crate::facts::{DATABASE, EtcdFiles, EtcdFilesKind, PARTS_TOGETHER, Reason};
 use crate::format::etcd::salvage::find_disputed_write;
 use crate::format::etcd::wal::LogScan;
 use crate::format::etcd::{SnapFile, SystemRecords};
@@ -30,7 +30,7 @@ pub(super) fn compare_writes(parts: &EtcdLayout, facts: &mut EtcdFiles) {
             );
             facts.add_damage(&path.display().to_string(), PARTS_TOGETHER, what);
         }
-        Err(error) => facts.add_unread(DATABASE, format!("it was not compared with the log: {error}")),
+        Err(error) => facts.add_unread(DATABASE, Reason::about("it was not compared with the log", error)),
     }
 }
 

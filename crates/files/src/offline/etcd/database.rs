@@ -35,8 +35,6 @@ const MAX_RESOURCES: usize = 1000;
 /// The kind of the note about a database that was edited by hand.
 pub(super) const SURGERY: &str = "surgery";
 
-const KEPT_CHANGING: Reason = Reason::KeptChanging;
-
 /// The digest of a snapshot, and the SHA-256 of the whole file in hex.
 pub type ComputedDigest = (SnapshotDigest, String);
 
@@ -68,7 +66,7 @@ pub(super) fn read_database(path: &Path, facts: &mut EtcdFiles) -> Option<System
                     io::ErrorKind::NotFound => {
                         facts.add_damage(&path.display().to_string(), Location::File, "there is no database")
                     }
-                    _ => facts.add_unread(DATABASE, error.to_string()),
+                    _ => facts.add_unread(DATABASE, error),
                 }
                 return None;
             }
@@ -86,7 +84,7 @@ pub(super) fn read_database(path: &Path, facts: &mut EtcdFiles) -> Option<System
             Ok(read) => record_database(read, &source, path, facts),
             // No server runs on a database that is broken at its root: the file changed while it was read.
             Err(damage) if live => {
-                facts.add_unread(DATABASE, format!("{KEPT_CHANGING}: {damage}"));
+                facts.add_unread(DATABASE, Reason::kept_changing().followed_by(format!(": {damage}")));
                 None
             }
             Err(damage) => {
@@ -118,7 +116,7 @@ pub(super) fn verify_beside(
         Err(damage) => facts.add_damage("", &damage.at, damage.what),
     }
     for part in std::mem::take(&mut facts.gaps) {
-        facts.add_damage("", part.what, part.why);
+        facts.add_damage("", part.what, part.why.as_str());
     }
     match (facts.damage.into_iter().next(), facts.database) {
         (None, Some(database)) => Ok(database),
@@ -224,7 +222,10 @@ fn record_database(
         }
         facts.damage_more += structure.damages.more + damages.more;
     } else {
-        facts.add_unread(DATABASE, format!("{KEPT_CHANGING}; its numbers are not of a single moment"));
+        facts.add_unread(
+            DATABASE,
+            Reason::kept_changing().followed_by("; its numbers are not of a single moment"),
+        );
     }
     match read.digest {
         Some(Ok((digest, sha256))) => {

@@ -54,7 +54,7 @@ pub(super) fn record_log(
     let ScannedLog { files, scan } = match scanned {
         Ok(scanned) => scanned,
         Err(error) => {
-            facts.add_unread(WRITE_AHEAD_LOG, error.to_string());
+            facts.add_unread(WRITE_AHEAD_LOG, error);
             return None;
         }
     };

@@ -8,6 +8,7 @@ pub use stages::{Stage, StageTime, TimerTotals};
 pub use usage::{Counter, Gauge, RatePart, Reading, RequestKind, RequestTotals, Sample, Usage};
 
 use super::history::History;
+use crate::facts::Reason;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -376,7 +377,9 @@ pub struct Unread {
     /// Which part.
     pub topic: Topic,
     /// The reason, and what to do.
-    pub why: String,
+    #[serde(serialize_with = "super::serialize_words")]
+    #[schemars(with = "String")]
+    pub why: Reason,
 }
 
 /// A part of a diagnosis.

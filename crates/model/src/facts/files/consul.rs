@@ -1,6 +1,6 @@
 //! What Consul's files hold, as plain data. Secrets are counted; none is kept.
 
-use crate::facts::{FilesVerdict, Landmarks, StoredDamage};
+use crate::facts::{FilesVerdict, Landmarks, Reason, StoredDamage};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -19,7 +19,9 @@ pub struct ConsulFiles {
     /// Number of further entries that are not listed.
     pub more_damages: u64,
     /// Data that could not be read, with the reason.
-    pub unread: Vec<String>,
+    #[serde(serialize_with = "crate::facts::serialize_all_words")]
+    #[schemars(with = "Vec<String>")]
+    pub unread: Vec<Reason>,
     /// Further notes, as sentences.
     pub notes: Vec<String>,
     /// The snapshot; for a data directory the newest undamaged one. `null` when there is none.

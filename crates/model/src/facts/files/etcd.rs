@@ -2,6 +2,7 @@
 //! etcd's own tools print them. Fields that are not serialized are in the document of `snapshot verify` only.
 
 use super::{EntryMark, EtcdDatabase, EtcdLog, FilesVerdict, IndexSpan, LogPosition};
+use crate::facts::Reason;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -275,7 +276,9 @@ pub struct UnreadPart {
     /// What could not be read.
     pub what: String,
     /// The reason.
-    pub why: String,
+    #[serde(serialize_with = "crate::facts::serialize_words")]
+    #[schemars(with = "String")]
+    pub why: Reason,
 }
 
 impl EtcdFiles {
@@ -294,7 +297,7 @@ impl EtcdFiles {
         }
     }
 
-    pub fn add_unread(&mut self, what: impl Into<String>, why: impl Into<String>) {
+    pub fn add_unread(&mut self, what: impl Into<String>, why: impl Into<Reason>) {
         self.gaps.push(UnreadPart { what: what.into(), why: why.into() });
     }
 

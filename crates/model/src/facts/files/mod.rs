@@ -28,6 +28,7 @@ use super::{
     BackendKind, CommonFacts, ConsulFacts, EtcdFacts, Facts, NativeFacts, Observed, VaultFacts,
     ZookeeperFacts,
 };
+use crate::facts::Reason;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -109,12 +110,12 @@ impl FileFacts {
     }
 
     /// Reasons why some data could not be read.
-    pub fn unread_reasons(&self) -> Vec<&str> {
+    pub fn unread_reasons(&self) -> Vec<&Reason> {
         match self {
-            FileFacts::Etcd(files) => files.gaps.iter().map(|gap| gap.why.as_str()).collect(),
+            FileFacts::Etcd(files) => files.gaps.iter().map(|gap| &gap.why).collect(),
             FileFacts::Zookeeper(_) => Vec::new(),
-            FileFacts::Consul(files) => files.unread.iter().map(String::as_str).collect(),
-            FileFacts::Vault(files) => files.unread.iter().map(String::as_str).collect(),
+            FileFacts::Consul(files) => files.unread.iter().collect(),
+            FileFacts::Vault(files) => files.unread.iter().collect(),
         }
     }
 

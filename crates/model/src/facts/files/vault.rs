@@ -1,7 +1,7 @@
 //! What Vault's files hold, as plain data. Their values are encrypted, and only the beginnings of their paths are kept.
 
 use crate::facts::activity::KeyUse;
-use crate::facts::{ConsulLogStore, ConsulStoredServer, FilesVerdict, Landmarks, StoredDamage};
+use crate::facts::{ConsulLogStore, ConsulStoredServer, FilesVerdict, Landmarks, Reason, StoredDamage};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +19,9 @@ pub struct VaultFiles {
     /// Number of further entries that are not listed.
     pub more_damages: u64,
     /// Data that could not be read, with the reason.
-    pub unread: Vec<String>,
+    #[serde(serialize_with = "crate::facts::serialize_all_words")]
+    #[schemars(with = "Vec<String>")]
+    pub unread: Vec<Reason>,
     /// Further notes, as sentences.
     pub notes: Vec<String>,
     /// That of the snapshot, or of `vault.db`; `null` if it cannot be read.

@@ -1,7 +1,7 @@
 //! Places at which a new member would harm another one, or could not join.
 
 use super::{Joining, Machine};
-use crate::facts::{Member, Observed, StartMounts};
+use crate::facts::{Member, Observed, Reason, StartMounts};
 use crate::maintain::Upkeep;
 use crate::plan::Ownership;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -13,7 +13,7 @@ use crate::site::startable::{check_mount_owners, check_startable};
 impl Machine {
     /// Why nothing can be done there, as a phrase; `None` if its host and its service have answered.
     pub fn find_silence(&self) -> Option<&str> {
-        self.site.running.reason()
+        self.site.running.reason().map(Reason::as_str)
     }
 
     /// The number of the ZooKeeper server that its own member list has at this address.

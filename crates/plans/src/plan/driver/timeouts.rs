@@ -59,7 +59,7 @@ impl Timeouts {
     ) -> ErrorChain {
         match self
             .find_limit(action)
-            .filter(|(limit, _)| took >= limit.mul_f32(0.9) && why.split_advice().1.is_none())
+            .filter(|(limit, _)| took >= limit.mul_f32(0.9) && why.find_advice().is_none())
         {
             Some((limit, option)) => {
                 why.advise(format!("{option} raises the limit of {}", humantime::format_duration(limit)))

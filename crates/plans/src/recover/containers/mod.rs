@@ -12,13 +12,14 @@ mod together;
 use super::observe::{SeenCluster, complete_situation};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::Situation;
+use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::hazard::{Hazard, HazardName};
 
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::Facts;
 use crate::failure::Failure;
-use crate::host::volumes::{BEFORE_ADVICE, HoldObstacle, ObstacleKind};
+use crate::host::volumes::{HoldObstacle, ObstacleKind};
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::LOCAL_HOST;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -197,20 +198,18 @@ fn check_sites(target: &Target, sites: &BTreeMap<String, Site>) -> Result<(), Re
 pub(super) fn check_site(name: &str, sites: &BTreeMap<String, Site>) -> Result<(), Refusal> {
     let (why, instead) = match sites.get(name).map(|site| site.running.reason().or(site.disk.reason())) {
         Some(None) => return Ok(()),
-        Some(Some(why)) => why.rsplit_once(BEFORE_ADVICE).unwrap_or((
-            why,
-            "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.",
-        )),
+        Some(Some(why)) => {
+            let (why, advice) = ErrorChain::from(why.clone()).split_advice();
+            let usual =
+                "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.";
+            (why, advice.unwrap_or_else(|| usual.into()))
+        }
         None => (
-            "its data directory is not known",
-            "Set `data_dir` of that member in the config file, to the path in its container.",
+            "its data directory is not known".to_owned(),
+            "Set `data_dir` of that member in the config file, to the path in its container.".into(),
         ),
     };
-    Err(Refusal::new(
-        RefusalRule::NoSite,
-        format!("the data of {name} cannot be read: {why}"),
-        instead.to_owned(),
-    ))
+    Err(Refusal::new(RefusalRule::NoSite, format!("the data of {name} cannot be read: {why}"), instead))
 }
 
 /// A ZooKeeper server that refuses the leader of empty members answers nothing, and its files tell all.

@@ -7,10 +7,10 @@ use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, DataLoss, EtcdCondition, EtcdOperation, LOCAL_HOST, MakeDir, Phase, Plan,
-    SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
+    SeenCopy, Statement, StatementKind, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
 use crate::profile::Consensus;
-use crate::recover::etcd::ROLLBACK_RESTARTS;
+use crate::recover::etcd::describe_rollback_restart;
 use crate::recover::situation::Situation;
 use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
@@ -207,10 +207,10 @@ impl HeldCluster {
         for one in &self.given_up {
             let Some(end) = one.data else { continue };
             let name = &one.container;
-            plan.statements.push(Statement {
-                member: None,
-                says: format!("the data of {name} is given up (--assume-dead)"),
-            });
+            plan.statements.push(Statement::about_cluster(
+                StatementKind::Dead,
+                format!("the data of {name} is given up (--assume-dead)"),
+            ));
             let end = end.map_or_else(
                 || "cannot be read".to_owned(),
                 |end| format!("ends at {}", end.describe(backend)),
@@ -239,9 +239,10 @@ impl HeldCluster {
         if may_serve_again(&self.given_up, situation.sites.len())
             && plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)))
         {
+            let restarts: Vec<String> =
+                plan.members.iter().map(|member| describe_rollback_restart(&member.name)).collect();
             plan.notes.retain(|note| {
-                !crate::recover::reseed::ROLLBACK_NOTES.contains(&note.as_str())
-                    && !note.starts_with(ROLLBACK_RESTARTS)
+                !crate::recover::reseed::ROLLBACK_NOTES.contains(&note.as_str()) && !restarts.contains(note)
             });
         }
         plan.notes.extend(situation.etcd.is_survivor_at_risk.then(|| GATE_STAYS.to_owned()));

@@ -15,7 +15,7 @@ use super::restarted_empty::show_as_silent;
 use super::situation::Situation;
 use crate::address::Address;
 use crate::advice::Advice;
-use crate::facts::{CommonFacts, Member, StartMounts};
+use crate::facts::{CommonFacts, Member, Reason, StartMounts};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{PortsClosed, Step};
 use crate::site::Site;
@@ -282,7 +282,7 @@ impl Destination {
                         .and(Advice::offer("To stop that server, and set its data aside: ", situation.repeat_with_dead([name])).say(".")),
                 );
             }
-            let why = site.and_then(|site| site.running.reason()).unwrap_or("its host is not known");
+            let why = site.and_then(|site| site.running.reason()).map_or("its host is not known", Reason::as_str);
             Refusal::new(
                 RefusalRule::NoSite,
                 format!("the new member {} cannot join: {why}", one.new.name),

@@ -159,10 +159,10 @@ impl Site {
     pub(in crate::recover) fn unread_reason(&self) -> Option<String> {
         let disk = match &self.disk {
             Observed::Known(disk) => disk.as_ref().filter(|disk| disk.db_bytes > 0)?,
-            Observed::Unknown(why) => return self.is_stopped().then(|| why.clone()),
+            Observed::Unknown(why) => return self.is_stopped().then(|| why.to_string()),
         };
         match &disk.copy {
-            Observed::Unknown(why) => Some(why.clone()),
+            Observed::Unknown(why) => Some(why.to_string()),
             Observed::Known(copy) if !copy.damage.is_empty() => None,
             Observed::Known(copy) if copy.log.is_none() && self.wal_unknown.is_some() => Some(
                 "its write-ahead log was not found: set `wal_dir` of that member in the config file"
@@ -171,7 +171,7 @@ impl Site {
             // Its place is known and empty: the log is lost, and no server may start without it.
             Observed::Known(copy) if copy.log.is_none() && !self.wal_is_there => None,
             Observed::Known(copy) if copy.log.is_none() || copy.database.is_none() => {
-                Some(copy.gaps.first().map_or_else(String::new, |gap| gap.why.clone()))
+                Some(copy.gaps.first().map_or_else(String::new, |gap| gap.why.to_string()))
             }
             Observed::Known(_) => None,
         }

@@ -22,7 +22,7 @@ pub(super) use several_clusters::refuse_several_clusters;
 pub(super) use survivor::judge_member_disk;
 pub(super) use unapplied::check_replay;
 
-pub(super) use summary::ROLLBACK_RESTARTS;
+pub(super) use summary::describe_rollback_restart;
 
 use super::copy_table::UsedData;
 use super::destination::Destination;

@@ -3,7 +3,7 @@
 use super::choose::can_bump_revision;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{MARGIN_BYTES, Refusal, RefusalRule, Site, Situation};
-use crate::facts::{EtcdFacts, Member};
+use crate::facts::{EtcdFacts, Member, Reason};
 use crate::plan::LOCAL_HOST;
 use crate::quote::shell_join;
 use crate::recover::lost_members::refuse_undecided;
@@ -25,13 +25,16 @@ pub(super) fn check_room(
     let here = db * snapshots + fetched_bytes(source, method);
     check_free_space((LOCAL_HOST, &situation.run_dir), situation.run_dir_free.known().copied(), here)
         .ok_or_else(|| {
-            refuse_undecided(&describe_unknown_space("copies", situation.run_dir_free.reason()))
+            refuse_undecided(&describe_unknown_space(
+                "copies",
+                situation.run_dir_free.reason().map(Reason::as_str),
+            ))
         })??;
     let is_source = source.member.name == seed.name;
     if site.disk.known().is_none() {
         return Err(refuse_undecided(&describe_unknown_space(
             &format!("{}'s data directory", seed.label()),
-            site.disk.reason(),
+            site.disk.reason().map(Reason::as_str),
         )));
     }
     if is_source && *method != SnapshotMethod::File && matches!(site.disk.known(), Some(None)) {
@@ -44,10 +47,13 @@ pub(super) fn check_room(
     let beside = if source.is_fetched() { 0 } else { replay_bytes(source, method) };
     let replayed = if is_source { beside } else { 0 };
     check_free_space((&site.host, &site.data_dir), site.free.known().copied(), db + MARGIN_BYTES + replayed)
-        .ok_or_else(|| refuse_undecided(&describe_unknown_space(&site.host, site.free.reason())))??;
+        .ok_or_else(|| {
+            refuse_undecided(&describe_unknown_space(&site.host, site.free.reason().map(Reason::as_str)))
+        })??;
     if let (Some(at), false) = (source.site, is_source || beside == 0) {
-        check_free_space((&at.host, &at.data_dir), at.free.known().copied(), beside)
-            .ok_or_else(|| refuse_undecided(&describe_unknown_space(&at.host, at.free.reason())))??;
+        check_free_space((&at.host, &at.data_dir), at.free.known().copied(), beside).ok_or_else(|| {
+            refuse_undecided(&describe_unknown_space(&at.host, at.free.reason().map(Reason::as_str)))
+        })??;
     }
     Ok(())
 }
@@ -74,7 +80,7 @@ pub(super) fn find_tool(
             format!(
                 "no restore tool for etcd {version} on {}: {}",
                 site.host,
-                site.etcd.tool.reason().unwrap_or("")
+                site.etcd.tool.reason_or("")
             ),
             program_source(site).unwrap_or_else(|| {
                 "Put etcdutl (for 3.4: etcdctl) of the server's minor version beside the server's program.".into()

@@ -2,7 +2,7 @@
 
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{RecoveryChoice, Refusal, Site};
-use crate::facts::Member;
+use crate::facts::{Member, Reason};
 use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan};
 use crate::quote;
@@ -16,7 +16,11 @@ use crate::value::{format_bytes, format_rfc3339};
 const PRINT_JOIN_COMMAND: &str = "sh -ec 'key=$(kubeadm init phase upload-certs --upload-certs); kubeadm token create \
                                   --print-join-command --certificate-key \"$(echo \"$key\" | tail -n 1)\"'";
 
-pub(in crate::recover) const ROLLBACK_RESTARTS: &str = "A rollback restarts";
+pub(in crate::recover) fn describe_rollback_restart(member: &str) -> String {
+    format!(
+        "A rollback restarts {member} on its old data. It stays unreachable until the old quorum is back."
+    )
+}
 
 impl RecoveryChoice<'_> {
     pub(super) fn member_plan(&self, member: &Member) -> MemberPlan {
@@ -187,10 +191,7 @@ self.bump
             )
         });
         if self.method != SnapshotMethod::File && self.source().member.name == self.seed.member.name {
-            notes.push(format!(
-                "{ROLLBACK_RESTARTS} {} on its old data. It stays unreachable until the old quorum is back.",
-                self.seed.member.label()
-            ));
+            notes.push(describe_rollback_restart(&self.seed.member.label()));
         }
         if self.seed.site.is_static_pod() {
             notes.push(
@@ -272,7 +273,7 @@ self.bump
             return "It has applied all entries of its log.".into();
         }
         let disk = source.site.and_then(|site| site.disk.known()?.as_ref());
-        let why = disk.and_then(|disk| disk.copy.reason()).unwrap_or("its host is not declared");
+        let why = disk.and_then(|disk| disk.copy.reason()).map_or("its host is not declared", Reason::as_str);
         format!(
             "Its log could not be read ({why}): entries that it has not applied yet would be lost. To keep them, \
              solve this problem, or run quorate on its host."

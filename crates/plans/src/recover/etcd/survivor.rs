@@ -213,7 +213,7 @@ impl<'a> Survivor<'a> {
                 format!(
                     "{name} has entries that it has not applied, and the server program that could apply them is \
                      unknown: {}",
-                    program.reason().unwrap_or("")
+                    program.reason_or("")
                 ),
                 hint,
             )),

@@ -35,7 +35,7 @@ pub(in crate::recover) fn check_replay(
         let program = if site.is_over_ssh() { &situation.program_here } else { &site.program };
         let why = format!(
             "a survivor can have log entries that it has not applied, and only etcd can apply them: {}",
-            program.reason().unwrap_or_default()
+            program.reason_or("")
         );
         let instead = match site.is_over_ssh() {
             true => "Put etcd of the members' minor version on the PATH of this machine.".into(),

@@ -24,7 +24,7 @@ pub(super) fn assess_reboot(situation: &Situation) -> Option<Precondition> {
     // A host that does not answer at all is an obstacle already.
     let mut answering = situation.sites.values().filter(|site| site.running.known().is_some());
     match answering.find_map(|site| site.boot.reason()) {
-        Some(why) if obstacles.is_empty() => Some(Precondition::unknown(what, why.to_owned())),
+        Some(why) if obstacles.is_empty() => Some(Precondition::unknown(what, why.to_string())),
         _ if obstacles.is_empty() && automatic.is_empty() => None,
         _ => Some(Precondition::new(what, format!("enabled: {}", automatic.join(", ")), obstacles)),
     }

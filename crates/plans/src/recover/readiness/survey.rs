@@ -207,7 +207,7 @@ async fn survey_member(
         return (None, Obstacle::list(refusal));
     }
     if let Some(why) = site.running.reason() {
-        return (None, vec![explain_unusable_host(site, why)]);
+        return (None, vec![explain_unusable_host(site, why.as_str())]);
     }
     if member.reachable && site.running.known() == Some(&false) {
         let why = format!("it answers, but {} is reported as stopped", site.service.describe());
@@ -251,7 +251,7 @@ async fn survey_member(
     let unread = match (site.disk.reason(), log_files) {
         (None, Ok(log_files)) => return (Some(UsableMember { stopped, log_files }), obstacles),
         (Some(why), _) => why.to_owned(),
-        (None, Err(why)) => why.to_string(),
+        (None, Err(why)) => why.into(),
     };
     // Missing rights explain it.
     if obstacles.is_empty() {

@@ -7,7 +7,7 @@ use super::zookeeper_lists::{ListedServer, list_coming_lines, list_servers};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::copies::ELECTIONS_PER_SECOND;
 use crate::copies::{Has, Kinship};
-use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
+use crate::facts::{FileFacts, Member, Observed, Reason, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, LOCAL_HOST, MemberDirs, Phase, Position, SameNodeCount, SaveBackup,
@@ -67,7 +67,9 @@ fn rank_servers<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<(FilesRank, &'a Mem
     for member in &trusted {
         let files = situation.zookeeper.server_files.get(&member.name);
         let files = files.ok_or_else(|| refuse_unread(situation, member, None))?;
-        let files = files.known().ok_or_else(|| refuse_unread(situation, member, files.reason()))?;
+        let files = files
+            .known()
+            .ok_or_else(|| refuse_unread(situation, member, files.reason().map(Reason::as_str)))?;
         let site = situation.sites.get(&member.name).ok_or_else(|| refuse_unread(situation, member, None))?;
         check_log_is_known(member, files, Some(site))?;
         if let Some(damage) = files.find_harmful_damage() {

@@ -157,7 +157,7 @@ impl Trial<'_> {
         // Raft panics if the state cannot be loaded. An error in the answer can be the fault of the sandbox.
         let restore = async || {
             let file = trust::open_regular(files.backup.path());
-            let file = file.map_err(|error| Trouble::new(TroubleKind::ServerError, error.to_string()))?;
+            let file = file.map_err(|error| Trouble::new(TroubleKind::ServerError, error))?;
             Ok(consul.restore_snapshot(self.consent, &endpoint, file, deadline).await)
         };
         let restored = server.repeat(deadline, |_| false, &restore).await?;

@@ -34,15 +34,12 @@ use crate::hazard::{Hazard, HazardName};
 use crate::lab::servers::ServerSearch;
 use crate::lab::trial::TrialEnd;
 use crate::offline::EtcdFiles;
-use crate::plan::{DataLoss, Plan, Statement};
+use crate::plan::{DataLoss, Plan, Statement, StatementKind};
 use crate::quote::command_line;
 use crate::snapshot::{ClearTextDir, OpenedBackup};
 use crate::target::{Auth, Target};
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
-
-/// Stored plans are recognised by it: it must not change.
-const NEEDS_BACKUP_LOGIN: &str = "the backup has another login than the cluster";
 
 pub struct Trial<'a> {
     pub situation: &'a Situation,
@@ -71,7 +68,7 @@ pub struct TrialReport {
     pub(super) hazards: Vec<Hazard>,
     changes: Vec<String>,
     pub notes: Vec<String>,
-    statements: Vec<&'static str>,
+    statements: Vec<Statement>,
     /// A copy that fits into the quota, if the plan has to use it.
     pub compacted: Option<CompactedBackup>,
     /// What the server of a lab has done. For a plan, that is a note, a hazard or a refusal.
@@ -116,7 +113,10 @@ impl Trial<'_> {
             }));
         }
         if self.backup_login.is_some() {
-            report.statements.push(NEEDS_BACKUP_LOGIN);
+            report.statements.push(Statement::about_cluster(
+                StatementKind::BackupLogin,
+                "the backup has another login than the cluster",
+            ));
             report.notes.push(
                 "Give both logins to `recover resume` and `recover rollback` too. After the recovery, only that of the backup \
                  is valid."
@@ -124,7 +124,10 @@ impl Trial<'_> {
             );
         }
         let files = if self.is_skipped {
-            report.statements.push("the backup is used without a trial (--skip-trial)");
+            report.statements.push(Statement::about_cluster(
+                StatementKind::SkippedTrial,
+                "the backup is used without a trial (--skip-trial)",
+            ));
             self.compare_untried(path, &mut report).await
         } else {
             Some(self.try_backup(path, &mut report).await?)
@@ -309,8 +312,7 @@ impl TrialReport {
             Some(DataLoss::Lossless { .. }) | None => plan.notes.extend_from_slice(&self.changes),
         }
         plan.notes.extend_from_slice(&self.notes);
-        plan.statements
-            .extend(self.statements.iter().map(|says| Statement { member: None, says: (*says).to_owned() }));
+        plan.statements.extend_from_slice(&self.statements);
     }
 }
 
@@ -319,17 +321,14 @@ fn describe_doubt(hazard: &Hazard) -> String {
 }
 
 pub fn needs_backup_login(plan: &Plan) -> bool {
-    plan.statements.iter().any(|statement| statement.says == NEEDS_BACKUP_LOGIN)
+    plan.statements.iter().any(|statement| statement.is(&StatementKind::BackupLogin))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
 
     #[test]
     fn sentences_that_journals_store_keep_their_words() {
-        assert_eq!(NEEDS_BACKUP_LOGIN, "the backup has another login than the cluster");
-        assert_eq!(crate::plan::REPLACES_DATA, "the backup replaces newer data (--replace-data)");
         assert_eq!(
             crate::plan::journal::STARTED_AGAIN,
             "the quorum was lost, so the member was started again"

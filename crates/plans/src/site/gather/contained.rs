@@ -104,7 +104,7 @@ pub(super) async fn inspect_volumes(
         match find_volume_owner(host, &dir, deadline).await {
             // Only a helper that is root has to give files away.
             Ok(owner) => site.server_user = site.server_user.or(owner),
-            Err(why) => return site.running = Observed::unknown(why.to_string()),
+            Err(why) => return site.running = Observed::unknown(why),
         }
     }
     let deadline = Deadline::after(HOST_TIMEOUT);
@@ -120,7 +120,7 @@ pub(super) async fn inspect_volumes(
     }
     let data = site.data_part();
     let free = free_space_near(host, data.parent().unwrap_or(&data), Deadline::after(HOST_TIMEOUT)).await;
-    site.free = free.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
+    site.free = free.map_or_else(|why| Observed::unknown(why), Observed::Known);
 }
 
 /// Of the directory, or the nearest one above; `None` if the helper is not root. Fails if that is on no volume.
@@ -159,7 +159,7 @@ async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHo
     site.wal_dir = member.wal_dir.clone().filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
     site.disk = installed::inspect_data(site, host, deadline)
         .await
-        .map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
+        .map_or_else(|why| Observed::unknown(why), Observed::Known);
     if let Some(log) = &site.wal_dir {
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
     }

@@ -70,7 +70,7 @@ pub(super) async fn inspect_server(
     site.wal_dir = log.filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
     site.disk = match inspect_data(site, host, deadline).await {
         Ok(disk) => Observed::Known(disk),
-        Err(why) => Observed::unknown(why.to_string()),
+        Err(why) => Observed::unknown(why),
     };
     if let Some(log) = &site.wal_dir {
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
@@ -81,14 +81,14 @@ pub(super) async fn inspect_server(
     {
         let pod = seen.service.find_container(member.data_dir.as_deref()).map(|(_, container)| container);
         let config = read_server_config(found, pod, host, deadline).await;
-        site.zookeeper.config = config.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
+        site.zookeeper.config = config.map_or_else(|why| Observed::unknown(why), Observed::Known);
     }
     if site.backend.profile().files.log == LogFormat::RaftStore {
         super::raft::inspect_raft(site, member, host, deadline).await;
     }
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
     let free = free_space_near(host, &site.data_dir, deadline).await;
-    site.free = free.map_or_else(|why| Observed::unknown(why.to_string()), Observed::Known);
+    site.free = free.map_or_else(|why| Observed::unknown(why), Observed::Known);
 }
 
 /// A `zoo.cfg` and the file with the member list.
@@ -163,7 +163,7 @@ pub(super) async fn read_identity(
     match host.read_file(&site.data_dir.join(name), IDENTITY_LIMIT, deadline).await {
         Ok(text) => Observed::Known(Some(String::from_utf8_lossy(&text).trim().to_owned())),
         Err(HostError::NotFound(_)) => Observed::Known(None),
-        Err(error) => Observed::unknown(error.to_string()),
+        Err(error) => Observed::unknown(ErrorChain::from(error)),
     }
 }
 

@@ -58,7 +58,7 @@ pub(super) async fn read_trusted_version(
 ) -> Observed<(PathBuf, String)> {
     match trusted::resolve_program(host, program, deadline).await {
         Ok(program) => read_version(host, program, ask, deadline).await,
-        Err(why) => Observed::unknown(why.to_string()),
+        Err(why) => Observed::unknown(why),
     }
 }
 
@@ -116,7 +116,7 @@ impl ProgramSearch<'_> {
         };
         let mut server = self.find_server(&files, host, deadline).await;
         if let (None, Some(why)) = (server.known(), why_not) {
-            server = Observed::unknown(why.to_string());
+            server = Observed::unknown(why);
         }
         let tool = match &server {
             Observed::Known((program, version)) => {

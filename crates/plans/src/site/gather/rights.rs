@@ -1,6 +1,7 @@
 //! Whether the user on a member's machine may stop its service and exchange its data. Nothing is written to find that out.
 
 use super::HOST_TIMEOUT;
+use crate::error::ErrorChain;
 use crate::facts::Observed;
 use crate::host::ssh::SudoRefusal;
 use crate::host::{Host, HostError, HostSpec, Hosts};
@@ -59,11 +60,11 @@ pub(super) async fn inspect_login(hosts: &Hosts, site: &mut Site) -> bool {
             true
         }
         Err(error) => {
-            site.running = Observed::unknown(error.to_string());
             site.timed_out = error.is_slow_answer().then(|| error.to_string());
             if let HostError::Sudo(refusal) = &error {
                 site.login_refusal = Some(refuse_sudo(refusal));
             }
+            site.running = Observed::unknown(ErrorChain::from(error));
             false
         }
     }

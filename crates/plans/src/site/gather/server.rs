@@ -2,6 +2,7 @@
 
 use super::{HOST_TIMEOUT, Hosts};
 use crate::discovery::{self, EtcdSetup, LaunchedServer, ServiceStart};
+use crate::error::ErrorChain;
 use crate::facts::{Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
@@ -77,7 +78,7 @@ pub(super) async fn is_in_use(site: &Site, host: &dyn Host, deadline: Deadline) 
     match host.is_locked(&site.data_dir.join("member/snap/db"), deadline).await {
         Ok(locked) => Observed::Known(locked),
         Err(HostError::NotFound(_)) => Observed::Known(false),
-        Err(error) => Observed::unknown(error.to_string()),
+        Err(error) => Observed::unknown(ErrorChain::from(error)),
     }
 }
 

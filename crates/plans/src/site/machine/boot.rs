@@ -1,6 +1,7 @@
 //! Whether the members that answer would start after a reboot of their hosts.
 
 use super::find_declaration;
+use crate::error::ErrorChain;
 use crate::facts::{BootStart, CommonFacts, Member, MemberBoot, Observed};
 use crate::host::Hosts;
 use crate::service::Service;
@@ -35,8 +36,10 @@ async fn read_container(
     let container = facts.workload.as_ref()?.find_container(member)?;
     let read =
         deadline.run(target.containers.as_ref()?.volumes.runtime.read_boot(&container.name, deadline)).await;
-    let start =
-        read.map_or_else(|| Observed::unknown("its engine did not answer in time"), Observed::from_result);
+    let start = read.map_or_else(
+        || Observed::unknown("its engine did not answer in time"),
+        |read| Observed::from_result(read.map_err(ErrorChain::from)),
+    );
     Some(MemberBoot { host: "this machine".to_owned(), start })
 }
 
@@ -52,7 +55,10 @@ async fn read_host(
     let manager = declared.service.as_ref().filter(|manager| manager.kind().find_boot_unit().is_some())?;
     let read = async { Service::new(hosts.open(at)?.as_ref(), manager, None).read_boot(deadline).await };
     let late = || Observed::unknown(format!("{} did not answer in time", at.name()));
-    let start = deadline.run(read).await.map_or_else(late, Observed::from_result);
+    let start = deadline
+        .run(read)
+        .await
+        .map_or_else(late, |read| Observed::from_result(read.map_err(ErrorChain::from)));
     let host = if at.uses_sudo() { format!("{} as root", at.name()) } else { at.name() };
     Some(MemberBoot { host, start })
 }

@@ -1,5 +1,6 @@
 //! The data directory of a member that does not serve.
 
+use crate::error::ErrorChain;
 use crate::facts::{BackendKind, DiskState, FilesVerdict, Observed};
 use crate::host::{Host, HostError, HostSpec};
 use crate::offline::{ReadOptions, read_files};
@@ -36,7 +37,7 @@ pub(super) async fn read_disk(
         is_log_dir_alias(backend, member, host, deadline),
         is_read_only(dir, host, deadline),
     );
-    Observed::from_result(has_data.map(|has_data| DiskState {
+    Observed::from_result(has_data.map_err(ErrorChain::from).map(|has_data| DiskState {
         has_data,
         free_bytes: free.ok(),
         foreign_file,

@@ -29,9 +29,6 @@ use std::time::Duration;
 pub const HELPER_PROGRAMS: [(&str, &[u8]); 2] =
     [("amd64", include_bytes!("helper-amd64")), ("arm64", include_bytes!("helper-arm64"))];
 
-/// In the reason why a helper does not start, it comes before sentences that say what to do.
-pub const BEFORE_ADVICE: &str = ". Fix: ";
-
 /// It marks the pods and containers of helpers.
 pub const HELPER_LABEL: &str = "quorate.recovery/helper";
 

@@ -1,6 +1,6 @@
 //! Keeps some lines of a page while it arrives, compressed or not.
 
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, Trouble, TroubleKind};
 use crate::transport::limits::{Budget, check_body_length};
 use flate2::write::MultiGzDecoder;
 use std::io::{self, Write};
@@ -40,7 +40,7 @@ impl PageFilter {
 
 fn describe_error(error: io::Error) -> Trouble {
     error.downcast().unwrap_or_else(|error| {
-        Trouble::new(TroubleKind::ServerError, format!("its compressed answer is damaged: {error}"))
+        Trouble::new(TroubleKind::ServerError, Reason::about("its compressed answer is damaged", error))
     })
 }
 
@@ -137,15 +137,17 @@ mod tests {
         changed[answer.len() - 8] ^= 1;
         for damaged in (0..answer.len()).map(|cut| &answer[..cut]).chain([&changed[..], PAGE]) {
             let why = filter(&[damaged], true, None).expect_err("damage").detail;
-            assert!(why.starts_with("its compressed answer is damaged"), "{why}");
+            assert!(why.as_str().starts_with("its compressed answer is damaged"), "{why}");
         }
     }
 
     #[test]
     fn limits_count_inflated_bytes() {
         let bomb = compress(&vec![b' '; MAX_BODY_BYTES + 1]);
-        assert!(filter(&[&bomb], true, None).expect_err("too long").detail.contains("is longer than"));
+        assert!(
+            filter(&[&bomb], true, None).expect_err("too long").detail.as_str().contains("is longer than")
+        );
         let why = filter(&[&compress(PAGE)], true, Some(Budget::new(20))).expect_err("used up").detail;
-        assert!(why.contains("together exceed"), "{why}");
+        assert!(why.as_str().contains("together exceed"), "{why}");
     }
 }

@@ -3,7 +3,7 @@
 
 use super::{Consul, parse, parse_address};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
-use crate::facts::{Reason, Trouble, TroubleKind};
+use crate::facts::{Reason, ReasonKind, Trouble, TroubleKind};
 use crate::target::{Auth, Secret};
 use crate::transport::address::Address;
 use crate::transport::diagnose::{is_over_connection_limit, over_connection_limit};
@@ -38,8 +38,7 @@ impl Consul {
 impl ServerConnection {
     /// Does not connect before the first request.
     pub(crate) fn open(consul: &Consul, endpoint: &str) -> Result<ServerConnection, Trouble> {
-        let address =
-            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let credentials = &consul.connection.credentials;
         let http = HttpClient::with_credentials(credentials)?;
         let api = ServerApi::new(&http, &address, credentials);
@@ -68,7 +67,7 @@ fn is_connection_refused(answer: &Result<HttpResponse, Trouble>) -> bool {
     answer.as_ref().is_err_and(|trouble| {
         is_closed_without_answer(trouble)
             || *trouble == over_connection_limit()
-            || trouble.detail.contains("received unexpected message")
+            || trouble.detail.as_str().contains("received unexpected message")
     })
 }
 
@@ -202,10 +201,9 @@ pub(crate) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
         400 if body.contains(GO_TLS_REQUIRED) => {
             (TroubleKind::PlaintextOnTls, "the port speaks TLS: use https://".to_owned())
         }
-        401 | 403 if body.contains("ACL not found") => (
-            TroubleKind::Unauthenticated,
-            format!("the server does not know the token: {}", Reason::UnknownToken),
-        ),
+        401 | 403 if body.contains(UNKNOWN_TOKEN) => {
+            (TroubleKind::Unauthenticated, format!("the server does not know the token: {UNKNOWN_TOKEN}"))
+        }
         401 | 403 => (TroubleKind::PermissionDenied, message),
         status if body.starts_with('<') => {
             let detail = format!("HTTP status {status} with a web page: there is a proxy in between");
@@ -214,8 +212,18 @@ pub(crate) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
         status if message.is_empty() => (TroubleKind::ServerError, format!("HTTP status {status}")),
         _ => (TroubleKind::ServerError, message),
     };
-    Err(Trouble::new(kind, detail))
+    let known = KNOWN_ERRORS.into_iter().filter(|(words, _)| detail.contains(words)).map(|(_, kind)| kind);
+    Err(Trouble::new(kind, known.fold(Reason::from(&detail), Reason::with_kind)))
 }
+
+const UNKNOWN_TOKEN: &str = "ACL not found";
+
+/// Consul's words for the errors on which a check decides. Its API has no codes for them.
+const KNOWN_ERRORS: [(&str, ReasonKind); 3] = [
+    (UNKNOWN_TOKEN, ReasonKind::UnknownToken),
+    ("primary-dc-down", ReasonKind::PrimaryDatacenterDown),
+    ("Connect must be enabled", ReasonKind::MeshDisabled),
+];
 
 pub(super) fn is_token_refusal(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)

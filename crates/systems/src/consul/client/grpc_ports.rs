@@ -2,7 +2,7 @@
 //! in plaintext or with TLS.
 
 use crate::dialer::Dialer;
-use crate::facts::{ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, Observed, TroubleKind};
+use crate::facts::{ConsulSettings, Listener, ListenerKind, Observed, Reason, TroubleKind};
 use crate::port_probe::certificate;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -67,7 +67,7 @@ pub(super) async fn probe_grpc(
             Ok(Some(true)) => Observed::Known(true),
             _ if request.was_received() => Observed::Known(false),
             Err(trouble) if trouble.kind == TroubleKind::ClientCertificate => Observed::Known(false),
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
             Ok(_) => Observed::unknown("the request in TLS got no answer"),
         },
         chain: match chain {
@@ -75,9 +75,9 @@ pub(super) async fn probe_grpc(
                 Observed::unknown("the port does not speak TLS")
             }
             Ok(chain) => Observed::Known(chain),
-            Err(why) => Observed::unknown(why.to_string()),
+            Err(why) => Observed::unknown(why),
         },
-        legacy_tls: Observed::unknown(ASKED_ONLY_BY_DEEP),
+        legacy_tls: Observed::unknown(Reason::needs_deep()),
         // Proxies verify the name `server.DATACENTER.DOMAIN`, not the host that they dialled.
         name_mismatch: Observed::Known(None),
     })

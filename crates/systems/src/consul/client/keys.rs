@@ -98,8 +98,7 @@ impl KeyClient {
 impl MarkStore for Consul {
     /// As a prefix: Consul logs a refusal of one key, and only leaves it out of a list.
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
-        let address =
-            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let http = self.connection.open_http()?;
         let api = ServerApi::new(&http, &address, &self.connection.credentials);
         Ok(read_prefix(api, MARK_KEY, "stale", deadline).await?.remove(MARK_KEY))

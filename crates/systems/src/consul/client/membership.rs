@@ -208,10 +208,12 @@ async fn run_change(
         TroubleKind::PermissionDenied | TroubleKind::Unauthenticated | TroubleKind::ConnectionRefused => {
             MemberChangeError::NotAsked(trouble)
         }
-        TroubleKind::ServerError if trouble.detail.contains("No cluster leader") => {
-            MemberChangeError::NotYet(trouble.detail)
+        TroubleKind::ServerError if trouble.detail.as_str().contains("No cluster leader") => {
+            MemberChangeError::NotYet(trouble.detail.to_string())
         }
-        TroubleKind::ServerError | TroubleKind::WrongService => MemberChangeError::Refused(trouble.detail),
+        TroubleKind::ServerError | TroubleKind::WrongService => {
+            MemberChangeError::Refused(trouble.detail.to_string())
+        }
         _ => MemberChangeError::InDoubt(trouble),
     })
 }

@@ -98,9 +98,7 @@ fn choose_membership(
         }
         MainCluster::Several(clusters) => {
             format!(
-                "the addresses lead to {clusters} clusters of the same size: see split-brain, or name the servers of one cluster"
-            )
-        }
+                "the addresses lead to {clusters} clusters of the same size: see split-brain, or name the servers of one cluster").into() }
         MainCluster::Unknown => {
             let Some(server) = statuses.iter().find(|status| status.is_consul) else {
                 return consul
@@ -114,8 +112,8 @@ fn choose_membership(
                 return remembered;
             }
             match &server.configuration {
-                Err(trouble) => format!("raft's configuration could not be read: {trouble}"),
-                Ok(_) => format!("the servers have had {NO_LEADER_SINCE_START}, and have no member list"),
+                Err(trouble) => Reason::about("raft's configuration could not be read", trouble),
+                Ok(_) => Reason::new(ReasonKind::NoLeaderSinceStart, "the servers have had no leader since its start, and have no member list"),
             }
         }
     };
@@ -222,9 +220,9 @@ impl MemberMerger<'_> {
         let why = match open.map(|status| (status.withheld.as_ref(), refusal(status))) {
             Some((Some(withheld), _)) => withheld.detail.clone(),
             Some((None, Some(refusal))) => refusal,
-            _ => "the server did not answer".to_owned(),
+            _ => "the server did not answer".into(),
         };
-        let why = why.as_str();
+        let why = &why;
         Member {
             id: published_id(id),
             name: listed.name.clone(),

@@ -6,7 +6,7 @@ use super::response::{MemberDetails, MemberStatus};
 use super::responses::{Responses, first_known};
 use super::{Consul, gossip_keys};
 use crate::backend::ObserveOptions;
-use crate::facts::{ConsulFacts, ConsulMember, Observed};
+use crate::facts::{ConsulFacts, ConsulMember, Observed, Reason};
 
 pub(super) fn to_consul_facts(
     consul: &Consul,
@@ -39,7 +39,7 @@ fn to_consul_member(status: &MemberStatus, responses: &Responses) -> ConsulMembe
     let details = responses.details.get(&url);
     let local = responses.local.get(&url).cloned().unwrap_or_default();
     let agent = latest_agent(Some(status), details);
-    let why = status.agent.as_ref().err().map(ToString::to_string).unwrap_or_default();
+    let why = status.agent.as_ref().err().map(Reason::from).unwrap_or_default();
     let raft = agent.map_or_else(|| Observed::unknown(&why), Agent::raft_stats);
     let unasked = MemberDetails::default();
     let details = details.unwrap_or(&unasked);

@@ -172,8 +172,9 @@ fn serves_stale_reads(agent: &Result<Agent, Trouble>) -> bool {
 
 /// What a server answers to a stale read, after 7 s, if it has had no leader since its start. It is not asked, to save the time.
 fn stale_read_trouble() -> Trouble {
-    let detail = format!("it has had {NO_LEADER_SINCE_START}: until then it serves no stale reads either");
-    Trouble::new(TroubleKind::ServerError, detail)
+    let detail =
+        Reason::about("it has had no leader since its start", "until then it serves no stale reads either");
+    Trouble::new(TroubleKind::ServerError, detail.with_kind(ReasonKind::NoLeaderSinceStart))
 }
 
 fn add_gossip_names(mut servers: Vec<RaftServer>, gossip: &[GossipServer]) -> Vec<RaftServer> {
@@ -231,7 +232,7 @@ async fn query_server(api: ServerApi<'_>, status: &MemberStatus, deadline: Deadl
         Err(trouble) => Observed::unknown(explain_missing_metrics(&trouble)),
     };
     if !serves_stale_reads(&status.agent) {
-        let why = stale_read_trouble().to_string();
+        let why = stale_read_trouble();
         return MemberDetails {
             metrics,
             catalog: Observed::unknown(&why),
@@ -271,7 +272,8 @@ async fn query_gossip_pool(
         return details;
     }
     if let Some(server) = gossip_keys::find_crash_risk(status, shared).await {
-        details.keyring = Some(Observed::unknown(format!("{KEYRING_NOT_ASKED} {server}")));
+        let why = format!("not asked, because the query can crash {server}");
+        details.keyring = Some(Observed::unknown(Reason::new(ReasonKind::KeyringNotAsked, why)));
         return details;
     }
     let ask =
@@ -281,13 +283,13 @@ async fn query_gossip_pool(
     let page = consul.connection.reuse(&consul.kept_keyrings, pool, Result::is_ok, ask).await;
     record_denial(&mut details.denied, "operator/keyring", page.as_ref().err());
     details.keyring = Some(match page {
-        Err(trouble) if trouble.detail.contains("Keyring is empty") => Observed::Known(Vec::new()),
+        Err(trouble) if trouble.detail.as_str().contains("Keyring is empty") => Observed::Known(Vec::new()),
         page => match page.and_then(|answer| parse::parse_keyring(&answer.body)) {
             Ok((pools, keys)) => {
                 details.gossip_keys = keys;
                 Observed::Known(pools)
             }
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
         },
     });
     details
@@ -329,18 +331,16 @@ async fn query_quorum(
     details
 }
 
-pub(super) fn explain_missing_metrics(trouble: &Trouble) -> String {
-    if trouble.detail.contains("no data") {
-        format!("the server is younger than {}", Reason::NoWholeInterval)
-    } else if trouble.detail.contains(NAN_ERROR) {
+pub(super) fn explain_missing_metrics(trouble: &Trouble) -> Reason {
+    if trouble.detail.as_str().contains("no data") {
+        Reason::no_whole_interval("the server is younger than")
+    } else if trouble.detail.as_str().contains(NAN_ERROR) {
         // Autopilot's gauges become NaN when a server starts or stops leading, and stay in that interval. The first interval after
         // a start is served until the second one is complete.
-        format!(
-            "Consul answers 500 (NaN) until it has kept its role for {}: try again in 20 s",
-            Reason::NoWholeInterval
-        )
+        Reason::no_whole_interval("Consul answers 500 (NaN) until it has kept its role for")
+            .followed_by(": try again in 20 s")
     } else {
-        trouble.to_string()
+        trouble.into()
     }
 }
 
@@ -369,33 +369,33 @@ async fn retry_quorum_read(api: ServerApi<'_>, began: Deadline, deadline: Deadli
             Observed::Known(QuorumRead::Failed { why, after_ms: began.elapsed_ms(), refused })
         };
         match trouble.kind {
-            TroubleKind::ServerError if trouble.detail.to_lowercase().contains("rate limit") => {
-                return record_other_refusal(&trouble.detail);
+            TroubleKind::ServerError if trouble.detail.as_str().to_lowercase().contains("rate limit") => {
+                return record_other_refusal(trouble.detail.as_str());
             }
             TroubleKind::ServerError => {
                 let refused = attempt.elapsed_ms() >= LEADER_HOLD_MS;
                 diagnostic::pause(RETRY_AFTER.min(deadline.remaining())).await;
                 if refused || deadline.remaining().is_zero() {
-                    return failed(trouble.detail, refused);
+                    return failed(trouble.detail.to_string(), refused);
                 }
                 last_refusal = Some(trouble.detail);
             }
             // This does not show whether a quorum would have answered.
             TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => {
-                return Observed::unknown(trouble.to_string());
+                return Observed::unknown(trouble);
             }
-            _ => return failed(last_refusal.unwrap_or_else(|| trouble.to_string()), false),
+            _ => return failed(last_refusal.unwrap_or_else(|| trouble.into()).to_string(), false),
         }
     }
 }
 
-fn record_denial(denied: &mut BTreeMap<String, String>, path: &str, trouble: Option<&Trouble>) {
+fn record_denial(denied: &mut BTreeMap<String, Reason>, path: &str, trouble: Option<&Trouble>) {
     if let Some(trouble) = trouble.filter(|trouble| is_token_refusal(trouble)) {
         denied.insert(format!("/v1/{path}"), trouble.detail.clone());
     }
 }
 
-fn denied_status_queries(status: &MemberStatus) -> BTreeMap<String, String> {
+fn denied_status_queries(status: &MemberStatus) -> BTreeMap<String, Reason> {
     let mut denied = BTreeMap::new();
     record_denial(&mut denied, "agent/self", status.agent.as_ref().err());
     record_denial(&mut denied, "operator/raft/configuration", status.configuration.as_ref().err());

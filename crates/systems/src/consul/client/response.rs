@@ -41,8 +41,8 @@ impl MemberStatus {
             ms,
             agent: Err(trouble.clone()),
             is_consul: false,
-            clock: Observed::unknown(trouble.to_string()),
-            leader_address: Observed::unknown(trouble.to_string()),
+            clock: Observed::unknown(&trouble),
+            leader_address: Observed::unknown(&trouble),
             configuration: Err(trouble.clone()),
             gossip: Err(trouble.clone()),
             roots: Err(trouble),
@@ -132,5 +132,5 @@ pub(super) struct MemberDetails {
     /// The keys themselves, to compare the servers. They never leave the backend.
     pub(super) gossip_keys: BTreeSet<String>,
     pub(super) zones: Option<Observed<RedundancyZones>>,
-    pub(super) denied: BTreeMap<String, String>,
+    pub(super) denied: BTreeMap<String, Reason>,
 }

@@ -2,9 +2,7 @@
 //! connection answers a yamux ping, which has no other effect.
 
 use crate::dialer::Dialer;
-use crate::facts::{
-    ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, Observed, Trouble, TroubleKind,
-};
+use crate::facts::{ConsulSettings, Listener, ListenerKind, Observed, Reason, Trouble, TroubleKind};
 use crate::port_probe::anonymous::{self, Socket};
 use crate::port_probe::certificate;
 use crate::transport::Deadline;
@@ -53,7 +51,7 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
     let mut tls_limit = PROBE_TIMEOUT.max(deadline.remaining());
     let (socket, plain) = match connect_probe(dialer, &address, deadline).await {
         Err(trouble) => {
-            let listener = unknown_listener(&address, &trouble.to_string());
+            let listener = unknown_listener(&address, &trouble);
             return RpcPort {
                 address: address.authority(),
                 listener,
@@ -98,14 +96,14 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
         _ if request.was_received() => Observed::Known(false),
         Ok(_) => Observed::unknown("the request in TLS got no answer"),
         Err(trouble) if trouble.kind == TroubleKind::ClientCertificate => Observed::Known(false),
-        Err(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::unknown(trouble),
     };
     listener.chain = match (chain, &pong) {
         // A plaintext port closes a TLS connection.
         (Ok(chain), Err(_)) if chain.is_empty() && plain == PingReply::Answered => Observed::Known(chain),
-        (Ok(chain), Err(trouble)) if chain.is_empty() => Observed::unknown(trouble.to_string()),
+        (Ok(chain), Err(trouble)) if chain.is_empty() => Observed::unknown(trouble),
         (Ok(chain), _) => Observed::Known(chain),
-        (Err(why), _) => Observed::unknown(why.to_string()),
+        (Err(why), _) => Observed::unknown(why),
     };
     RpcPort {
         address: address.authority(),
@@ -128,9 +126,9 @@ pub(super) fn listener_from_settings(port: &RpcPort, settings: &ConsulSettings) 
     Listener { plaintext: open.clone(), anonymous: open, chain, ..port.listener.clone() }
 }
 
-fn unknown_listener(address: &Address, why: &str) -> Listener {
+fn unknown_listener(address: &Address, why: impl Into<Reason>) -> Listener {
     Listener {
-        legacy_tls: Observed::unknown(ASKED_ONLY_BY_DEEP),
+        legacy_tls: Observed::unknown(Reason::needs_deep()),
         // Servers verify the name `server.DATACENTER.DOMAIN`, not the host that they dialled.
         name_mismatch: Observed::Known(None),
         ..anonymous::unknown_listener(&Socket::new(ListenerKind::Peer, address.clone(), ""), why)

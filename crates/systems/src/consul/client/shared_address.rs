@@ -6,7 +6,7 @@ use super::agent::Agent;
 use super::connect::ServerApi;
 use super::parse::parse_json;
 use super::responses::Responses;
-use crate::facts::{FROM_SHARED_ENDPOINT, Observed};
+use crate::facts::{Observed, Reason};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
@@ -68,8 +68,8 @@ pub(super) fn drop_foreign_answers(responses: &mut Responses) {
         let Some(details) = responses.details.get_mut(&status.address.url()) else { continue };
         details.agent_again.take_if(|again| Some(again.config.node_id.as_str()) != status.node_id());
         if status.is_shared() {
-            details.metrics = Observed::unknown(FROM_SHARED_ENDPOINT);
-            details.catalog = Observed::unknown(FROM_SHARED_ENDPOINT);
+            details.metrics = Observed::unknown(Reason::shared_endpoint());
+            details.catalog = Observed::unknown(Reason::shared_endpoint());
         }
     }
 }

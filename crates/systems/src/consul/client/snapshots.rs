@@ -68,7 +68,7 @@ async fn wait_while_alive<T>(
 }
 
 fn explain_refusal(trouble: Trouble) -> Trouble {
-    let meaning = REFUSALS.iter().find(|(words, _)| trouble.detail.contains(words));
+    let meaning = REFUSALS.iter().find(|(words, _)| trouble.detail.as_str().contains(words));
     match (trouble.kind, meaning) {
         (_, Some((_, meaning))) => Trouble::new(trouble.kind, format!("{} ({meaning})", trouble.detail)),
         (TroubleKind::PermissionDenied, None) => {

@@ -79,7 +79,7 @@ impl UsageSource for Consul {
         let body = self
             .fetch_page(at.endpoint, "agent/metrics", deadline)
             .await
-            .map_err(|trouble| ErrorChain::msg(super::query::explain_missing_metrics(&trouble)))?;
+            .map_err(|trouble| ErrorChain::from(super::query::explain_missing_metrics(&trouble)))?;
         parse_json(&body, "the page of metrics")
             .map(|page| to_reading(&page, &at.facts.common))
             .map_err(ErrorChain::from)

@@ -49,8 +49,8 @@ impl StatefulSetPods {
             );
             match self.api.send(Method::GET, &self.pod_path(pod, &request), None, deadline).await {
                 Ok(answer) if answer.status == 200 => return Ok(answer.body),
-                Ok(answer) => return Err(ErrorChain::msg(describe_answer(&answer).detail)),
-                Err(trouble) => why = trouble.detail,
+                Ok(answer) => return Err(describe_answer(&answer).without_kind()),
+                Err(trouble) => why = trouble.detail.to_string(),
             }
         }
         Err(ErrorChain::msg(why))

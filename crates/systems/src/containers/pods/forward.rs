@@ -5,7 +5,7 @@ use super::StatefulSetPods;
 use super::pod::MemberPod;
 use crate::deadline::Deadline;
 use crate::dialer::{FarEnd, Network, connect_directly, reset_connection};
-use crate::facts::{ServerActivity, Trouble, TroubleKind, is_among_hosts};
+use crate::facts::{Reason, ServerActivity, Trouble, TroubleKind, is_among_hosts};
 use crate::kubernetes::{ChannelReceiver, ChannelSender, Channels, Frame};
 use async_trait::async_trait;
 use std::net::IpAddr;
@@ -52,7 +52,7 @@ impl Network for StatefulSetPods {
         };
         // The status of a pod is some seconds old, so it only explains a failure.
         opened.map_err(|trouble| match trouble.kind {
-            TroubleKind::PermissionDenied => describe_no_way(trouble.detail),
+            TroubleKind::PermissionDenied => describe_no_way(trouble.detail.to_string()),
             _ => self.describe_stopped(pod).unwrap_or(trouble),
         })
     }
@@ -96,7 +96,7 @@ impl StatefulSetPods {
             .await;
         let Channels { sender, receiver } = opened.map_err(|trouble| match trouble.kind {
             TroubleKind::PermissionDenied => {
-                Trouble::new(trouble.kind, format!("no port-forward: {}", trouble.detail))
+                Trouble::new(trouble.kind, Reason::about("no port-forward", &trouble.detail))
             }
             _ => describe_no_way(format!("no port-forward: {}", trouble.detail)),
         })?;

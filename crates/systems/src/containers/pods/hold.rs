@@ -163,7 +163,7 @@ impl StatefulSetPods {
             200..=202 => Ok(Some(serde_json::from_slice(&answer.body).unwrap_or_default())),
             CONFLICT => Ok(None),
             404 if !is_new => Ok(None),
-            _ => Err(ErrorChain::msg(describe_answer(&answer).detail)),
+            _ => Err(describe_answer(&answer).without_kind()),
         }
     }
 

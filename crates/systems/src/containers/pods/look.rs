@@ -189,7 +189,7 @@ impl StatefulSetPods {
         let answer = self.api.send(Method::GET, &self.pod_path(&pod.name, &request), None, deadline).await;
         let answer = answer.map_err(crate::facts::Trouble::without_kind)?;
         if answer.status != 200 {
-            return Err(ErrorChain::msg(describe_answer(&answer).detail));
+            return Err(describe_answer(&answer).without_kind());
         }
         let verb = format!(
             "{} logs --tail=50{} -c",

@@ -108,7 +108,7 @@ impl StatefulSetPods {
             }
             // The role may only delete, or several budgets select the pod.
             403 | 500 => {}
-            _ => return Err(ErrorChain::msg(describe_answer(&answer).detail)),
+            _ => return Err(describe_answer(&answer).without_kind()),
         }
         let budgets = self.read_budgets(pod, deadline).await?;
         let is_used_up = |budget: &&Value| pod.takes_clients() && budget["status"]["disruptionsAllowed"] == 0;

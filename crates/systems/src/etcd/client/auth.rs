@@ -59,7 +59,7 @@ pub(super) async fn probe_auth(client: &Client, deadline: Deadline) -> Observed<
     match connect::await_response(deadline, kv.get("health", Some(options))).await {
         Ok(_) => Observed::Known(false),
         Err(trouble) if is_login_refusal(&trouble) => Observed::Known(true),
-        Err(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::unknown(trouble),
     }
 }
 
@@ -74,7 +74,7 @@ pub(super) async fn probe_auth_through_gateway(
     let url = format!("{url}/v3/kv/range");
     let body = serde_json::json!({ "key": "aGVhbHRo", "serializable": true, "count_only": true });
     match http.post_json(&url, &body, deadline).await {
-        Err(trouble) => Observed::unknown(explain_missing_page(trouble).to_string()),
+        Err(trouble) => Observed::unknown(explain_missing_page(trouble)),
         Ok(answer) if answer.status == 200 => Observed::Known(false),
         Ok(answer) if is_gateway_refusal(&String::from_utf8_lossy(&answer.body)) => Observed::Known(true),
         Ok(answer) => Observed::unknown(format!(

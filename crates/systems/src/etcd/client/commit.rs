@@ -42,8 +42,8 @@ impl CommitProbe for Etcd {
 impl Etcd {
     /// A client of one member, logged in if the target has a login and the member requires one.
     pub async fn client_for(&self, endpoint: &str, deadline: Deadline) -> Result<Client, Trouble> {
-        let address = parse_address(endpoint)
-            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
+        let address =
+            parse_address(endpoint).map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
         let without_login =
             || connect::connect_without_login(&address, &self.connection.credentials, deadline);
         if !self.connection.credentials.has_login() {

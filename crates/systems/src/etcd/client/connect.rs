@@ -3,7 +3,7 @@
 use super::EtcdError;
 use crate::diagnostic::{self, Activity};
 use crate::dialer::Dialer;
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, ReasonKind, Trouble, TroubleKind};
 use crate::target::Auth;
 use crate::transport::address::Address;
 use crate::transport::exchange::await_connection;
@@ -21,7 +21,7 @@ use tonic::transport::{Endpoint, Uri};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
-pub(super) const LOGIN_UNANSWERED: &str =
+const LOGIN_UNANSWERED: &str =
     "the login got no answer: a password login needs a quorum; a client certificate with CN=root does not";
 
 /// Does not dial before the first call.
@@ -74,7 +74,10 @@ async fn log_in(
     let options = ConnectOptions::new().with_user(user.clone(), password.expose());
     match deadline.run(build_client(&credentials.dialer, address, material, Some(options), deadline)).await {
         Some(result) => result,
-        None => Err(Trouble::new(TroubleKind::Unauthenticated, LOGIN_UNANSWERED)),
+        None => Err(Trouble::new(
+            TroubleKind::Unauthenticated,
+            Reason::new(ReasonKind::LoginUnanswered, LOGIN_UNANSWERED),
+        )),
     }
 }
 
@@ -100,9 +103,7 @@ async fn build_client(
     tcp.set_connect_timeout(Some(deadline.remaining().mul_f32(0.9)));
     let invalid = |why| Trouble::new(TroubleKind::DnsFailure, why);
     let dialled = through.map_or_else(|| address.clone(), |through| address.at_socket(through));
-    dialer
-        .check_dialable(&dialled)
-        .map_err(|error| Trouble::new(TroubleKind::HostUnreachable, error.to_string()))?;
+    dialer.check_dialable(&dialled).map_err(|error| Trouble::new(TroubleKind::HostUnreachable, error))?;
     // To tonic, the connection has no TLS: its own refuses client certificates of X.509 version 1.
     let endpoint = Endpoint::from_shared(Address { tls: false, ..dialled }.url());
     let endpoint = endpoint.map_err(|error| invalid(format_error_chain(&error)))?;
@@ -202,7 +203,8 @@ pub(super) fn classify_client_error(error: &Error) -> Trouble {
 
 /// A token expires after some time, a JWT also when users or roles are changed.
 pub fn is_login_expired(trouble: &Trouble) -> bool {
-    trouble.kind == TroubleKind::Unauthenticated || trouble.detail.contains("revision of auth store is old")
+    trouble.kind == TroubleKind::Unauthenticated
+        || trouble.detail.as_str().contains("revision of auth store is old")
 }
 
 /// Whether the server refused only for lack of a login.

@@ -23,7 +23,7 @@ pub enum EtcdError {
 
 impl EtcdError {
     pub fn is_cause_of(self, trouble: &Trouble) -> bool {
-        trouble.detail.contains(match self {
+        trouble.detail.as_str().contains(match self {
             EtcdError::Compacted => "required revision has been compacted",
             EtcdError::FutureRevision => "required revision is a future revision",
             EtcdError::NoSpace => "database space exceeded",

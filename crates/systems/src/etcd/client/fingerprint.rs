@@ -42,8 +42,7 @@ impl Etcd {
             parse::parse_status(&self.call_without_quorum(endpoint, deadline, ask).await?).storage_version,
         );
 
-        let address =
-            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::DnsFailure, why.to_string()))?;
+        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::DnsFailure, why))?;
         let http = HttpClient::with_credentials(&self.connection.credentials)?;
         let mut auth = vec![format!("enabled {}", self.requires_login(endpoint, &http, deadline).await?)];
         let url = self.declared_metrics_url(&address).unwrap_or_else(|| address.url());
@@ -92,7 +91,7 @@ impl Etcd {
         match await_response(deadline, client.auth_client().authenticate(String::new(), String::new())).await
         {
             Err(trouble) if EtcdError::AuthNotEnabled.is_cause_of(&trouble) => Ok(false),
-            Err(trouble) if !is_login_error(&trouble.detail) => Err(trouble),
+            Err(trouble) if !is_login_error(trouble.detail.as_str()) => Err(trouble),
             _ => Ok(true),
         }
     }

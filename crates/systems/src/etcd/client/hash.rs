@@ -4,7 +4,7 @@
 use super::parse::format_id;
 use super::response::MemberStatus;
 use super::{EtcdError, connect, query};
-use crate::facts::{FROM_SHARED_ENDPOINT, HashComparison, MemberHash, Observed, Trouble, TroubleKind};
+use crate::facts::{HashComparison, MemberHash, Observed, Reason, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::credentials::is_withheld;
 use etcd_client::{Client, HashKvResponse};
@@ -33,7 +33,7 @@ pub(super) async fn compare_hashes(
 ) -> Observed<HashComparison> {
     let subjects = members_to_hash(statuses, cluster_id);
     let Some(mut revision) = lowest_revision(subjects.values().map(|subject| subject.revision)) else {
-        return Observed::unknown("no voter answered");
+        return Observed::unknown(Reason::nobody_to_ask("no voter answered"));
     };
     for attempt in 1..=MAX_ATTEMPTS {
         // On 3.4 a store that was compacted at its head cannot be hashed at that revision at all, only "now".
@@ -130,7 +130,7 @@ fn to_comparison(answers: HashAnswers, asked: u64, revision: u64) -> HashCompari
         .map(|(id, answer)| {
             let hash = match answer {
                 Ok(answer) if answer.header().is_some_and(|header| format_id(header.member_id()) != id) => {
-                    Observed::unknown(FROM_SHARED_ENDPOINT)
+                    Observed::unknown(Reason::shared_endpoint())
                 }
                 Ok(answer) => to_member_hash(&answer, asked, revision),
                 Err(trouble) => Observed::unknown(explain_missing_hash(&trouble)),
@@ -157,17 +157,17 @@ fn to_member_hash(answer: &HashKvResponse, asked: u64, revision: u64) -> Observe
     }
 }
 
-fn explain_missing_hash(trouble: &Trouble) -> String {
+fn explain_missing_hash(trouble: &Trouble) -> Reason {
     if is_withheld(trouble) {
         return trouble.detail.clone();
     }
     let refused = matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
         // 3.4 and 3.5 say so with gRPC's code "unknown".
-        || trouble.detail.contains("permission denied");
+        || trouble.detail.as_str().contains("permission denied");
     if refused {
-        format!("with authentication on, HashKV needs the root role ({})", trouble.detail)
+        format!("with authentication on, HashKV needs the root role ({})", trouble.detail).into()
     } else {
-        trouble.to_string()
+        trouble.into()
     }
 }
 
@@ -188,9 +188,13 @@ mod tests {
         let denied = Trouble::new(TroubleKind::PermissionDenied, "etcdserver: permission denied");
         let comparison = to_comparison(vec![("a".into(), Err(denied))], 7, 7);
         assert_eq!(comparison.revision, 7);
-        assert!(comparison.members["a"].reason().is_some_and(|why| why.contains("root")), "{comparison:?}");
+        assert!(
+            comparison.members["a"].reason().is_some_and(|why| why.as_str().contains("root")),
+            "{comparison:?}"
+        );
         assert!(
             explain_missing_hash(&Trouble::new(TroubleKind::Garbage, "auth: permission denied"))
+                .as_str()
                 .contains("root")
         );
     }

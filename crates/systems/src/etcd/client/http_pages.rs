@@ -3,7 +3,9 @@
 use super::parse;
 use super::response::MemberDetails;
 use crate::backend::{ObserveOptions, clock};
-use crate::facts::{ClockOffset, EtcdMetrics, EtcdStatus, EtcdVars, Observed, Trouble, TroubleKind};
+use crate::facts::{
+    ClockOffset, EtcdMetrics, EtcdStatus, EtcdVars, Observed, Reason, ReasonKind, Trouble, TroubleKind,
+};
 use crate::transport::Deadline;
 use crate::transport::http::{HttpClient, HttpResponse};
 use futures_util::future::maybe_done;
@@ -93,7 +95,7 @@ impl PageReader<'_> {
         let received = self.deadline.elapsed_ms();
         let clock = match &page {
             Ok(answer) => clock::measure_clock_offset(answer, self.options.now, sent, received),
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
         };
         (Observed::from_result(page.and_then(|answer| parse::parse_vars(&answer.body))), clock)
     }
@@ -123,7 +125,7 @@ pub(super) async fn fetch_metrics(
         Ok(answer) => {
             parse::parse_metrics(&answer.body, clock::wall_time(options.now, deadline.elapsed_ms()))
         }
-        Err(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::unknown(trouble),
     }
 }
 
@@ -131,19 +133,22 @@ pub(super) fn require_page(answer: Result<HttpResponse, Trouble>) -> Result<Http
     let answer = answer.map_err(explain_missing_page)?;
     match answer.status {
         // `--listen-metrics-urls` may have moved it to another socket.
-        404 => Err(Trouble::new(TroubleKind::ServerError, NO_PAGES)),
+        404 => Err(describe_no_pages()),
         _ => answer.require_ok(),
     }
 }
 
-const NO_PAGES: &str = "the client port serves no HTTP pages; declare the address that does as `metrics` of this member in the \
+fn describe_no_pages() -> Trouble {
+    let words = "the client port serves no HTTP pages; declare the address that does as `metrics` of this member in the \
                         config file, or run quorate on its machine";
+    Trouble::new(TroubleKind::ServerError, Reason::new(ReasonKind::NoHttpPages, words))
+}
 
 /// With `--listen-client-http-urls`, the client port serves only gRPC. Over TLS it closes other connections without an
 /// answer, else it sends a message of HTTP/2.
 pub(super) fn explain_missing_page(trouble: Trouble) -> Trouble {
     match trouble.kind {
-        TroubleKind::EmptyReply | TroubleKind::Garbage => Trouble::new(TroubleKind::ServerError, NO_PAGES),
+        TroubleKind::EmptyReply | TroubleKind::Garbage => describe_no_pages(),
         _ => trouble,
     }
 }

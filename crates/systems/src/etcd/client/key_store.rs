@@ -150,7 +150,7 @@ impl KeyStore for EtcdKeyStore {
             Ok(_) => Ok(WriteOutcome::Conflict(None)),
             Err(trouble) if is_too_large(&trouble) => Ok(WriteOutcome::TooLarge),
             Err(trouble) if EtcdError::NoSpace.is_cause_of(&trouble) => {
-                Ok(WriteOutcome::Refused(trouble.detail))
+                Ok(WriteOutcome::Refused(trouble.detail.to_string()))
             }
             Err(trouble) => Err(trouble),
         }

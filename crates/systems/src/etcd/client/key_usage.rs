@@ -119,7 +119,8 @@ impl Etcd {
                     return Err(ErrorChain::msg(TOO_MUCH_DATA));
                 }
                 Err(trouble)
-                    if limit > FIRST_PAGE_KEYS && trouble.detail.contains("message length too large") =>
+                    if limit > FIRST_PAGE_KEYS
+                        && trouble.detail.as_str().contains("message length too large") =>
                 {
                     limit = FIRST_PAGE_KEYS;
                     continue;

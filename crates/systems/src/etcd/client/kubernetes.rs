@@ -6,7 +6,7 @@
 use super::connect;
 use super::response::MemberStatus;
 use crate::backend::ObserveOptions;
-use crate::facts::{KubernetesStore, Observed, Trouble, TroubleKind};
+use crate::facts::{KubernetesStore, Observed, Reason, Trouble, TroubleKind};
 use crate::format::kubernetes::{OTHER_KEYS, REGISTRY_PREFIXES, count_value, detect_encoding, resource_path};
 use crate::transport::Deadline;
 use etcd_client::{Error, GetOptions, GetResponse, KvClient};
@@ -59,8 +59,8 @@ impl SharedStore {
 
     pub(super) fn into_facts(self) -> Observed<KubernetesStore> {
         match self.state.into_inner() {
-            StoreState::Nothing => Observed::unknown("no member answered"),
-            StoreState::Trouble(trouble) => Observed::unknown(trouble.to_string()),
+            StoreState::Nothing => Observed::unknown(Reason::nobody_to_ask("no member answered")),
+            StoreState::Trouble(trouble) => Observed::unknown(trouble),
             StoreState::Store(store) => Observed::Known(store),
         }
     }

@@ -212,7 +212,7 @@ async fn probe_client_api(
     let address = Address { tls: listener.plaintext.known() == Some(&false), ..address };
     let client = match connect::connect_anonymously(dialer, &address, deadline).await {
         Ok(client) => client,
-        Err(trouble) => return Observed::unknown(trouble.to_string()),
+        Err(trouble) => return Observed::unknown(trouble),
     };
     match query::fetch_status(&client, deadline).await {
         Ok(_) => Observed::Known(true),
@@ -222,7 +222,7 @@ async fn probe_client_api(
                 Observed::Known(true)
             }
             TroubleKind::WrongService | TroubleKind::Garbage => Observed::Known(false),
-            _ => Observed::unknown(trouble.to_string()),
+            _ => Observed::unknown(trouble),
         },
     }
 }

@@ -12,8 +12,7 @@ use etcd_client::{Compare, CompareOp, GetOptions, Txn, TxnOp};
 #[async_trait(?Send)]
 impl MarkStore for Etcd {
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
-        let address =
-            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let client = match self.find_logged_in(&address) {
             Some(client) => client,
             None => self.open_observer(&address, deadline).await?,

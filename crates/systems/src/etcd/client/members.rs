@@ -220,7 +220,9 @@ impl MemberMerger<'_> {
             vars: details.vars.clone(),
             peer: match listed {
                 Some(listed) => self.peers.member_view(listed),
-                None => Observed::unknown("no member of the cluster is known at this address"),
+                None => Observed::unknown(Reason::nobody_to_ask(
+                    "no member of the cluster is known at this address",
+                )),
             },
             id,
         }

@@ -190,7 +190,7 @@ const UNDECIDED_ANSWERS: [&str; 4] =
     ["request timed out", "leader changed", "server stopped", "request is canceled"];
 
 fn classify_change_error(trouble: Trouble) -> MemberChangeError {
-    let has_any = |words: &[&str]| words.iter().any(|word| trouble.detail.contains(word));
+    let has_any = |words: &[&str]| words.iter().any(|word| trouble.detail.as_str().contains(word));
     match trouble.kind {
         TroubleKind::DnsFailure
         | TroubleKind::ConnectionRefused
@@ -210,9 +210,9 @@ fn classify_change_error(trouble: Trouble) -> MemberChangeError {
         | TroubleKind::NoAddress => MemberChangeError::NotAsked(trouble),
         _ if has_any(&UNDECIDED_ANSWERS) => MemberChangeError::InDoubt(trouble),
         TroubleKind::ServerError => {
-            match TEMPORARY_REFUSALS.iter().find(|(word, _)| trouble.detail.contains(word)) {
+            match TEMPORARY_REFUSALS.iter().find(|(word, _)| trouble.detail.as_str().contains(word)) {
                 Some((_, meaning)) => MemberChangeError::NotYet(format!("{} ({meaning})", trouble.detail)),
-                None => MemberChangeError::Refused(trouble.detail),
+                None => MemberChangeError::Refused(trouble.detail.to_string()),
             }
         }
         _ => MemberChangeError::InDoubt(trouble),

@@ -91,7 +91,7 @@ pub(super) fn merge_facts(
                 .then(|| why.to_string())
         }),
         kubernetes: responses.kubernetes,
-        hashes: responses.hashes.unwrap_or_else(|| Observed::unknown(ASKED_ONLY_BY_DEEP)),
+        hashes: responses.hashes.unwrap_or_else(|| Observed::unknown(Reason::needs_deep())),
         remembered,
         serves_unseen: responses.serves_unseen,
         members: natives,
@@ -163,8 +163,8 @@ fn choose_membership(
         return fallback;
     }
     let why = match reports.iter().find_map(|report| report.as_ref().err()) {
-        Some(trouble) => format!("the member list could not be read: {trouble}"),
-        None => "no endpoint answered".to_owned(),
+        Some(trouble) => Reason::about("the member list could not be read", trouble),
+        None => "no endpoint answered".into(),
     };
     (ListedMembers::new(), Observed::unknown(why))
 }

@@ -43,7 +43,7 @@ pub(super) async fn query_peer(
     deadline: Deadline,
 ) -> PeerResponse {
     let failed = |url, trouble: Trouble| {
-        let clock = Observed::unknown(trouble.to_string());
+        let clock = Observed::unknown(&trouble);
         PeerResponse { url, answer: Err(trouble), clock, took_ms: f64::INFINITY }
     };
     let Some(http) = http else {
@@ -51,7 +51,7 @@ pub(super) async fn query_peer(
     };
     let base = match Address::parse(&url, false, 2380) {
         Ok(address) => address.url(),
-        Err(reason) => return failed(url, Trouble::new(TroubleKind::DnsFailure, reason.to_string())),
+        Err(reason) => return failed(url, Trouble::new(TroubleKind::DnsFailure, reason)),
     };
     let began = deadline.elapsed_ms();
     let page = match http.get_ok(&format!("{base}/members"), deadline).await {
@@ -67,7 +67,7 @@ pub(super) async fn query_peer(
     let received = deadline.elapsed_ms();
     let clock = match probed.and_then(|answer| parse::parse_probing_time(&answer.body)) {
         Ok(theirs) => Observed::Known(peer_clock_offset(theirs, now, sent, received)),
-        Err(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::unknown(trouble),
     };
     PeerResponse { url, answer, clock, took_ms: received - began }
 }
@@ -134,7 +134,7 @@ impl PeerResponses {
             return Observed::unknown("no peer URL is known");
         };
         match self.0.get(url).map(|response| &response.answer) {
-            Some(Err(trouble)) => Observed::unknown(trouble.to_string()),
+            Some(Err(trouble)) => Observed::unknown(trouble),
             _ => Observed::unknown("its peer port gave no answer while everything else was read"),
         }
     }
@@ -240,7 +240,7 @@ impl PeerResponses {
 
 /// A running member may serve clients on another address, such as loopback: then a refused connection proves nothing.
 fn add_running_note(trouble: &mut Trouble, note: &str) {
-    trouble.detail.push_str(note);
+    trouble.detail = std::mem::take(&mut trouble.detail).followed_by(note);
     if trouble.kind.proves_down() {
         trouble.kind = TroubleKind::AddressUnknown;
     }
@@ -272,12 +272,12 @@ mod tests {
         let both = peers.member_view(&listed_member(&["http://a:1", "http://b:1"]));
         assert_eq!(both.known().map(|v| v.url.as_str()), Some("http://b:1"));
         let one = peers.member_view(&listed_member(&["http://a:1"]));
-        assert!(one.reason().is_some_and(|why| why.contains("connection-refused")), "{one:?}");
+        assert!(one.reason().is_some_and(|why| why.as_str().contains("connection-refused")), "{one:?}");
         assert!(
             peers
                 .member_view(&listed_member(&["http://late:1"]))
                 .reason()
-                .is_some_and(|why| why.contains("no answer"))
+                .is_some_and(|why| why.as_str().contains("no answer"))
         );
         assert!(peers.member_view(&listed_member(&[])).reason().is_some());
     }

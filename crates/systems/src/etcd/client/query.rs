@@ -54,7 +54,7 @@ impl MemberConnection {
     pub(super) async fn read_quorum(&self, deadline: Deadline) -> Observed<QuorumRead> {
         match &self.client {
             Ok(client) => retry_quorum_read(client, Deadline::after(Duration::ZERO), deadline).await,
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
         }
     }
 }
@@ -316,7 +316,7 @@ async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline)
             _ => {}
         }
         let why = last_refusal.unwrap_or_default();
-        return judge_refusal(why, began.elapsed_ms());
+        return judge_refusal(why.to_string(), began.elapsed_ms());
     }
 }
 
@@ -343,7 +343,6 @@ pub(super) fn judge_refusal(why: String, after_ms: f64) -> Observed<QuorumRead> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::Reason;
 
     #[test]
     fn only_a_timeout_of_the_server_speaks_against_the_quorum() {
@@ -353,7 +352,8 @@ mod tests {
         for words in ["too many requests", "corrupt cluster", "an error of a later version"] {
             let read = judge(words);
             assert!(
-                read.reason().is_some_and(|why| Reason::RefusesRequests.is_in(why) && why.ends_with(words)),
+                read.reason()
+                    .is_some_and(|why| why.is(ReasonKind::RefusesRequests) && why.as_str().ends_with(words)),
                 "{read:?}"
             );
         }

@@ -4,7 +4,7 @@ use super::connect::await_response;
 use super::{Etcd, EtcdError, connect, parse, parse_address, snapshots};
 use crate::backend::snapshots::SnapshotStream;
 use crate::consent::Consent;
-use crate::facts::{EtcdStatus, Trouble, TroubleKind};
+use crate::facts::{EtcdStatus, ReasonKind, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
@@ -87,7 +87,7 @@ impl Etcd {
     ) -> Result<Option<String>, Trouble> {
         let http = HttpClient::with_credentials(&self.connection.credentials)?;
         let address = Address::parse(url, false, 2380)
-            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
+            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
         let page = http.get(&format!("{}/members", address.url()), deadline).await?;
         Ok(page.header("x-etcd-cluster-id").map(|id| id.trim_start_matches('0').to_owned()))
     }
@@ -255,8 +255,8 @@ impl Etcd {
         endpoint: &str,
         deadline: Deadline,
     ) -> Result<Client, Trouble> {
-        let address = parse_address(endpoint)
-            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
+        let address =
+            parse_address(endpoint).map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
         connect::connect_without_login(&address, &self.connection.credentials, deadline).await
     }
 }
@@ -278,12 +278,12 @@ fn is_login_refusal(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
         || ["user name is empty", "user name not found", "user not found"]
             .iter()
-            .any(|refusal| trouble.detail.contains(refusal))
+            .any(|refusal| trouble.detail.as_str().contains(refusal))
 }
 
 /// Whether the member is running, but cannot check a login without a quorum.
 pub fn is_login_without_quorum(trouble: &Trouble) -> bool {
-    trouble.detail == connect::LOGIN_UNANSWERED
+    trouble.detail.is(ReasonKind::LoginUnanswered)
 }
 
 /// Whether there was no connection at all.

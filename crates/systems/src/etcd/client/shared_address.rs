@@ -5,7 +5,7 @@ use super::parse::list_of_proxy;
 use super::parse_address;
 use super::response::{MemberDetails, MemberStatus};
 use crate::backend::membership::ListedMembers;
-use crate::facts::{FROM_SHARED_ENDPOINT, Listener, ListenerKind, Member, Observed};
+use crate::facts::{Listener, ListenerKind, Member, Observed, Reason};
 use crate::transport::address::Address;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -144,15 +144,15 @@ pub(super) fn drop_foreign_answers(statuses: &[Arc<MemberStatus>], details: &mut
         details.earlier.take_if(|earlier| is_foreign(earlier.member_id.as_ref()));
         if details.metrics.known().is_some_and(|metrics| is_foreign(metrics.member_id.as_ref())) {
             let own = member_id(status).and_then(|id| details.behind.get(id)).cloned();
-            details.metrics = Observed::from_option(own, FROM_SHARED_ENDPOINT);
-            details.versions = Observed::unknown(FROM_SHARED_ENDPOINT);
+            details.metrics = Observed::from_option(own, Reason::shared_endpoint());
+            details.versions = Observed::unknown(Reason::shared_endpoint());
         }
         if details.vars.known().is_some_and(|vars| is_foreign(vars.member_id.as_ref())) {
-            details.vars = Observed::unknown(FROM_SHARED_ENDPOINT);
-            details.clock = Observed::unknown(FROM_SHARED_ENDPOINT);
+            details.vars = Observed::unknown(Reason::shared_endpoint());
+            details.clock = Observed::unknown(Reason::shared_endpoint());
         }
         if details.status_again.known().is_some_and(|again| is_foreign(Some(&again.member_id))) {
-            details.status_again = Observed::unknown(FROM_SHARED_ENDPOINT);
+            details.status_again = Observed::unknown(Reason::shared_endpoint());
         }
     }
 }

@@ -56,7 +56,7 @@ impl<'a> PodClient<'a> {
             .chain(words.iter().copied())
             .collect();
         let ran = self.platform.run_read_only(&self.pod, &argv, None, deadline).await;
-        let output = ran.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why.to_string()))?;
+        let output = ran.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why))?;
         serde_json::from_slice(&output.stdout).map_err(|_| {
             let said = output.messages();
             Trouble::new(
@@ -117,7 +117,7 @@ impl<'a> PodClient<'a> {
     async fn read_quorum(&self, deadline: Deadline) -> Observed<QuorumRead> {
         match self.ask::<[HealthAnswer; 1]>(&["endpoint", "health"], deadline).await {
             Ok([answer]) => answer.into(),
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
         }
     }
 }

@@ -27,8 +27,8 @@ pub struct Activity {
 
 impl Etcd {
     pub async fn fetch_activity(&self, endpoint: &str, deadline: Deadline) -> Result<Activity, Trouble> {
-        let address = parse_address(endpoint)
-            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
+        let address =
+            parse_address(endpoint).map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
         self.read_activity(&address, &HttpClient::with_credentials(&self.connection.credentials)?, deadline)
             .await
     }

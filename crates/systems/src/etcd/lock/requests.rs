@@ -61,5 +61,5 @@ impl EtcdLocks {
 
 fn may_pass(trouble: &Trouble) -> bool {
     trouble.kind == TroubleKind::ServerError
-        && PASSING_ERRORS.iter().any(|words| trouble.detail.contains(words))
+        && PASSING_ERRORS.iter().any(|words| trouble.detail.as_str().contains(words))
 }

@@ -3,7 +3,7 @@
 
 use super::{Vault, parse_address};
 use crate::backend::hashicorp::parse_answer;
-use crate::facts::{Reason, Trouble, TroubleKind};
+use crate::facts::{Reason, ReasonKind, Trouble, TroubleKind};
 use crate::target::{Auth, Secret};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -45,8 +45,7 @@ impl Vault {
 
     /// With connections of its own.
     pub(super) fn open_api(&self, endpoint: &str) -> Result<ServerApi, Trouble> {
-        let address =
-            parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         Ok(self.build_api(HttpClient::with_credentials(&self.connection.credentials)?, address))
     }
 
@@ -179,10 +178,11 @@ pub(super) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
         400 if text.contains(GO_TLS_REQUIRED) => {
             (TroubleKind::PlaintextOnTls, "the port speaks TLS: use https://".to_owned())
         }
-        403 if Reason::InvalidToken.is_in(&text) => (
-            TroubleKind::Unauthenticated,
-            format!("the token is unknown or has expired ({})", Reason::InvalidToken),
-        ),
+        403 if text.contains("invalid token") => {
+            let why =
+                Reason::new(ReasonKind::UnknownToken, "the token is unknown or has expired (invalid token)");
+            return Err(Trouble::new(TroubleKind::Unauthenticated, why));
+        }
         401 | 403 if errors.is_some() => (TroubleKind::PermissionDenied, "permission denied".to_owned()),
         status if errors.is_none() => {
             (TroubleKind::WrongService, format!("HTTP status {status} from a proxy or another service"))
@@ -201,5 +201,6 @@ pub(super) fn is_token_refusal(trouble: &Trouble) -> bool {
 pub(super) fn is_other_refusal(trouble: &Trouble) -> bool {
     const ABOUT_QUORUM: [&str; 6] =
         ["active", "standby", "sealed", "not the leader", "leadership", "HTTP status 503"];
-    trouble.kind == TroubleKind::ServerError && !ABOUT_QUORUM.iter().any(|word| trouble.detail.contains(word))
+    trouble.kind == TroubleKind::ServerError
+        && !ABOUT_QUORUM.iter().any(|word| trouble.detail.as_str().contains(word))
 }

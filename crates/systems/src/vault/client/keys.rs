@@ -100,8 +100,8 @@ async fn read_versioned_mark(api: &ServerApi, deadline: Deadline) -> Result<(Opt
         version: u64,
     }
     let found = read_if_exists::<Versioned>(api, MARK_PATH, deadline).await.map_err(|trouble| {
-        let is_missing =
-            trouble.kind == TroubleKind::PermissionDenied || trouble.detail.contains("no handler for route");
+        let is_missing = trouble.kind == TroubleKind::PermissionDenied
+            || trouble.detail.as_str().contains("no handler for route");
         if is_missing { Trouble::new(TroubleKind::PermissionDenied, NO_MARK_MOUNT) } else { trouble }
     });
     let Versioned { data, metadata } = found?.unwrap_or_default();
@@ -135,7 +135,7 @@ impl MarkStore for Vault {
         }
         let body = json!({ "options": { "cas": version }, "data": { "value": String::from_utf8_lossy(new.unwrap_or_default()) } });
         match api.write(MARK_PATH, &body, deadline).await {
-            Err(trouble) if trouble.detail.contains("check-and-set") => Ok(false),
+            Err(trouble) if trouble.detail.as_str().contains("check-and-set") => Ok(false),
             written => written.map(|_| true),
         }
     }

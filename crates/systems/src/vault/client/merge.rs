@@ -62,7 +62,8 @@ fn to_vault_facts(vault: &Vault, answers: &[Answer]) -> VaultFacts {
         answers.iter().filter(|answer| answer.server.as_ref().is_ok_and(|server| server.state.is_unsealed()));
     let why = unsealed
         .find_map(|answer| answer.details.configuration.reason())
-        .unwrap_or("no active server answered");
+        .map_or_else(|| "no active server answered".into(), Reason::clone);
+    let why = &why;
     VaultFacts {
         servers: answers.iter().filter_map(|answer| answer.server.clone().ok()).collect(),
         autopilot: view.map_or_else(|| Observed::unknown(why), |view| view.autopilot.clone()),

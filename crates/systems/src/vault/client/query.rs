@@ -57,7 +57,7 @@ pub(super) struct Details {
     pub(super) is_stalled: bool,
     /// Only one server is asked for it.
     pub(super) cluster: Option<ClusterView>,
-    pub(super) denied: BTreeMap<String, String>,
+    pub(super) denied: BTreeMap<String, Reason>,
 }
 
 /// What the active server knows of the others.
@@ -200,13 +200,13 @@ async fn read_seal_services(
     Some(Observed::from_result(page.map(list)))
 }
 
-fn explain_no_queries(vault: &Vault, api: &ServerApi, server: &VaultServer) -> Option<String> {
+fn explain_no_queries(vault: &Vault, api: &ServerApi, server: &VaultServer) -> Option<Reason> {
     let credentials = &vault.connection.credentials;
     match credentials.withheld_reason(&api.address) {
-        _ if !server.state.is_unsealed() => Some("it is sealed".to_owned()),
+        _ if !server.state.is_unsealed() => Some("it is sealed".into()),
         _ if !api.tokens.is_empty() => None,
         Some(withheld) if credentials.has_login() => Some(withheld.detail),
-        _ => Some("it needs a token".to_owned()),
+        _ => Some("it needs a token".into()),
     }
 }
 
@@ -245,7 +245,7 @@ pub(super) async fn read_status(
     let page: LeaderPage = if state.is_unsealed() {
         match api.read_open("sys/leader", deadline).await {
             Err(trouble) if is_other_refusal(&trouble) => {
-                details.refusal = Some(trouble.detail);
+                details.refusal = Some(trouble.detail.to_string());
                 LeaderPage::default()
             }
             page => page?,
@@ -302,13 +302,13 @@ async fn query_with_token(
     };
     details.read = match &configuration {
         Ok(_) => Observed::Known(QuorumRead::Served { ms }),
-        Err(trouble) if is_token_refusal(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) if is_token_refusal(trouble) => Observed::unknown(trouble),
         Err(trouble) if is_other_refusal(trouble) => {
-            details.refusal = Some(trouble.detail.clone());
-            Observed::unknown(trouble.to_string())
+            details.refusal = Some(trouble.detail.to_string());
+            Observed::unknown(trouble)
         }
         Err(trouble) => Observed::Known(QuorumRead::Failed {
-            why: trouble.detail.clone(),
+            why: trouble.detail.to_string(),
             after_ms: ms,
             refused: trouble.kind == TroubleKind::ServerError,
         }),

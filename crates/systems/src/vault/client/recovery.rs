@@ -6,6 +6,7 @@ use super::keys::PROBE_PATH;
 use super::query::{CONFIGURATION, Details, read_status};
 use super::snapshots::SNAPSHOT;
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::facts::{Trouble, TroubleKind, VaultServer};
 use crate::transport::Deadline;
 use crate::transport::tls_files::{TlsReader, read_tls_file};
@@ -49,7 +50,7 @@ impl Vault {
         let tls = &self.connection.target.tls;
         let authorities = TlsReader { files: tls, read: &read_tls_file }
             .read_authorities()
-            .map_err(|error| Trouble::new(TroubleKind::TlsFailure, error.to_string()))?;
+            .map_err(|error| Trouble::new(TroubleKind::TlsFailure, ErrorChain::from(error)))?;
         let to_pem = |der| {
             format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----", BASE64_STANDARD.encode(der))
         };

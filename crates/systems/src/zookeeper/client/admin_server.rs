@@ -7,7 +7,8 @@ use crate::backend::ObserveOptions;
 use crate::backend::clock;
 use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::{
-    ClockOffset, Observed, ZookeeperAdmin, ZookeeperClient, ZookeeperConfig, ZookeeperSnapshot,
+    ClockOffset, Observed, Reason, ReasonKind, Trouble, ZookeeperAdmin, ZookeeperClient, ZookeeperConfig,
+    ZookeeperSnapshot,
 };
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -31,16 +32,16 @@ pub(super) struct AdminAddress {
 
 impl AdminAddress {
     /// In words that are the same for every server.
-    fn explain_missing(&self, why: &str) -> String {
+    fn explain_missing(&self, error: &ErrorChain) -> Reason {
         if self.declared {
-            return format!("the AdminServer at {} does not answer ({why})", self.url);
+            let words = format!("the AdminServer at {} does not answer ({error})", self.url);
+            return Reason::from(words).with_kinds_of(&error.into());
         }
-        let why = why.split(": ").next().unwrap_or(why);
-        format!(
-            "{} on port {DEFAULT_ADMIN_PORT} ({why}): set admin.enableServer=true, or, if it listens elsewhere, \
-             admin = \"http://HOST:PORT\" of the member in the config file",
-            crate::facts::Reason::NoAdminServer
-        )
+        let why =
+            error.find::<Trouble>().map_or_else(|| error.to_string(), |trouble| trouble.name().to_owned());
+        let cure = "set admin.enableServer=true, or, if it listens elsewhere, admin = \"http://HOST:PORT\" of the member in the config file";
+        let what = format!("no AdminServer answers on port {DEFAULT_ADMIN_PORT} ({why})");
+        Reason::new(ReasonKind::NoAdminServer, Reason::about(what, cure))
     }
 }
 
@@ -108,7 +109,7 @@ async fn query_commands(
 ) -> AdminResponse {
     let (clock, running) = match query_configuration(http, page, server, options, deadline).await {
         Ok(known) => known,
-        Err(why) => return missing_response(page, &why.to_string()),
+        Err(why) => return missing_response(page, &why),
     };
     let fetch = |name: &'static str| fetch_command(http, &page.url, name, deadline);
     let connections = async {
@@ -154,7 +155,7 @@ async fn query_commands(
     }
 }
 
-fn missing_response(page: &AdminAddress, why: &str) -> AdminResponse {
+fn missing_response(page: &AdminAddress, why: &ErrorChain) -> AdminResponse {
     let why = page.explain_missing(why);
     AdminResponse {
         admin: Observed::unknown(&why),
@@ -175,7 +176,7 @@ fn missing_response(page: &AdminAddress, why: &str) -> AdminResponse {
 fn merge_member_list(view: Result<JsonMap, ErrorChain>, zoo_cfg: Option<&str>) -> Observed<ZookeeperConfig> {
     let view = match view {
         Ok(map) => parse::parse_voting_view(&map),
-        Err(why) => return Observed::unknown(why.to_string()),
+        Err(why) => return Observed::unknown(why),
     };
     let written = zoo_cfg.and_then(parse::parse_member_list).unwrap_or_default();
     let list = view.map(|view| ZookeeperConfig { groups: written.groups, weights: written.weights, ..view });

@@ -23,9 +23,8 @@ impl CommitProbe for Zookeeper {
         endpoint: &str,
         deadline: Deadline,
     ) -> Result<Box<dyn ScratchKey>, Trouble> {
-        let address = self
-            .member_address(endpoint)
-            .map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason.to_string()))?;
+        let address =
+            self.member_address(endpoint).map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
         let session = Session::open_logged_in(self, &address, SCRATCH_TTL, deadline).await?;
         // Session ids are unique, so the znode is new.
         let path = format!("{KEY_PREFIX}{}", session.client.session_id());

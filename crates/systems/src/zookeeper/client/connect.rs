@@ -7,7 +7,7 @@ use super::{Zookeeper, login, parse};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
 use crate::backend::{ObserveOptions, quorum_read};
 use crate::diagnostic::Activity;
-use crate::facts::{Facts, Observed, QuorumRead, Trouble, TroubleKind, ZookeeperConfig};
+use crate::facts::{Facts, Observed, QuorumRead, Reason, Trouble, TroubleKind, ZookeeperConfig};
 use crate::target::Auth;
 use crate::transport::address::Address;
 use crate::transport::{Credentials, Deadline};
@@ -50,7 +50,7 @@ pub(super) async fn query_session(
     let session = match Session::open(zookeeper, address, timeout, session_deadline).await {
         Ok(session) => session,
         Err(trouble) if !matches!(trouble.kind, TroubleKind::NoAnswer | TroubleKind::ConnectTimeout) => {
-            let why = trouble.to_string();
+            let why = Reason::from(trouble);
             return SessionResponse {
                 read: Observed::unknown(&why),
                 config: Observed::unknown(why),
@@ -77,7 +77,7 @@ pub(super) async fn query_session(
     let root_open = acl.map(|acls| acls.contains(&Acl::new(Permission::ALL, AuthId::anyone())));
     let root_digest = acl.map(|acls| acls.iter().any(|acl| acl.scheme() == "digest"));
     let config = match config {
-        Err(trouble) => Observed::unknown(format!("/zookeeper/config: {}", trouble.detail)),
+        Err(trouble) => Observed::unknown(Reason::about("/zookeeper/config", &trouble.detail)),
         Ok((data, _)) => {
             let text = String::from_utf8_lossy(&data);
             let list = parse::parse_member_list(&text);

@@ -17,7 +17,7 @@ use crate::backend::other_clusters::observe_with_other_clusters;
 use crate::diagnostic;
 use crate::dialer::Dialer;
 use crate::error::{ErrorChain, format_err};
-use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
+use crate::facts::{EndpointOrigin, Facts, Listener, Observed, Reason, ZookeeperQuorumPort};
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
 use crate::transport::limits::{MAX_ADDRESSES, too_many_addresses};
@@ -252,13 +252,13 @@ async fn probe_peer_ports(
         })
         .collect();
     if matched.is_empty() {
-        return (BTreeMap::new(), Observed::unknown("no server reported its ports"));
+        return (BTreeMap::new(), Observed::unknown(Reason::nobody_to_ask("no server reported its ports")));
     }
     let leads = |server: &ServerResponse| server.latest_srvr().is_some_and(|srvr| srvr.mode == "leader");
     let (protocol, quorum_port) = match matched.iter().find(|(server, ..)| leads(server)) {
         Some((_, quorum, _)) => listeners::probe_quorum_port(zookeeper, quorum, deadline).await,
         None => {
-            let why = "the leader is unknown, and only its quorum port shows this";
+            let why = &Reason::nobody_to_ask("the leader is unknown, and only its quorum port shows this");
             (listeners::QuorumProtocol::Unknown(why.into()), Observed::unknown(why))
         }
     };

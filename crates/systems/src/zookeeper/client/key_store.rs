@@ -131,9 +131,8 @@ impl ZookeeperKeyStore {
         endpoint: &str,
         deadline: Deadline,
     ) -> Result<ZookeeperKeyStore, Trouble> {
-        let address = zookeeper
-            .member_address(endpoint)
-            .map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address =
+            zookeeper.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         Session::open_logged_in(zookeeper, &address, SESSION_TIMEOUT, deadline).await.map(ZookeeperKeyStore)
     }
 

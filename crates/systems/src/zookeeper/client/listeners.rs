@@ -6,7 +6,7 @@ use super::response::ServerResponse;
 use super::{Zookeeper, client_port};
 use crate::backend::connection::is_settled;
 use crate::dialer::Dialer;
-use crate::facts::{ASKED_ONLY_BY_DEEP, Listener, ListenerKind, Observed, TroubleKind, ZookeeperQuorumPort};
+use crate::facts::{Listener, ListenerKind, Observed, Reason, TroubleKind, ZookeeperQuorumPort};
 use crate::port_probe::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -114,7 +114,7 @@ fn tls_listener(socket: &Socket, session: &TlsProbe) -> Listener {
         anonymous: session.serves_anonymous(),
         chain: session.certificates(),
         name_mismatch: session.name_mismatch(&socket.address.host),
-        ..unknown_listener(socket, ASKED_ONLY_BY_DEEP)
+        ..unknown_listener(socket, Reason::needs_deep())
     }
 }
 
@@ -123,7 +123,7 @@ fn tls_listener(socket: &Socket, session: &TlsProbe) -> Listener {
 pub(super) enum QuorumProtocol {
     Tls,
     Plain,
-    Unknown(String),
+    Unknown(Reason),
 }
 
 pub(super) async fn probe_quorum_port(
@@ -166,7 +166,7 @@ async fn greet_quorum_port(
         }
         Err(trouble) => trouble,
     };
-    let why = format!("the leader's quorum port: {trouble}");
+    let why = Reason::about("the leader's quorum port", &trouble);
     match trouble.kind {
         // A port that speaks TLS would answer the handshake, if only with an alert.
         TroubleKind::EmptyReply | TroubleKind::ConnectionReset | TroubleKind::TlsOnPlaintext => {

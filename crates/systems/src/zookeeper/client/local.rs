@@ -6,6 +6,7 @@ use super::parse::{self, SERVER_CLASSES};
 use crate::backend::ObserveOptions;
 use crate::backend::exposure::is_world_readable;
 use crate::discovery::memory::read_memory;
+use crate::error::ErrorChain;
 use crate::facts::{
     DataDir, Observed, PeerFiles, ZookeeperConfig, ZookeeperDirectory, ZookeeperFiles, ZookeeperKeyStore,
     ZookeeperLocalFacts, ZookeeperSnapshot,
@@ -116,7 +117,7 @@ async fn read_files(settings: &Settings, deadline: Deadline) -> Observed<Box<Zoo
     });
     match deadline.run(receiver).await {
         Some(Ok(Ok(files))) => Observed::Known(Box::new(files)),
-        Some(Ok(Err(error))) => Observed::unknown(error.to_string()),
+        Some(Ok(Err(error))) => Observed::unknown(ErrorChain::from(error)),
         Some(Err(_)) | None => {
             Observed::unknown("they could not be read to the end in time (--timeout gives more)")
         }

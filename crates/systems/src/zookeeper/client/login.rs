@@ -2,7 +2,7 @@
 
 use super::{Zookeeper, kerberos};
 use crate::backend::connection::Connection;
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, ReasonKind, Trouble, TroubleKind};
 use crate::target::{Auth, KerberosLogin, Secret};
 use crate::transport::Deadline;
 use zookeeper_client::{Client, Connector, Error, SaslOptions};
@@ -91,12 +91,10 @@ impl Login<'_> {
     pub(super) fn explain_refusal(self, error: &Error) -> Option<Trouble> {
         let what = match self.sasl {
             _ if *error != Error::AuthFailed => return None,
-            None => {
-                "the server requires a login: give --jaas-file, --keytab, --kerberos, or --user with --password-file"
-            }
+            None => Reason::new(ReasonKind::LoginRequired, "the server requires a login: give --jaas-file, --keytab, --kerberos, or --user with --password-file"),
             Some(_) => {
                 "the server refused the SASL login (DIGEST-MD5): the user or the password is wrong, or the server takes only \
-                 Kerberos (--keytab, --kerberos)"
+                 Kerberos (--keytab, --kerberos)".into()
             }
         };
         Some(Trouble::new(TroubleKind::Unauthenticated, what))

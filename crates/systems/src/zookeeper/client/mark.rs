@@ -12,9 +12,8 @@ use zookeeper_client::{Acls, CreateMode, Error};
 #[async_trait(?Send)]
 impl MarkStore for Zookeeper {
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
-        let address = self
-            .member_address(endpoint)
-            .map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address =
+            self.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let _turn = self.client_ports.take_turn(&address, deadline).await;
         let session = Session::open(self, &address, SESSION_TIMEOUT, deadline).await?;
         let read = async {
@@ -38,9 +37,8 @@ impl MarkStore for Zookeeper {
         new: Option<&[u8]>,
         deadline: Deadline,
     ) -> Result<bool, Trouble> {
-        let address = self
-            .member_address(endpoint)
-            .map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address =
+            self.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let _turn = self.client_ports.take_turn(&address, deadline).await;
         let session = Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await?;
         let path = format!("/{MARK_KEY}");

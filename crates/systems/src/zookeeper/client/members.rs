@@ -209,17 +209,17 @@ fn declared_members(zookeeper: &Zookeeper, responses: &[ServerResponse]) -> Memb
     }
 }
 
-fn explain_unknown_members(responses: &[ServerResponse]) -> String {
+fn explain_unknown_members(responses: &[ServerResponse]) -> Reason {
     if let Some(alone) = responses.iter().find(|response| is_standalone(response)) {
         let address = alone.address.authority();
-        return format!("{address} runs alone (standalone mode), and no other server reports the members");
+        return format!("{address} runs alone (standalone mode), and no other server reports the members")
+            .into();
     }
     let answered = responses.iter().any(|response| response.state.is_ok());
-    match responses.iter().find_map(|response| own_member_list(response).reason().map(str::to_owned)) {
-        Some(why) if answered => {
-            format!("the member list could not be read: {why}. Give the addresses of all members")
-        }
-        _ => "no endpoint answered".to_owned(),
+    match responses.iter().find_map(|response| own_member_list(response).reason().cloned()) {
+        Some(why) if answered => Reason::about("the member list could not be read", why)
+            .followed_by(". Give the addresses of all members"),
+        _ => "no endpoint answered".into(),
     }
 }
 

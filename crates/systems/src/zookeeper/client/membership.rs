@@ -210,9 +210,8 @@ enum Update {
 
 impl Zookeeper {
     async fn open_session(&self, through: &str, deadline: Deadline) -> Result<Session, Trouble> {
-        let address = self
-            .member_address(through)
-            .map_err(|why| Trouble::new(TroubleKind::DnsFailure, why.to_string()))?;
+        let address =
+            self.member_address(through).map_err(|why| Trouble::new(TroubleKind::DnsFailure, why))?;
         Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await
     }
 

@@ -166,7 +166,7 @@ impl MemberMerger<'_> {
             version: match srvr {
                 Some(srvr) => Observed::Known(srvr.version.clone()),
                 None if server.is_some_and(ServerResponse::is_shared) => {
-                    Observed::unknown(FROM_SHARED_ENDPOINT)
+                    Observed::unknown(Reason::shared_endpoint())
                 }
                 None if server.is_some() => {
                     Observed::unknown("a server that does not serve does not report its version")
@@ -377,10 +377,10 @@ fn to_zookeeper_member(
         None => String::new(),
     };
     let why = match &server.state {
-        Ok(ServingState::Serving(_)) => String::new(),
+        Ok(ServingState::Serving(_)) => Reason::default(),
         Ok(ServingState::NotServing { .. }) => "it is not currently serving requests".into(),
-        Ok(ServingState::Mute) => server.explain_missing_srvr().into(),
-        Err(trouble) => trouble.to_string(),
+        Ok(ServingState::Mute) => server.explain_missing_srvr(),
+        Err(trouble) => trouble.into(),
     };
     let measured = responses.earlier.get(&authority);
     let last_run = responses.last.as_ref().and_then(|last| last.zookeeper_metrics.get(&authority));

@@ -5,7 +5,7 @@
 use super::member_list::Members;
 use super::response::ServerResponse;
 use crate::dialer::Dialer;
-use crate::facts::{ListedMember, MembershipSource, Observed, Trouble, TroubleKind};
+use crate::facts::{ListedMember, MembershipSource, Observed, Reason, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::connect_probe;
@@ -210,7 +210,7 @@ fn explain_missing_vote(results: &PortResults) -> Option<Trouble> {
         outcome.as_ref().err().filter(|it| it.kind.proves_down() || it.kind.means_out_of_reach())?;
     Some(Trouble::new(
         trouble.kind,
-        format!("its election port {}: {}", port.address.authority(), trouble.detail),
+        Reason::about(format!("its election port {}", port.address.authority()), &trouble.detail),
     ))
 }
 
@@ -237,7 +237,7 @@ fn add_port_results(trouble: &Trouble, results: &PortResults) -> Trouble {
         kind if !closed.is_empty() => (kind, format!("closed: {closed}")),
         _ => return trouble.clone(),
     };
-    Trouble::new(kind, format!("{}; {note}", trouble.detail))
+    Trouble::new(kind, trouble.detail.clone().followed_by("; ").followed_by(note))
 }
 
 #[cfg(test)]
@@ -294,7 +294,7 @@ mod tests {
         let port = OtherPort { purpose: ELECTION_PORT, address: address("a:3888") };
         let outcome = election.map_or(Ok(()), |kind| Err(Trouble::new(kind, "so")));
         let with = add_port_results(&Trouble::new(kind, "seen"), &vec![(port, outcome)]);
-        (with.kind, with.detail)
+        (with.kind, with.detail.to_string())
     }
 
     #[test]

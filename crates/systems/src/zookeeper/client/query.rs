@@ -9,7 +9,9 @@ use super::response::{ServerResponse, ServingState};
 use super::{Zookeeper, client_port, listeners, running_config, shared_address};
 use crate::backend::refused_connection::is_closed_without_answer;
 use crate::backend::{ObserveOptions, clock};
-use crate::facts::{EndpointOrigin, Observed, QuorumRead, Reason, Trouble, TroubleKind, ZookeeperMetrics};
+use crate::facts::{
+    EndpointOrigin, Observed, QuorumRead, Reason, ReasonKind, Trouble, TroubleKind, ZookeeperMetrics,
+};
 use crate::port_probe::anonymous::probe_tls;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -144,7 +146,7 @@ impl OtherWords {
                 Ok(WordAnswer::Answered(_)) => Observed::Known(true),
                 Ok(WordAnswer::NotListed) => Observed::Known(false),
                 Ok(WordAnswer::NotServing { .. }) => Observed::unknown("the server is not serving"),
-                Err(trouble) => Observed::unknown(trouble.to_string()),
+                Err(trouble) => Observed::unknown(trouble),
             },
         };
         OtherWords { mntr, conf, any }
@@ -177,7 +179,7 @@ pub(super) async fn query_again(
         match query_srvr(zookeeper, &response.address, deadline).await {
             Ok(ServingState::Serving(srvr)) => Observed::Known(srvr),
             Ok(_) => Observed::unknown("it no longer serves"),
-            Err(trouble) => Observed::unknown(trouble.to_string()),
+            Err(trouble) => Observed::unknown(trouble),
         }
     };
     let (again, listeners) =
@@ -211,16 +213,14 @@ pub(super) fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Obse
         Ok(WordAnswer::Answered(text)) => Observed::Known(text),
         Ok(WordAnswer::NotListed) => Observed::unknown(explain_not_listed(name)),
         Ok(WordAnswer::NotServing { .. }) => Observed::unknown("the server is not serving"),
-        Err(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::unknown(trouble),
     }
 }
 
-fn explain_not_listed(name: &str) -> String {
-    format!(
-        "{name} {}, and no page of the server answers instead: set \
-         4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer or Prometheus page",
-        Reason::NotWhitelisted
-    )
+fn explain_not_listed(name: &str) -> Reason {
+    let what = format!("{name} is not in 4lw.commands.whitelist, and no page of the server answers instead");
+    let cure = "set 4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer or Prometheus page";
+    Reason::new(ReasonKind::NotWhitelisted, Reason::about(what, cure))
 }
 
 /// From the first source that answered.
@@ -302,7 +302,7 @@ fn add_limit_as_cause(trouble: Trouble) -> Trouble {
         return trouble;
     }
     let cause = "as a server does that allows no further connection from here (maxClientCnxns): close connections of this machine, or ask from another one";
-    Trouble::new(trouble.kind, format!("{}, {cause}", trouble.detail))
+    Trouble::new(trouble.kind, trouble.detail.followed_by(", ").followed_by(cause))
 }
 
 fn name_other_service(text: &str) -> Trouble {

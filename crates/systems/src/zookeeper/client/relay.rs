@@ -3,7 +3,7 @@
 
 use super::kerberos::{self, ExchangeEnd, Ticket};
 use crate::dialer::Dialer;
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, Trouble, TroubleKind};
 use crate::target::KerberosLogin;
 use crate::transport::address::Address;
 use crate::transport::exchange::{connect_tcp, connect_tls};
@@ -68,7 +68,10 @@ impl Relay {
 
     async fn listen(server: RelayedServer, first: Option<ServerLink>) -> Result<Relay, Trouble> {
         let no_port = |error: std::io::Error| {
-            Trouble::new(TroubleKind::ServerError, format!("no port on loopback for the session: {error}"))
+            Trouble::new(
+                TroubleKind::ServerError,
+                Reason::about("no port on loopback for the session", error),
+            )
         };
         let listener = match server.knows_us {
             true => trust::open_own_port().and_then(TcpListener::from_std),
@@ -292,7 +295,7 @@ mod tests {
             let mut frames = FrameLimit::default();
             assert_eq!(frames.check(&stream[..cut]), Ok(()), "cut at {cut}");
             let why = frames.check(&stream[cut..]).expect_err("too long").detail;
-            assert!(why.contains(&long.to_string()), "{why}");
+            assert!(why.as_str().contains(&long.to_string()), "{why}");
         }
     }
 

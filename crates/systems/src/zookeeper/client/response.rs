@@ -4,8 +4,7 @@ use super::admin_server::AdminResponse;
 use super::connect::SessionResponse;
 use super::local::LocalFacts;
 use crate::facts::{
-    EndpointOrigin, FROM_SHARED_ENDPOINT, Listener, Observed, Trouble, ZookeeperConfig, ZookeeperMetrics,
-    ZookeeperSrvr,
+    EndpointOrigin, Listener, Observed, Reason, Trouble, ZookeeperConfig, ZookeeperMetrics, ZookeeperSrvr,
 };
 use crate::transport::address::Address;
 use std::collections::BTreeMap;
@@ -80,8 +79,8 @@ impl ServerResponse {
     }
 
     /// Why it is [`ServingState::Mute`].
-    pub(super) fn explain_missing_srvr(&self) -> &'static str {
-        if self.is_shared() { FROM_SHARED_ENDPOINT } else { "srvr is not in its whitelist" }
+    pub(super) fn explain_missing_srvr(&self) -> Reason {
+        if self.is_shared() { Reason::shared_endpoint() } else { "srvr is not in its whitelist".into() }
     }
 
     /// For an address that is not queried.

@@ -8,7 +8,7 @@ use super::identity::{ResolvedHosts, has_session_byte, listed_at_address, sessio
 use super::parse::parse_mntr;
 use super::query::{query_srvr, to_word_text};
 use super::response::{ServerResponse, ServingState};
-use crate::facts::{EndpointOrigin, FROM_SHARED_ENDPOINT, Observed};
+use crate::facts::{EndpointOrigin, Observed, Reason};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use std::collections::BTreeSet;
@@ -72,9 +72,9 @@ pub(super) async fn keep_proven_answers(
         relayed_followers,
         session,
         shared_by,
-        metrics: Observed::unknown(FROM_SHARED_ENDPOINT),
-        conf: Observed::unknown(FROM_SHARED_ENDPOINT),
-        any_word: Observed::unknown(FROM_SHARED_ENDPOINT),
+        metrics: Observed::unknown(Reason::shared_endpoint()),
+        conf: Observed::unknown(Reason::shared_endpoint()),
+        any_word: Observed::unknown(Reason::shared_endpoint()),
         ..ServerResponse::new(address, origin, Ok(ServingState::Mute), ms)
     }
 }

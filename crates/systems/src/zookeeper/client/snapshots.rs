@@ -51,7 +51,7 @@ impl Snapshots for Zookeeper {
 
 impl Zookeeper {
     fn admin_address(&self, endpoint: &str) -> Result<Address, Trouble> {
-        let unusable = |why: ErrorChain| Trouble::new(TroubleKind::NoAddress, why.to_string());
+        let unusable = |why: ErrorChain| Trouble::new(TroubleKind::NoAddress, why);
         let client = self.member_address(endpoint).map_err(unusable)?;
         let members = self.connection.target.members.values();
         let is_member = |url: &String| self.member_address(url).is_ok_and(|address| address == client);
@@ -74,8 +74,8 @@ async fn explain_refusal(status: u16, answer: HttpStream, idle: Duration) -> Tro
     };
     let why = parse::parse_admin_answer(&body).err().unwrap_or_else(|| format_err!("HTTP status {status}"));
     match status {
-        401 | 403 => Trouble::new(TroubleKind::PermissionDenied, why.to_string()),
-        _ => Trouble::new(TroubleKind::ServerError, why.to_string()),
+        401 | 403 => Trouble::new(TroubleKind::PermissionDenied, why),
+        _ => Trouble::new(TroubleKind::ServerError, why),
     }
 }
 

@@ -86,7 +86,7 @@ impl Zookeeper {
         }
         match to_word_text(word, answer) {
             Observed::Known(text) => Ok(text),
-            Observed::Unknown(why) => Err(ErrorChain::msg(why)),
+            Observed::Unknown(why) => Err(why.clone().into()),
         }
     }
 

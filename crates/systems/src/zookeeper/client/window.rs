@@ -148,6 +148,6 @@ mod tests {
         assert!(few.slowest_only && few.p99_low_ms == 3.0 && few.p99_high_ms == Some(4.0));
         let many = of(&[("fsynctime_cnt", 1000.0), ("fsynctime_sum", 500.0), ("fsynctime_max", 900.0)]);
         assert_eq!(many.known().and_then(|l| l.p99_high_ms), Some(150.0));
-        assert!(of(&[("znode_count", 4.0)]).reason().is_some_and(|why| why.contains("3.6")));
+        assert!(of(&[("znode_count", 4.0)]).reason().is_some_and(|why| why.as_str().contains("3.6")));
     }
 }

@@ -23,9 +23,8 @@ pub struct ZnodeClient {
 impl Zookeeper {
     /// Does not connect before the first request.
     pub fn into_znodes(self, _: &Consent, endpoint: &str) -> Result<ZnodeClient, Trouble> {
-        let address = self
-            .member_address(endpoint)
-            .map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address =
+            self.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         Ok(ZnodeClient { zookeeper: self, address, session: None })
     }
 
@@ -38,9 +37,8 @@ impl Zookeeper {
         data: &[u8],
         deadline: Deadline,
     ) -> Result<(), Trouble> {
-        let address = self
-            .member_address(endpoint)
-            .map_err(|why| Trouble::new(TroubleKind::NoAddress, why.to_string()))?;
+        let address =
+            self.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let session = Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await?;
         session.await_response(deadline, set_or_create(&session.client, path, data)).await.map(drop)
     }

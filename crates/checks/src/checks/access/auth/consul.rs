@@ -1,7 +1,7 @@
 //! auth for Consul: its ACLs.
 
 use crate::checks::consul_helpers::open_api_severity;
-use crate::facts::{CommonFacts, ConsulFacts, Member, Reason};
+use crate::facts::{CommonFacts, ConsulFacts, Member, ReasonKind};
 use crate::finding::{Outcome, Problem, Severity, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
         tally.add_problem(problem.on_member(labels.join(", ")));
     }
     let mut refusals = consul.members.iter().flat_map(|m| m.denied.values());
-    if consul.token && refusals.any(|why| Reason::UnknownToken.is_in(why)) {
+    if consul.token && refusals.any(|why| why.is(ReasonKind::UnknownToken)) {
         let problem = Problem::new(Severity::Warning, "the cluster does not know the given token");
         tally.add_problem(problem.with_remedy(
             "Give the right token: auth.token_file in the config file, or --token-file FILE of `check`. After a restore, only \

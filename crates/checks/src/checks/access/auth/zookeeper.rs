@@ -1,7 +1,7 @@
 //! auth for ZooKeeper: who can open a session.
 
 use crate::checks::zookeeper_helpers::{each_server, is_true, need_property, shared_unknown_reason};
-use crate::facts::{CommonFacts, ListenerKind, Observed, ZookeeperFacts, ZookeeperMember};
+use crate::facts::{CommonFacts, ListenerKind, Observed, Reason, ZookeeperFacts, ZookeeperMember};
 use crate::finding::{Outcome, Problem, Severity};
 use crate::policy::Policy;
 
@@ -9,7 +9,7 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy)
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.settings.properties)
         && zookeeper.responding_members().all(|member| accepts_anonymous_sessions(zookeeper, member, facts))
     {
-        return Outcome::unknown(format!("the servers' settings: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' settings", why), Severity::Warning);
     }
     each_server(zookeeper, Severity::Warning, |member, tally| {
         tally.add_problems(find_plaintext_passwords(zookeeper, member, facts));

@@ -2,7 +2,7 @@
 //! slow log does to clients.
 
 use crate::checks::zookeeper_helpers::shared_unknown_reason;
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Outcome, Problem, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -21,7 +21,7 @@ pub(super) const SLOWEST_WARN: Threshold = Threshold {
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     if let Some(why) = shared_unknown_reason(zookeeper, |member| &member.metrics) {
-        return Outcome::unknown(format!("the servers' metrics: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("the servers' metrics", why), Severity::Warning);
     }
     let members =
         facts.reachable_members().filter_map(|member| Some((member, zookeeper.find_server(member)?)));

@@ -1,7 +1,7 @@
 //! split-brain for Consul. A cluster without a service mesh has no id: its servers are then known by their raft configuration.
 
 use super::{find_leader_apart, group_addresses, judge_clusters};
-use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer, Reason};
 use crate::finding::{Basis, Outcome, Problem, Prohibition, Severity};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
@@ -125,7 +125,10 @@ fn compare_configurations(consul: &ConsulFacts) -> Outcome {
         })
         .collect();
     let Some((first, servers)) = configurations.first() else {
-        return Outcome::unknown("no address reported which cluster it belongs to", Severity::Critical);
+        return Outcome::unknown(
+            Reason::nobody_to_ask("no address reported which cluster it belongs to"),
+            Severity::Critical,
+        );
     };
     let apart: Vec<String> = configurations
         .iter()

@@ -2,13 +2,16 @@
 //! servers, and member lists without a common server.
 
 use super::report_unidentified_addresses;
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Outcome, Problem, Prohibition, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if zookeeper.responding_members().next().is_none() {
-        return Outcome::unknown("no address reported which ensemble it belongs to", Severity::Critical);
+        return Outcome::unknown(
+            Reason::nobody_to_ask("no address reported which ensemble it belongs to"),
+            Severity::Critical,
+        );
     }
     let mut tally = Tally::new();
     let leaders: Vec<String> = zookeeper

@@ -52,7 +52,7 @@ fn a_name_that_several_servers_may_have_is_safe_only_if_each_may_restart() {
     let Outcome::Judged { problems, gaps } = uncertain(zookeeper_ensemble(3).stop_member("n1")) else {
         unreachable!("it may be one of the two that serve")
     };
-    assert!(problems.is_empty() && gaps[0].missing.contains("n2 or n3"), "{gaps:?}");
+    assert!(problems.is_empty() && gaps[0].missing.as_str().contains("n2 or n3"), "{gaps:?}");
 }
 
 #[test]
@@ -104,8 +104,11 @@ fn of_two_members_with_one_name_the_living_one_may_be_meant() {
     let outcome =
         judge_uncertain_restart(&sample.0, "default", &find_prohibitions(&sample), &Policy::default());
     let Outcome::Judged { problems, gaps } = outcome else { unreachable!("n3 is needed") };
-    assert!(problems.is_empty() && gaps[0].missing.contains("https://10.0.0.3:2379 (id 3)"), "{gaps:?}");
-    assert!(!gaps[0].missing.contains("10.0.0.2"), "{gaps:?}");
+    assert!(
+        problems.is_empty() && gaps[0].missing.as_str().contains("https://10.0.0.3:2379 (id 3)"),
+        "{gaps:?}"
+    );
+    assert!(!gaps[0].missing.as_str().contains("10.0.0.2"), "{gaps:?}");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! learner-stuck for Consul and Vault: servers that autopilot does not make voters.
 
-use crate::facts::{AutopilotHealth, CommonFacts, ConsulFacts, Member, Observed};
+use crate::facts::{AutopilotHealth, CommonFacts, ConsulFacts, Member, Observed, Reason};
 use crate::finding::{Outcome, Problem, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -22,8 +22,8 @@ pub(super) fn judge_non_voters(
     never_votes: impl Fn(&Member) -> bool,
 ) -> Outcome {
     if facts.members.is_empty() {
-        let why = facts.membership.reason().unwrap_or("the raft configuration has no server");
-        return Outcome::unknown(format!("whether every server is a voter: {why}"), Severity::Warning);
+        let why = facts.membership.reason_or("the raft configuration has no server");
+        return Outcome::unknown(Reason::about("whether every server is a voter", why), Severity::Warning);
     }
     let limit = policy.value(&NON_VOTER_WARN);
     let waiting = facts.members.iter().filter(|m| !m.voter && !never_votes(m));

@@ -1,12 +1,12 @@
 //! learner-stuck for ZooKeeper, where learners without a vote are called observers.
 
-use crate::facts::{CommonFacts, ZookeeperFacts};
+use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
 use crate::finding::{Outcome, Problem, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
-        return Outcome::unknown(format!("whether there is an observer: {why}"), Severity::Warning);
+        return Outcome::unknown(Reason::about("whether there is an observer", why), Severity::Warning);
     }
     let mut tally = Tally::new();
     let observers = facts.members.iter().filter(|m| !m.voter);

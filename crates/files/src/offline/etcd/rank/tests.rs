@@ -273,7 +273,7 @@ fn a_log_that_may_lack_acknowledged_writes_does_not_count() {
         let mut one = copy(1, 3, terms, 3, 3);
         one.membership.history =
             (1..=3).map(|id| addition(id, &id.to_string(), EntryMark::Applied)).collect();
-        one.gaps.push(UnreadPart { what: unread.to_owned(), why: "denied".to_owned() });
+        one.gaps.push(UnreadPart { what: unread.to_owned(), why: "denied".into() });
         rank(&[one]).order[0].counts
     };
     assert!(counts(&[1, 1, 1, 1], "snapshot") && counts(&[1, 1, 2], "snapshot"));

@@ -1,6 +1,6 @@
 use crate::backend::vault::JoinRequest;
 use crate::discovery::{find_server_of_data, find_servers_of};
-use crate::facts::{Member, VaultServer, VaultState, Workload, format_unseal_command};
+use crate::facts::{Member, Reason, VaultServer, VaultState, Workload, format_unseal_command};
 use crate::plan::access::RequestError;
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
@@ -176,7 +176,7 @@ impl AwaitUnseal {
                 let cluster = driver.observe_members().await.common;
                 self.judge_node_id(
                     cluster.find_member(&id),
-                    cluster.unconfirmed_membership_reason(),
+                    cluster.unconfirmed_membership_reason().as_ref().map(Reason::as_str),
                     &others,
                 )?;
             }

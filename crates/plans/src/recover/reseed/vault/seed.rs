@@ -2,7 +2,7 @@
 use super::{Place, find_node_id};
 use crate::address::Address;
 use crate::copies::WRITES_PER_SECOND;
-use crate::facts::{FileFacts, Member, VaultData};
+use crate::facts::{FileFacts, Member, Reason, VaultData};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, RecoveryStart};
 use crate::recover::fetched_files::SourceFiles;
@@ -111,7 +111,11 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
                 RefusalRule::Undecided,
                 format!(
                     "the data of {name} in {dir} cannot be read: {}",
-                    site.disk.reason().or(unread.as_deref()).unwrap_or("a file is missing or damaged")
+                    site.disk
+                        .reason()
+                        .map(Reason::as_str)
+                        .or(unread.as_deref())
+                        .unwrap_or("a file is missing or damaged")
                 ),
                 format!(
                     "`quorate inspect` on {} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",

@@ -1,6 +1,7 @@
 //! The config files of a running server, found by its command line.
 
 use crate::backend::exposure::is_world_readable;
+use crate::error::ErrorChain;
 use crate::facts::{Observed, PeerFiles, TlsKeyPair};
 use crate::format::consul::{merge_settings, parse_settings};
 use crate::host::local::LocalHost;
@@ -45,7 +46,7 @@ impl ServerProcess {
         let data = ServerData::for_consul(dir);
         let found = match trusted::identify_server_processes(&LocalHost, candidates, &data, deadline).await {
             Ok(found) => found,
-            Err(error) => return Observed::unknown(error.to_string()),
+            Err(error) => return Observed::unknown(ErrorChain::from(error)),
         };
         if let (true, Some(why)) = (found.proven.is_empty(), found.doubtful) {
             return Observed::unknown(why);
@@ -222,7 +223,7 @@ fn find_pair_problem(files: &TlsFiles, cert: &str, key: &str) -> Observed<Option
             "the key {} is encrypted, and a server cannot ask for its passphrase",
             path.display()
         ))),
-        Err(other) => Observed::unknown(other.to_string()),
+        Err(other) => Observed::unknown(ErrorChain::from(other)),
     }
 }
 

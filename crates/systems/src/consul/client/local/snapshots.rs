@@ -2,7 +2,7 @@
 //! that far, else not at all.
 
 use crate::backend::ObserveOptions;
-use crate::facts::{Observed, RaftSnapshot, RaftSnapshotsDir, UnfinishedSnapshot};
+use crate::facts::{Observed, RaftSnapshot, RaftSnapshotsDir, Reason, UnfinishedSnapshot};
 use crate::format::consul::{Crc64, SnapshotName, parse_meta};
 use crate::transport::Deadline;
 use crate::trust;
@@ -29,7 +29,7 @@ pub(super) fn read_snapshots(
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             return Observed::Known(RaftSnapshotsDir::default());
         }
-        Err(error) => return Observed::unknown(format!("{}: {error}", dir.display())),
+        Err(error) => return Observed::unknown(Reason::about(format!("{}", dir.display()), error)),
     };
     let mut found = RaftSnapshotsDir::default();
     let mut named: Vec<(SnapshotName, String)> = Vec::new();
@@ -77,7 +77,7 @@ fn find_damage(path: &Path, deep: bool, deadline: Deadline) -> Observed<Option<S
     let bytes = match trust::read_limited(&path.join("meta.json"), trust::SETTINGS_LIMIT) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return broken("it has no meta.json".into()),
-        Err(error) => return Observed::unknown(format!("meta.json: {error}")),
+        Err(error) => return Observed::unknown(Reason::about("meta.json", error)),
     };
     let meta = match parse_meta(&bytes) {
         Ok(meta) => meta,
@@ -86,7 +86,7 @@ fn find_damage(path: &Path, deep: bool, deadline: Deadline) -> Observed<Option<S
     let mut file = match trust::open_regular(&path.join("state.bin")) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return broken("it has no state.bin".into()),
-        Err(error) => return Observed::unknown(format!("state.bin: {error}")),
+        Err(error) => return Observed::unknown(Reason::about("state.bin", error)),
     };
     let length = file.metadata().map(|about| about.len()).unwrap_or_default();
     if length != meta.size {
@@ -151,7 +151,7 @@ mod tests {
         match read_snapshots(dir, &ask, Deadline::after(timeout)) {
             Observed::Known(seen) => seen,
             Observed::Unknown(why) => RaftSnapshotsDir {
-                begun: vec![UnfinishedSnapshot { name: why, ..UnfinishedSnapshot::default() }],
+                begun: vec![UnfinishedSnapshot { name: why.to_string(), ..UnfinishedSnapshot::default() }],
                 ..RaftSnapshotsDir::default()
             },
         }

@@ -182,8 +182,8 @@ impl StatefulSetPods {
             let answer = self.api.send(Method::POST, &path, Some(&object), deadline).await;
             let answer = answer.context("the API server")?;
             let why = describe_answer(&answer).detail;
-            let is_about_size = ABOUT_SIZE.iter().any(|words| why.contains(words));
-            if why.contains(OVER_QUOTA) {
+            let is_about_size = ABOUT_SIZE.iter().any(|words| why.as_str().contains(words));
+            if why.as_str().contains(OVER_QUOTA) {
                 over_quota.get_or_insert(size_at);
             }
             let refuse = |advice: String| format_err!("its helper is not admitted: {why}").advise(advice);
@@ -199,7 +199,7 @@ impl StatefulSetPods {
                     size_at = first;
                     diagnostic::pause(POLL * 10).await;
                 }
-                _ if is_about_size => return Err(refuse(self.advise_on_size(&why))),
+                _ if is_about_size => return Err(refuse(self.advise_on_size(why.as_str()))),
                 (400 | 403 | 422, _) if labels_at + 1 < fit.labels.len() => labels_at += 1,
                 (400 | 403 | 422, _) => {
                     return Err(refuse(format!(
@@ -207,7 +207,7 @@ impl StatefulSetPods {
                         self.format_annotation("labels=KEY=VALUE")
                     )));
                 }
-                _ => return Err(ErrorChain::msg(why)),
+                _ => return Err(why.into()),
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Why there is no ticket.
 
-use crate::facts::{Reason, Trouble, TroubleKind};
+use crate::facts::{Reason, ReasonKind, Trouble, TroubleKind};
 use krb5::{ClientError, ConfigError, Principal};
 use std::path::PathBuf;
 
@@ -103,6 +103,9 @@ impl From<ConfigError> for KerberosError {
 
 impl From<KerberosError> for Trouble {
     fn from(error: KerberosError) -> Trouble {
-        Trouble::new(TroubleKind::Unauthenticated, format!("{}{error}", Reason::KerberosFailed.words()))
+        Trouble::new(
+            TroubleKind::Unauthenticated,
+            Reason::new(ReasonKind::KerberosFailed, format!("Kerberos: {error}")),
+        )
     }
 }

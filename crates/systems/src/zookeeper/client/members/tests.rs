@@ -193,7 +193,8 @@ fn standalone_servers_are_separate_ensembles() {
     let three = [alone("127.0.0.1:1", 5), alone("127.0.0.1:2", 6), alone("127.0.0.1:3", 7)];
     let members = found(&three);
     assert!(
-        members.listed.is_empty() && members.source.reason().is_some_and(|why| why.contains("standalone"))
+        members.listed.is_empty()
+            && members.source.reason().is_some_and(|why| why.as_str().contains("standalone"))
     );
     assert_eq!(unlisted(&members), ["127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"]);
 
@@ -207,7 +208,7 @@ fn standalone_servers_are_separate_ensembles() {
     assert_eq!((members.listed.len(), unlisted(&members)), (3, vec!["127.0.0.1:1"]));
     assert!(members.occupied.contains_key("127.0.0.1:1"));
     let members = found(&[alone("127.0.0.1:1", 5), refused("127.0.0.1:2")]);
-    assert!(members.source.reason().is_some_and(|why| why.contains("runs alone")));
+    assert!(members.source.reason().is_some_and(|why| why.as_str().contains("runs alone")));
     assert_eq!(unlisted(&members), ["127.0.0.1:1"]);
 }
 
