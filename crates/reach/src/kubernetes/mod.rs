@@ -4,12 +4,14 @@ mod channels;
 mod connect;
 mod kubeconfig;
 mod login;
+mod object;
 #[cfg(test)]
 mod tests;
 mod throttle;
 
 pub use channels::{ChannelReceiver, ChannelSender, Channels, Frame};
 pub use login::{ApiAccess, Surroundings};
+pub use object::{ObjectFields, WithJson, convert_time, parse_object, parse_status};
 
 use crate::deadline::Deadline;
 use crate::diagnostic::Activity;
@@ -22,7 +24,9 @@ use crate::transport::trouble::{classify_error, format_error_chain};
 pub use http::Method;
 use http::header::CONTENT_TYPE;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// Objects in one answer. One with its managed fields has 10 to 50 kB.
@@ -34,9 +38,9 @@ const MAX_PAGES: usize = 100;
 #[derive(Clone)]
 pub struct ApiServer {
     client: kube::Client,
-    /// Without a slash at the end.
+    /// The URL has no slash at its end, so a path can be appended.
     pub url: String,
-    /// That of the context, or of our own pod.
+    /// The default namespace, from the context of the kubeconfig or from the pod in which quorate runs.
     pub namespace: String,
     /// Whether quorate runs in a pod of this cluster, with the pod's account.
     pub is_own_cluster: bool,
@@ -92,34 +96,42 @@ impl ApiServer {
     }
 
     /// `None` if the API server says that it does not exist.
-    pub async fn get(&self, path: &str, deadline: Deadline) -> Result<Option<Value>, Trouble> {
+    pub async fn get<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        deadline: Deadline,
+    ) -> Result<Option<T>, Trouble> {
         let answer = self.send(Method::GET, path, None, deadline).await?;
         let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
         match answer.status {
-            200 if body["metadata"].is_object() => Ok(Some(body)),
-            404 if body["kind"] == "Status" && body["details"]["kind"].is_string() => Ok(None),
+            // The types accept any JSON object, also one from a gateway.
+            200 if body["metadata"].is_object() => parse_object(body).map(Some),
+            404 if parse_status(&body).and_then(|status| status.details?.kind).is_some() => Ok(None),
             _ => Err(describe_answer(&answer)),
         }
     }
 
     /// The objects of a collection that `keep` accepts. `selector` is one for labels, or empty.
-    pub async fn list(
+    pub async fn list<T: DeserializeOwned>(
         &self,
         path: &str,
         selector: &str,
-        keep: impl Fn(&Value) -> bool + Send,
+        keep: impl Fn(&T) -> bool + Send,
         deadline: Deadline,
-    ) -> Result<Vec<Value>, Trouble> {
+    ) -> Result<Vec<T>, Trouble> {
         let first = format!("{path}?limit={PAGE_SIZE}&labelSelector={}", encode(selector));
         let mut kept = Vec::new();
         let mut next = first.clone();
         for _ in 0..MAX_PAGES {
-            let mut page = self.get(&next, deadline).await?.unwrap_or_default();
+            let mut page: Value = self.get(&next, deadline).await?.unwrap_or_default();
             let Value::Array(items) = page["items"].take() else {
                 return Err(Trouble::new(TroubleKind::Garbage, "its answer is not a list"));
             };
-            kept.extend(items.into_iter().filter(&keep));
-            match page["metadata"]["continue"].as_str().filter(|token| !token.is_empty()) {
+            for item in items {
+                kept.extend(Some(parse_object(item)?).filter(&keep));
+            }
+            let metadata: ListMeta = parse_object(page["metadata"].take())?;
+            match metadata.continue_.as_deref().filter(|token| !token.is_empty()) {
                 Some(token) => next = format!("{first}&continue={}", encode(token)),
                 None => return Ok(kept),
             }
@@ -140,7 +152,7 @@ async fn run_request<T: Send + 'static>(
     }
 }
 
-/// As one value of a query, or one part of a path.
+/// Escapes a text, so that it stays one value of a query or one part of a path.
 pub fn encode(text: &str) -> String {
     const RESERVED: &percent_encoding::AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
     utf8_percent_encode(text, RESERVED).to_string()
@@ -154,7 +166,7 @@ fn build_request(method: Method, path: &str, body: Vec<u8>) -> Result<http::Requ
         .map_err(|error| Trouble::new(TroubleKind::Garbage, Reason::about(path, ErrorChain::from(error))))
 }
 
-/// For an answer that is not the wanted one.
+/// Describes an answer that is not the wanted one. The body is not parsed as a Status, because a gateway can send a `message` too.
 pub fn describe_answer(answer: &HttpResponse) -> Trouble {
     let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
     describe_status(answer.status, body["message"].as_str().unwrap_or_default())

@@ -3,7 +3,7 @@
 use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::transport::http::HttpResponse;
-use serde_json::Value;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Status;
 use std::time::Duration;
 
 const TOO_MANY_REQUESTS: u16 = 429;
@@ -28,7 +28,7 @@ pub(super) fn read_wanted_pause(answer: &HttpResponse, is_read: bool) -> Option<
     }
 }
 
-/// The same for a WebSocket. kube does not keep the headers of its refusal.
+/// The pause that the refusal of a WebSocket asks for. It comes from the Status, because kube does not keep the headers.
 pub(super) fn read_pause_of_error(error: &kube::Error) -> Option<Duration> {
     let kube::Error::Api(status) = error else { return None };
     let seconds = status.details.as_ref().map_or(0, |details| details.retry_after_seconds);
@@ -37,9 +37,9 @@ pub(super) fn read_pause_of_error(error: &kube::Error) -> Option<Duration> {
 
 /// An eviction that a disruption budget refuses has the same status. Its caller looks at the cluster before it tries again.
 fn is_from_budget(body: &[u8]) -> bool {
-    let status: Value = serde_json::from_slice(body).unwrap_or_default();
-    let mut causes = status["details"]["causes"].as_array().into_iter().flatten();
-    causes.any(|cause| cause["reason"] == "DisruptionBudget")
+    let Ok(status) = serde_json::from_slice::<Status>(body) else { return false };
+    let causes = status.details.and_then(|details| details.causes).unwrap_or_default();
+    causes.iter().any(|cause| cause.reason.as_deref() == Some("DisruptionBudget"))
 }
 
 /// The pauses between the attempts of one request.

@@ -1,12 +1,13 @@
 //! What `diagnose` reads of pods: their recent logs, their limits, and which pod has an address.
 
-use super::quantity::parse_quantity;
-use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
+use super::quantity::read_amount;
+use super::{SpecAndStatus, StatefulSetPods, path_beside};
 use crate::deadline::Deadline;
 use crate::error::ErrorChain;
-use crate::kubernetes::{Method, describe_answer, encode};
+use crate::kubernetes::{Method, ObjectFields, describe_answer, encode};
 use crate::target::ContainerLimits;
-use serde_json::Value;
+use k8s_openapi::List;
+use k8s_openapi::api::core::v1::{Container, Pod};
 use std::fs::File;
 use std::io::Write;
 use std::net::IpAddr;
@@ -56,7 +57,7 @@ impl StatefulSetPods {
         Err(ErrorChain::msg(why))
     }
 
-    /// In all namespaces, or else in that of the cluster. A pod in the network of its node is not told apart from that node.
+    /// Searches all namespaces, or else the namespace of the cluster. A pod in the network of its node is not told apart from that node.
     pub(super) async fn find_pod_at(&self, address: IpAddr, deadline: Deadline) -> Option<String> {
         let selector = encode(&format!("status.podIP={address},status.phase=Running"));
         for pods in ["/api/v1/pods".to_owned(), path_beside(&self.set, "pods")] {
@@ -66,17 +67,17 @@ impl StatefulSetPods {
             else {
                 continue;
             };
-            let list = list?;
-            let pod = read_list(&list["items"]).iter().find(|pod| pod["spec"]["hostNetwork"] != true)?;
-            return Some(format!("{}/{}", read_text(&pod["metadata"]["namespace"]), read_name(pod)));
+            let list: List<Pod> = list?;
+            let pod = list.items.iter().find(|pod| pod.spec().host_network != Some(true))?;
+            return Some(format!("{}/{}", pod.namespace(), pod.name()));
         }
         None
     }
 }
 
-pub(super) fn read_limits(container: &Value) -> ContainerLimits {
+pub(super) fn read_limits(container: &Container) -> ContainerLimits {
     let read = |resource: &str| {
-        parse_quantity(&container["resources"]["limits"][resource]).filter(|amount| *amount > 0.0)
+        read_amount(&container.resources.as_ref()?.limits, resource).filter(|amount| *amount > 0.0)
     };
     ContainerLimits { memory_bytes: read("memory").map(|bytes| bytes as u64), cpu_cores: read("cpu") }
 }
@@ -84,13 +85,14 @@ pub(super) fn read_limits(container: &Value) -> ContainerLimits {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::containers::pods::tests::parse;
 
     #[test]
     fn limits_are_read_in_their_units() {
         let read = |cpu: &str, memory: &str| {
-            let limits = read_limits(
-                &serde_json::json!({ "resources": { "limits": { "cpu": cpu, "memory": memory } } }),
-            );
+            let limits = read_limits(&parse(
+                serde_json::json!({ "resources": { "limits": { "cpu": cpu, "memory": memory } } }),
+            ));
             (limits.cpu_cores, limits.memory_bytes)
         };
         assert_eq!(read("250m", "1536Mi"), (Some(0.25), Some(1536 << 20)));

@@ -2,21 +2,19 @@
 
 use super::pod::name_server_container;
 use super::template::{self, Referenced};
-use super::{
-    FRESH_FOR, StatefulSetPods, group, list_owned_pods, path_beside, read_list, read_name, read_text,
-};
+use super::{FRESH_FOR, PodSet, SpecAndStatus, StatefulSetPods, group, list_owned_pods, path_beside};
 use crate::containers::{FoundCluster, FoundClusters, make_target};
 use crate::deadline::Deadline;
 use crate::discovery::contained::ServerReader;
 use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{BackendKind, Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
-use crate::kubernetes::{ApiServer, encode};
+use crate::kubernetes::{ApiServer, ObjectFields, WithJson, encode};
 use crate::quote::shell_join;
 use crate::target::{Auth, Secret};
 use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt};
-use serde_json::Value;
+use k8s_openapi::api::core::v1::{Node, PersistentVolumeClaim, Pod};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
@@ -26,7 +24,7 @@ const AT_A_TIME: usize = 8;
 #[derive(Debug)]
 pub struct PodSearch<'a> {
     pub api: &'a ApiServer,
-    /// `None` for all.
+    /// `None` searches all namespaces.
     pub namespace: Option<&'a str>,
     pub name: Option<&'a str>,
     /// What kubectl needs to reach the same API server.
@@ -55,26 +53,26 @@ pub async fn find_clusters(search: &PodSearch<'_>, deadline: Deadline) -> Result
     Ok(found)
 }
 
-fn format_url(set: &Value) -> String {
-    format!("k8s://{}/{}", read_text(&set["metadata"]["namespace"]), read_name(set))
+fn format_url(set: &PodSet) -> String {
+    format!("k8s://{}/{}", set.namespace(), set.name())
 }
 
-/// The system, and the name of its container.
-pub(super) fn recognise_set(set: &Value) -> Option<(BackendKind, String)> {
-    recognise_pod(&template::make_pod(set, 0))
+/// The system that the pods run, and the name of its container.
+pub(super) fn recognise_set(set: &PodSet) -> Option<(BackendKind, String)> {
+    recognise_pod(&set.sample_pod)
 }
 
-pub(super) fn recognise_pod(pod: &Value) -> Option<(BackendKind, String)> {
-    read_list(&pod["spec"]["containers"]).iter().find_map(|container| {
-        let name = read_text(&container["name"]);
+pub(super) fn recognise_pod(pod: &Pod) -> Option<(BackendKind, String)> {
+    pod.spec().containers.iter().find_map(|container| {
+        let name = &container.name;
         let spec = template::describe_container(pod, name, &Referenced::default());
         Some((ServerReader::recognise(&spec)?.backend(), name.to_owned()))
     })
 }
 
 /// Many pods have a client agent of Consul. A server whose spec does not show it is found only by its name.
-fn shows_server(group: &Value) -> bool {
-    let pod = &group["spec"]["template"];
+fn shows_server(group: &PodSet) -> bool {
+    let Some(pod) = &group.group_member else { return false };
     recognise_pod(pod).is_some_and(|(_, container)| {
         let spec = template::describe_container(pod, &container, &Referenced::default());
         ServerReader::recognise(&spec).is_some_and(|reader| {
@@ -89,21 +87,21 @@ impl PodSearch<'_> {
         format!("/apis/apps/v1{}/statefulsets", scope.unwrap_or_default())
     }
 
-    async fn list_sets(&self, deadline: Deadline) -> Result<Vec<Value>, Trouble> {
+    async fn list_sets(&self, deadline: Deadline) -> Result<Vec<PodSet>, Trouble> {
         self.api.list(&self.sets_path(), "", |set| recognise_set(set).is_some(), deadline).await
     }
 
-    async fn list_groups(&self, deadline: Deadline) -> Result<Vec<Value>, Trouble> {
+    async fn list_groups(&self, deadline: Deadline) -> Result<Vec<PodSet>, Trouble> {
         let scope = self.namespace.map(|namespace| format!("/namespaces/{}", encode(namespace)));
         let path = format!("/api/v1{}/pods", scope.unwrap_or_default());
         self.api
-            .list(&path, "", |pod| group::name_group(pod).is_some(), deadline)
+            .list(&path, "", |pod: &WithJson<Pod>| group::name_group(pod).is_some(), deadline)
             .await
-            .map(group::make_groups)
+            .and_then(group::make_groups)
     }
 
     /// The target means the StatefulSets, else the other pods, else the static pods. The rest is only mentioned: a script relies on its set of clusters.
-    async fn list_all(&self, unused: &mut Vec<String>, deadline: Deadline) -> Result<Vec<Value>, Failure> {
+    async fn list_all(&self, unused: &mut Vec<String>, deadline: Deadline) -> Result<Vec<PodSet>, Failure> {
         let sets =
             self.list_sets(deadline).await.map_err(|trouble| self.explain("list StatefulSets", &trouble))?;
         let limit = if sets.is_empty() { deadline } else { deadline.limited_to(deadline.remaining() / 5) };
@@ -117,11 +115,8 @@ impl PodSearch<'_> {
                 Vec::new()
             }
         };
-        let (of_nodes, others) = groups
-            .into_iter()
-            .filter(shows_server)
-            .partition(|group| group::is_static(&group["spec"]["template"]));
-        let mut kinds = [sets, others, of_nodes].into_iter().filter(|found: &Vec<Value>| !found.is_empty());
+        let (of_nodes, others) = groups.into_iter().filter(shows_server).partition(group::has_static_pods);
+        let mut kinds = [sets, others, of_nodes].into_iter().filter(|found: &Vec<PodSet>| !found.is_empty());
         let meant = kinds.next().unwrap_or_default();
         unused.extend(kinds.flatten().map(|group| {
             format!("{}: its pods have no StatefulSet; give it as the target", format_url(&group))
@@ -129,7 +124,7 @@ impl PodSearch<'_> {
         Ok(meant)
     }
 
-    async fn find_set(&self, name: &str, deadline: Deadline) -> Result<Value, Failure> {
+    async fn find_set(&self, name: &str, deadline: Deadline) -> Result<PodSet, Failure> {
         let found = self.api.get(&format!("{}/{}", self.sets_path(), encode(name)), deadline).await;
         if let Some(set) =
             found.map_err(|trouble| self.explain(&format!("read the StatefulSet {name}"), &trouble))?
@@ -138,7 +133,7 @@ impl PodSearch<'_> {
         }
         let mut groups =
             self.list_groups(deadline).await.map_err(|trouble| self.explain("list pods", &trouble))?;
-        if let Some(at) = groups.iter().position(|group| read_name(group) == name) {
+        if let Some(at) = groups.iter().position(|group| group.name() == name) {
             return Ok(groups.swap_remove(at));
         }
         groups.retain(shows_server);
@@ -184,31 +179,30 @@ impl PodSearch<'_> {
         std::iter::once("kubectl".to_owned()).chain(options).collect()
     }
 
-    async fn read_cluster(&self, set: Value, deadline: Deadline) -> Result<FoundCluster, Failure> {
+    async fn read_cluster(&self, set: PodSet, deadline: Deadline) -> Result<FoundCluster, Failure> {
         let url = format_url(&set);
         let unusable = |why: &str| Failure::usage(format!("{url}: {why}"));
         let (backend, container) = recognise_set(&set)
             .ok_or_else(|| unusable("it runs no server of etcd, ZooKeeper, Consul or Vault"))?;
-        let namespace = read_text(&set["metadata"]["namespace"]);
+        let namespace = set.namespace();
         let budgets = format!("/apis/policy/v1/namespaces/{}/poddisruptionbudgets", encode(namespace));
         let claims = path_beside(&set, "persistentvolumeclaims");
-        let own_claim = format!("-{}-", read_name(&set));
+        let own_claim = format!("-{}-", set.name());
         let (pods, claims, budgets, token) = tokio::join!(
             list_owned_pods(self.api, &set, deadline),
             self.api.list(
                 &claims,
                 "",
-                |claim| group::is_group(&set) || read_name(claim).contains(&own_claim),
+                |claim: &PersistentVolumeClaim| group::is_group(&set) || claim.name().contains(&own_claim),
                 deadline
             ),
             self.api.list(&budgets, "", |_| true, deadline),
             self.read_bootstrap_token(&set, backend, deadline),
         );
         let pods = pods.map_err(|trouble| self.explain(&format!("list the pods of {url}"), &trouble))?;
-        let sample = template::make_pod(&set, 0);
         let references = pods
             .iter()
-            .chain([&sample])
+            .chain([&set.sample_pod])
             .flat_map(|pod| template::list_references(pod, &name_server_container(pod, &container)));
         let (referenced, nodes) = tokio::join!(
             self.read_referenced(&set, references.collect(), deadline),
@@ -257,42 +251,45 @@ impl PodSearch<'_> {
         })
     }
 
-    /// HashiCorp's chart keeps it beside the StatefulSet `NAME-server`.
+    /// HashiCorp's chart keeps the token beside the StatefulSet `NAME-server`.
     async fn read_bootstrap_token(
         &self,
-        set: &Value,
+        set: &PodSet,
         backend: BackendKind,
         deadline: Deadline,
     ) -> Option<Auth> {
         let release = match backend {
             // Its Helm chart keeps a management token in a Secret.
-            BackendKind::Consul => read_name(set).strip_suffix("-server").filter(|_| self.needs_token)?,
+            BackendKind::Consul => set.name().strip_suffix("-server").filter(|_| self.needs_token)?,
             BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => return None,
         };
         let path = format!("{}/{}-bootstrap-acl-token", path_beside(set, "secrets"), encode(release));
         let secret = self.api.get(&path, deadline).await.ok()??;
-        let token = template::read_entries(&secret).remove("token")?;
+        let token = template::read_secret(secret).remove("token")?;
         Some(Auth::Token { token: Secret::new(String::from_utf8_lossy(&token).trim()), file: None })
     }
 
-    /// One that does not exist is no error here: the state of the pod shows that.
+    /// A Secret or a ConfigMap that does not exist is no error here: the state of the pod shows that.
     async fn read_referenced(
         &self,
-        set: &Value,
+        set: &PodSet,
         wanted: BTreeSet<template::Reference>,
         deadline: Deadline,
     ) -> Referenced {
         let read = wanted.into_iter().map(async |(collection, name)| {
-            let answer =
-                self.api.get(&format!("{}/{}", path_beside(set, collection), encode(&name)), deadline).await;
+            let path = format!("{}/{}", path_beside(set, collection), encode(&name));
+            let answer = match collection {
+                template::SECRETS => {
+                    self.api.get(&path, deadline).await.map(|found| found.map(template::read_secret))
+                }
+                _ => self.api.get(&path, deadline).await.map(|found| found.map(template::read_config_map)),
+            };
             ((collection, name), answer)
         });
         let mut referenced = Referenced::default();
         for (reference, answer) in join_all(read).await {
             match answer {
-                Ok(object) => referenced
-                    .entries
-                    .extend(object.map(|object| (reference, template::read_entries(&object)))),
+                Ok(entries) => referenced.entries.extend(entries.map(|entries| (reference, entries))),
                 Err(trouble) => referenced.unread.push(format!(
                     "{}/{} was not read ({})",
                     reference.0,
@@ -306,10 +303,10 @@ impl PodSearch<'_> {
 
     async fn read_nodes(
         &self,
-        pods: &[Value],
+        pods: &[WithJson<Pod>],
         deadline: Deadline,
-    ) -> BTreeMap<String, Result<Value, ErrorChain>> {
-        let names: BTreeSet<&str> = pods.iter().filter_map(|pod| pod["spec"]["nodeName"].as_str()).collect();
+    ) -> BTreeMap<String, Result<Node, ErrorChain>> {
+        let names: BTreeSet<&str> = pods.iter().filter_map(|pod| pod.spec().node_name.as_deref()).collect();
         let read = names.into_iter().map(async |name| {
             let node = self.api.get(&format!("/api/v1/nodes/{}", encode(name)), deadline).await;
             let node = node

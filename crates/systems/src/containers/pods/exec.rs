@@ -2,10 +2,10 @@
 
 use super::{StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
-use crate::error::{ErrorChain, bail, format_err};
+use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::host::{CommandOutput, OUTPUT_LIMIT, STDERR_LIMIT};
 use crate::kubernetes::{Frame, encode};
-use serde_json::Value;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Status;
 use std::fs::File;
 use std::io::Write;
 
@@ -95,11 +95,12 @@ impl StatefulSetPods {
 
 /// The error says why the command did not run.
 fn read_exit_code(status: &[u8]) -> Result<i32, ErrorChain> {
-    let status: Value = serde_json::from_slice(status).unwrap_or_default();
-    let cause = read_list(&status["details"]["causes"]).iter().find(|cause| cause["reason"] == "ExitCode");
-    match cause.and_then(|cause| read_text(&cause["message"]).parse().ok()) {
+    let status: Status = serde_json::from_slice(status).context("the command did not run")?;
+    let mut causes = status.details.iter().flat_map(|details| read_list(&details.causes));
+    let cause = causes.find(|cause| read_text(&cause.reason) == "ExitCode");
+    match cause.and_then(|cause| read_text(&cause.message).parse().ok()) {
         Some(code) => Ok(code),
-        None if status["status"] == "Success" => Ok(0),
-        None => Err(format_err!("the command did not run: {}", read_text(&status["message"]))),
+        None if read_text(&status.status) == "Success" => Ok(0),
+        None => Err(format_err!("the command did not run: {}", read_text(&status.message))),
     }
 }

@@ -2,12 +2,16 @@
 //! described as the StatefulSet that would make them. It is only read: quorate does not know what its owner does with a stopped pod.
 
 use super::discover::recognise_pod;
-use super::{read_list, read_name, read_text};
+use super::{PodSet, SpecAndStatus, read_list, read_text};
+use crate::facts::Trouble;
 use crate::host::volumes::HELPER_LABEL;
-use serde_json::{Value, json};
+use crate::kubernetes::{ObjectFields, WithJson, parse_object};
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use serde_json::json;
 use std::collections::BTreeMap;
 
-/// With it, the user says which pods are one cluster.
+/// With this label, the user says which pods are one cluster.
 pub(super) const NAME_LABEL: &str = "quorate/cluster";
 
 pub(super) const ONLY_READ: &str = "its pods have no StatefulSet, so quorate cannot stop and start them";
@@ -15,86 +19,88 @@ pub(super) const ONLY_READ: &str = "its pods have no StatefulSet, so quorate can
 pub(super) const ON_NODES: &str = "its certificates and files are on its nodes. For the checks that stay unknown, for a backup and \
                                    for a recovery, run `sudo quorate check` on one of them";
 
-const KIND: &str = "PodGroup";
-
 /// A pod that replaces another one has the same values, so they narrow down the list of a large namespace.
 const STABLE_LABELS: [&str; 3] = [NAME_LABEL, "app", "app.kubernetes.io/name"];
 
-/// Null if it has none.
-fn find_owner(pod: &Value) -> &Value {
-    let owners = read_list(&pod["metadata"]["ownerReferences"]);
-    owners.iter().min_by_key(|owner| owner["controller"] != true).unwrap_or(&Value::Null)
+/// A pod can have several owners, and at most one of them is its controller.
+fn find_owner(pod: &Pod) -> Option<&OwnerReference> {
+    read_list(&pod.metadata.owner_references).iter().min_by_key(|owner| owner.controller != Some(true))
 }
 
-/// The kubelet makes it from a file of its node. The API server has only a mirror of it.
-pub(super) fn is_static(pod: &Value) -> bool {
-    find_owner(pod)["kind"] == "Node"
+/// The kubelet makes a static pod from a file of its node. The API server has only a mirror of it.
+pub(super) fn is_static(pod: &Pod) -> bool {
+    find_owner(pod).is_some_and(|owner| owner.kind == "Node")
 }
 
-/// The name of its cluster. `None` if it runs no server, or is found in another way.
-pub(super) fn name_group(pod: &Value) -> Option<String> {
-    let owner = find_owner(pod);
-    let labels = &pod["metadata"]["labels"];
+/// The name of the pod's cluster. `None` if the pod runs no server, or is found in another way.
+pub(super) fn name_group(pod: &Pod) -> Option<String> {
     let by_service_or = |name: &str| {
         let stem = name.trim_end_matches(|c: char| c.is_ascii_digit()).trim_end_matches('-');
-        pod["spec"]["subdomain"].as_str().unwrap_or(if stem.is_empty() { name } else { stem }).to_owned()
+        pod.spec().subdomain.as_deref().unwrap_or(if stem.is_empty() { name } else { stem }).to_owned()
     };
-    let owner_name = read_text(&owner["name"]);
-    let name = match read_text(&owner["kind"]) {
-        _ if labels[HELPER_LABEL].is_string() => return None,
-        "StatefulSet" if owner["apiVersion"] == "apps/v1" => return None,
-        "Job" => return None,
-        "Node" => read_name(pod).strip_suffix(&format!("-{owner_name}"))?.to_owned(),
-        // It stays beside the pod that has replaced it.
-        "ReplicaSet" if matches!(read_text(&pod["status"]["phase"]), "Failed" | "Succeeded") => return None,
-        "ReplicaSet" => by_service_or(
-            owner_name
-                .strip_suffix(&format!("-{}", read_text(&labels["pod-template-hash"])))
-                .unwrap_or(owner_name),
-        ),
-        "" => by_service_or(read_name(pod)),
-        _ => owner_name.to_owned(),
+    let name = match find_owner(pod) {
+        _ if pod.label(HELPER_LABEL).is_some() => return None,
+        None => by_service_or(pod.name()),
+        Some(owner) => match owner.kind.as_str() {
+            "StatefulSet" if owner.api_version == "apps/v1" => return None,
+            "Job" => return None,
+            "Node" => pod.name().strip_suffix(&format!("-{}", owner.name))?.to_owned(),
+            // A pod that has ended stays beside the pod that has replaced it.
+            "ReplicaSet" if matches!(read_text(&pod.status().phase), "Failed" | "Succeeded") => return None,
+            "ReplicaSet" => {
+                let hash = pod.label("pod-template-hash").unwrap_or_default();
+                by_service_or(owner.name.strip_suffix(&format!("-{hash}")).unwrap_or(&owner.name))
+            }
+            _ => owner.name.clone(),
+        },
     };
-    recognise_pod(pod).map(|_| labels[NAME_LABEL].as_str().map_or(name, str::to_owned))
+    recognise_pod(pod).map(|_| pod.label(NAME_LABEL).map_or(name, str::to_owned))
 }
 
 /// One stand-in for a StatefulSet for each group. It wants no pods, so that its members are those that exist.
-pub(super) fn make_groups(pods: Vec<Value>) -> Vec<Value> {
-    let mut groups = BTreeMap::<(String, String), Vec<Value>>::new();
+pub(super) fn make_groups(pods: Vec<WithJson<Pod>>) -> Result<Vec<PodSet>, Trouble> {
+    let mut groups = BTreeMap::<(String, String), Vec<WithJson<Pod>>>::new();
     for (name, pod) in pods.into_iter().filter_map(|pod| Some((name_group(&pod)?, pod))) {
-        groups.entry((read_text(&pod["metadata"]["namespace"]).to_owned(), name)).or_default().push(pod);
+        groups.entry((pod.namespace().to_owned(), name)).or_default().push(pod);
     }
-    let describe = |((namespace, name), pods): ((String, String), Vec<Value>)| {
-        let first = &pods[0];
-        let labels =
-            STABLE_LABELS.into_iter().filter_map(|key| Some((key, first["metadata"]["labels"].get(key)?)));
-        let shared: BTreeMap<&str, &Value> = labels
-            .filter(|(key, value)| pods.iter().all(|pod| pod["metadata"]["labels"][*key] == **value))
-            .collect();
-        let spec = json!({ "replicas": 0, "podManagementPolicy": "Parallel", "selector": { "matchLabels": shared }, "template": first });
-        json!({ "kind": KIND, "metadata": { "namespace": namespace, "name": name }, "spec": spec })
-    };
-    groups.into_iter().map(describe).collect()
+    groups.into_iter().map(|((_, name), pods)| make_stand_in(&name, &pods)).collect()
 }
 
-pub(super) fn is_group(set: &Value) -> bool {
-    set["kind"] == KIND
+/// `pods` is not empty, and all are in one namespace.
+fn make_stand_in(name: &str, pods: &[WithJson<Pod>]) -> Result<PodSet, Trouble> {
+    let first = &pods[0];
+    let labels = STABLE_LABELS.into_iter().filter_map(|key| Some((key, first.label(key)?)));
+    let shared: BTreeMap<&str, &str> =
+        labels.filter(|(key, value)| pods.iter().all(|pod| pod.label(key) == Some(*value))).collect();
+    let spec = json!({ "replicas": 0, "podManagementPolicy": "Parallel", "selector": { "matchLabels": shared }, "template": first.json() });
+    let metadata = json!({ "namespace": first.namespace(), "name": name });
+    let mut set: PodSet = parse_object(json!({ "metadata": metadata, "spec": spec }))?;
+    set.group_member = Some(first.clone());
+    Ok(set)
+}
+
+pub(super) fn is_group(set: &PodSet) -> bool {
+    set.group_member.is_some()
+}
+
+pub(super) fn has_static_pods(set: &PodSet) -> bool {
+    set.group_member.as_deref().is_some_and(is_static)
 }
 
 /// Where the settings of a pod are changed, as a phrase.
-pub(super) fn name_definition(pod: &Value) -> String {
-    let owner = find_owner(pod);
-    match read_text(&owner["kind"]) {
-        "" => "the manifest of the pod".to_owned(),
+pub(super) fn name_definition(pod: &Pod) -> String {
+    let Some(owner) = find_owner(pod) else { return "the manifest of the pod".to_owned() };
+    match owner.kind.as_str() {
         "Node" => "its manifest in /etc/kubernetes/manifests on its node".to_owned(),
         "ReplicaSet" => "its Deployment".to_owned(),
-        kind => format!("the custom resource behind the {kind} {}", read_text(&owner["name"])),
+        kind => format!("the custom resource behind the {kind} {}", owner.name),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::containers::pods::tests::parse;
 
     #[test]
     fn pods_are_grouped_by_their_owner_their_service_or_their_names() {
@@ -114,14 +120,14 @@ mod tests {
             ("b-0", ["apps/v1", "StatefulSet", "b"], None),
             ("etcd-cp1", ["v1", "Node", "cp1"], Some("etcd")),
         ] {
-            assert_eq!(name_group(&pod(name, owner)).as_deref(), group, "{name}");
+            assert_eq!(name_group(&parse(pod(name, owner))).as_deref(), group, "{name}");
         }
         let mut bare = pod("first", [""; 3]);
         bare["spec"]["subdomain"] = "peers".into();
-        assert_eq!(name_group(&bare).as_deref(), Some("peers"));
+        assert_eq!(name_group(&parse(bare.clone())).as_deref(), Some("peers"));
         bare["metadata"]["labels"][NAME_LABEL] = "own".into();
-        assert_eq!(name_group(&bare).as_deref(), Some("own"));
+        assert_eq!(name_group(&parse(bare.clone())).as_deref(), Some("own"));
         bare["spec"]["containers"][0]["command"] = json!(["sleep", "1"]);
-        assert_eq!(name_group(&bare), None);
+        assert_eq!(name_group(&parse(bare.clone())), None);
     }
 }

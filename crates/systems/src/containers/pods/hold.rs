@@ -2,9 +2,14 @@
 //! the pods that run. A pod that is deleted then comes back without a node, until its gate is removed. The number of replicas is never
 //! changed: that can delete claims, and remove members.
 
+mod patches;
+
+pub(super) use patches::make_hold_patch;
+
 use super::pod::MemberPod;
 use super::{
-    StatefulSetPods, group, list_owned_pods, path_beside, read_list, read_name, read_text, template,
+    PodSet, SpecAndStatus, StatefulSetPods, group, list_owned_pods, path_beside, read_list, read_text,
+    template,
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
@@ -15,9 +20,13 @@ use crate::host::volumes::{
     ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, HoldEnd, HoldObstacle,
     JournalNote, ObstacleKind,
 };
-use crate::kubernetes::{Method, describe_answer, encode};
+use crate::kubernetes::{Method, ObjectFields, describe_answer, encode};
 use async_trait::async_trait;
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PodSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use patches::{bind_to_node, list_other_gates, make_disowning_patch};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,51 +44,49 @@ pub(super) const FILLED_CLUSTER: &str = "quorate.recovery/cluster-id";
 /// The annotation with the strategy from before a run whose rollback has kept the gate.
 const STRATEGY: &str = "quorate.recovery/strategy";
 
-/// The API server takes it from the user agent.
-const FIELD_MANAGER: &str = "quorate";
 const REVISION: &str = "controller-revision-hash";
 
 pub(super) const POLL: Duration = Duration::from_millis(100);
 
 /// The servers survive a kill. Without a quorum, their own end and their hooks only wait for one.
-const GRACE_SECONDS: u64 = 1;
+const GRACE_SECONDS: i64 = 1;
 
 const CONFLICT: u16 = 409;
 
-fn has_gate(spec: &Value) -> bool {
-    read_list(&spec["schedulingGates"]).iter().any(|gate| gate["name"] == GATE)
+fn has_gate(spec: &PodSpec) -> bool {
+    read_list(&spec.scheduling_gates).iter().any(|gate| gate.name == GATE)
 }
 
-/// For a patch.
-fn list_other_gates(spec: &Value) -> Value {
-    let others: Vec<&Value> =
-        read_list(&spec["schedulingGates"]).iter().filter(|gate| gate["name"] != GATE).collect();
-    if others.is_empty() { Value::Null } else { json!(others) }
+fn has_template_gate(set: &PodSet) -> bool {
+    set.spec().template.spec.as_ref().is_some_and(has_gate)
 }
 
-pub(super) fn is_held(set: &Value) -> bool {
-    has_gate(&set["spec"]["template"]["spec"]) && set["spec"]["updateStrategy"]["type"] == "OnDelete"
+pub(super) fn is_held(set: &PodSet) -> bool {
+    has_template_gate(set)
+        && set
+            .spec()
+            .update_strategy
+            .as_ref()
+            .is_some_and(|strategy| read_text(&strategy.type_) == "OnDelete")
 }
 
 pub(super) fn is_gated(pod: &MemberPod) -> bool {
-    pod.exists && has_gate(&pod.object["spec"])
+    pod.exists && has_gate(pod.object.spec())
 }
 
-/// Null if there is none.
-pub(super) fn read_mark(set: &Value) -> Value {
-    let text = set["metadata"]["annotations"][MARK].as_str();
-    text.map_or(Value::Null, |text| serde_json::from_str(text).unwrap_or(json!({})))
+/// The mark is null if no run holds the StatefulSet.
+pub(super) fn read_mark(set: &PodSet) -> Value {
+    set.annotation(MARK).map_or(Value::Null, |text| serde_json::from_str(text).unwrap_or(json!({})))
 }
 
-/// What a plan relies on, and the strategy that is put back.
-pub(super) fn describe_before(set: &Value) -> Value {
-    let spec = &set["spec"];
+/// The facts that a plan relies on, and the strategy. That is stored as JSON, because it is put back with its unknown fields.
+pub(super) fn describe_before(set: &PodSet) -> Value {
     let mut before = json!({
-        "uid": set["metadata"]["uid"], "replicas": spec["replicas"], "revision": set["status"]["updateRevision"], "strategy": spec["updateStrategy"],
+        "uid": set.metadata.uid, "replicas": set.spec().replicas, "revision": set.status().update_revision, "strategy": set.json()["spec"]["updateStrategy"],
     });
-    if has_gate(&spec["template"]["spec"]) {
+    if has_template_gate(set) {
         before["has_gate"] = json!(true);
-        if let Ok(strategy) = serde_json::from_str(read_text(&set["metadata"]["annotations"][STRATEGY])) {
+        if let Ok(strategy) = serde_json::from_str(set.annotation(STRATEGY).unwrap_or_default()) {
             before["strategy"] = strategy;
         }
     }
@@ -90,58 +97,25 @@ fn make_mark(hold: &ContainerHold, before: &Value) -> Value {
     json!({ "version": 1, "run": hold.run, "machine": hold.machine, "journal": hold.journal, "strategy": before["strategy"] })
 }
 
-pub(super) fn make_hold_patch(set: &Value, mark: &str) -> Value {
-    let mut gates = read_list(&list_other_gates(&set["spec"]["template"]["spec"])).to_vec();
-    gates.push(json!({ "name": GATE }));
-    json!({
-        "metadata": { "annotations": { MARK: mark } },
-        "spec": {
-            "updateStrategy": { "type": "OnDelete", "rollingUpdate": null },
-            "template": { "metadata": { "annotations": { GATE: "true" } }, "spec": { "schedulingGates": gates } },
-        },
-    })
-}
-
-/// A field that quorate has written last is its own, and server-side apply then refuses to change it. `None` if it has none.
-fn make_disowning_patch(set: &Value) -> Option<Value> {
-    let all = read_list(&set["metadata"]["managedFields"]);
-    let others: Vec<&Value> = all.iter().filter(|entry| entry["manager"] != FIELD_MANAGER).collect();
-    // An empty list would mean "no change".
-    let list = if others.is_empty() { json!([{}]) } else { json!(others) };
-    (others.len() < all.len()).then(|| json!({ "metadata": { "managedFields": list } }))
-}
-
-/// The scheduler does not know that a volume is attached to the node of a helper. A gated pod may only be restricted further.
-fn bind_to_node(spec: &Value, node: &str) -> Value {
-    let required = "requiredDuringSchedulingIgnoredDuringExecution";
-    let mut terms = read_list(&spec["affinity"]["nodeAffinity"][required]["nodeSelectorTerms"]).to_vec();
-    terms.extend(terms.is_empty().then(|| json!({})));
-    for term in terms.iter_mut().filter(|term| term.is_object()) {
-        let own = json!({ "key": "metadata.name", "operator": "In", "values": [node] });
-        term["matchFields"] = read_list(&term["matchFields"]).iter().cloned().chain([own]).collect();
-    }
-    json!({ "nodeAffinity": { required: { "nodeSelectorTerms": terms } } })
-}
-
 impl StatefulSetPods {
     pub(super) fn set_path(&self) -> String {
-        let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
-        format!("/apis/apps/v1/namespaces/{namespace}/statefulsets/{}", encode(read_name(&self.set)))
+        let namespace = encode(self.set.namespace());
+        format!("/apis/apps/v1/namespaces/{namespace}/statefulsets/{}", encode(self.set.name()))
     }
 
     pub(super) fn object_path(&self, collection: &str, name: &str) -> String {
         format!("{}/{}", path_beside(&self.set, collection), encode(name))
     }
 
-    pub(super) async fn read_object(
+    pub(super) async fn read_object<T: DeserializeOwned>(
         &self,
         path: &str,
         deadline: Deadline,
-    ) -> Result<Option<Value>, ErrorChain> {
+    ) -> Result<Option<T>, ErrorChain> {
         self.api.get(path, deadline).await.context("the API server")
     }
 
-    pub(super) async fn read_set(&self, deadline: Deadline) -> Result<Value, ErrorChain> {
+    pub(super) async fn read_set(&self, deadline: Deadline) -> Result<PodSet, ErrorChain> {
         if group::is_group(&self.set) {
             return Err(ErrorChain::msg(group::ONLY_READ));
         }
@@ -167,15 +141,15 @@ impl StatefulSetPods {
         }
     }
 
-    /// Only if the object is still as it was read.
+    /// Applies the patch only if the object still has the version that was read.
     pub(super) async fn patch(
         &self,
         path: &str,
-        read: &Value,
+        read: &ObjectMeta,
         mut patch: Value,
         deadline: Deadline,
     ) -> Result<bool, ErrorChain> {
-        patch["metadata"]["resourceVersion"] = read["metadata"]["resourceVersion"].clone();
+        patch["metadata"]["resourceVersion"] = json!(read.resource_version);
         Ok(self.change(Method::PATCH, path, &patch, deadline).await?.is_some())
     }
 
@@ -189,15 +163,15 @@ impl StatefulSetPods {
         found.with_context(|| format!("the StatefulSet has no pod {name}"))
     }
 
-    /// As soon as its controller makes pods from its present template.
-    async fn read_settled_set(&self, hold: &ContainerHold, deadline: Deadline) -> Result<Value, ErrorChain> {
+    /// Returns the StatefulSet as soon as its controller makes pods from its present template.
+    async fn read_settled_set(&self, hold: &ContainerHold, deadline: Deadline) -> Result<PodSet, ErrorChain> {
         loop {
             let set = self.read_set(deadline).await?;
             let mark = read_mark(&set);
             if !mark.is_null() && mark["run"] != hold.run.as_str() {
-                bail!("the run {} holds the StatefulSet", read_text(&mark["run"]));
+                bail!("the run {} holds the StatefulSet", mark["run"].as_str().unwrap_or_default());
             }
-            if set["status"]["observedGeneration"].as_u64() >= set["metadata"]["generation"].as_u64() {
+            if set.status().observed_generation >= set.metadata.generation {
                 return Ok(set);
             }
             if deadline.remaining() <= POLL * 10 {
@@ -208,16 +182,18 @@ impl StatefulSetPods {
     }
 
     /// With OrderedReady, the controller creates no pod and no claim after a pod that is not ready.
-    async fn create_missing_claims(&self, set: &Value, deadline: Deadline) -> Result<(), ErrorChain> {
+    async fn create_missing_claims(&self, set: &PodSet, deadline: Deadline) -> Result<(), ErrorChain> {
         for pod in self.read_pods(deadline).await?.iter().filter(|pod| !pod.exists) {
-            for claim in template::make_claims(set, &pod.name) {
-                if self
-                    .read_object(&self.object_path("persistentvolumeclaims", read_name(&claim)), deadline)
-                    .await?
-                    .is_none()
-                {
-                    self.change(Method::POST, &path_beside(set, "persistentvolumeclaims"), &claim, deadline)
-                        .await?;
+            for claim in template::make_claims(set, &pod.name)? {
+                let path = self.object_path("persistentvolumeclaims", claim.name());
+                if self.read_object::<PersistentVolumeClaim>(&path, deadline).await?.is_none() {
+                    self.change(
+                        Method::POST,
+                        &path_beside(set, "persistentvolumeclaims"),
+                        claim.json(),
+                        deadline,
+                    )
+                    .await?;
                 }
             }
         }
@@ -228,13 +204,16 @@ impl StatefulSetPods {
     async fn try_start(&self, pod: &MemberPod, deadline: Deadline) -> Result<bool, ErrorChain> {
         let node = if pod.find_node().is_none() { self.share_volumes(pod, deadline).await? } else { None };
         if pod.exists && !is_gated(pod) {
-            return Ok(pod.object["metadata"]["deletionTimestamp"].is_null());
+            return Ok(!pod.object.is_being_deleted());
         }
-        let affinity = node.map(|node| bind_to_node(&pod.object["spec"], &node));
+        let affinity = node.map(|node| bind_to_node(&pod.object.json()["spec"], &node));
         if pod.exists {
-            let mut patch = json!({ "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) } });
+            let mut patch =
+                json!({ "spec": { "schedulingGates": list_other_gates(&pod.object.json()["spec"]) } });
             affinity.into_iter().for_each(|affinity| patch["spec"]["affinity"] = affinity);
-            return self.patch(&self.object_path("pods", &pod.name), &pod.object, patch, deadline).await;
+            return self
+                .patch(&self.object_path("pods", &pod.name), &pod.object.metadata, patch, deadline)
+                .await;
         }
         let set = self.read_set(deadline).await?;
         let mut new = template::make_owned_pod(&set, &pod.name);
@@ -245,23 +224,24 @@ impl StatefulSetPods {
         Ok(self.change(Method::POST, &path_beside(&set, "pods"), &new, deadline).await?.is_some())
     }
 
-    /// They differ from the template before the run only by the gate, and get its `revision`. With the label of their own, the
+    /// The pods differ from the template before the run only by the gate, and get its `revision`. With the label of their own, the
     /// controller would replace them all; with that of a template that was changed meanwhile, none. False if they have to be read again.
     async fn release_pods(&self, revision: &Value, deadline: Deadline) -> Result<bool, ErrorChain> {
         let mut is_done = true;
         for pod in self.read_pods(deadline).await? {
-            if pod.exists && pod.object["metadata"]["annotations"][GATE].is_string() {
+            if pod.exists && pod.object.annotation(GATE).is_some() {
                 let mut patch = json!({
                     "metadata": { "annotations": { GATE: null }, "labels": { REVISION: revision } },
-                    "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) },
+                    "spec": { "schedulingGates": list_other_gates(&pod.object.json()["spec"]) },
                 });
                 if is_gated(&pod)
                     && let Some(node) = self.share_volumes(&pod, deadline).await?
                 {
-                    patch["spec"]["affinity"] = bind_to_node(&pod.object["spec"], &node);
+                    patch["spec"]["affinity"] = bind_to_node(&pod.object.json()["spec"], &node);
                 }
-                is_done &=
-                    self.patch(&self.object_path("pods", &pod.name), &pod.object, patch, deadline).await?;
+                is_done &= self
+                    .patch(&self.object_path("pods", &pod.name), &pod.object.metadata, patch, deadline)
+                    .await?;
             }
         }
         Ok(is_done)
@@ -271,7 +251,7 @@ impl StatefulSetPods {
         let mut newest = None;
         for pod in self.read_pods(deadline).await? {
             let claims = self.read_claims(&pod, deadline).await?;
-            newest = newest.max(claims.values().filter_map(super::stateful_set::read_creation).max());
+            newest = newest.max(claims.values().flatten().filter_map(ObjectFields::created_at).max());
         }
         Ok(newest)
     }
@@ -314,8 +294,13 @@ impl ContainerRuntime for StatefulSetPods {
                     bail!("the StatefulSet has changed since the plan was made");
                 }
                 _ => {
-                    self.patch(&self.set_path(), &set, make_hold_patch(&set, &mark.to_string()), deadline)
-                        .await?
+                    self.patch(
+                        &self.set_path(),
+                        &set.metadata,
+                        make_hold_patch(&set, &mark.to_string()),
+                        deadline,
+                    )
+                    .await?
                 }
             };
         };
@@ -337,11 +322,11 @@ impl ContainerRuntime for StatefulSetPods {
             if is_held(&set) && !read_mark(&set).is_null() {
                 return Ok(is_renewed);
             }
-            if set["metadata"]["uid"] != before["uid"] {
+            if set.metadata.uid.as_deref() != before["uid"].as_str() {
                 bail!("the StatefulSet has been created again");
             }
             let patch = make_hold_patch(&set, &make_mark(hold, &before).to_string());
-            is_renewed |= self.patch(&self.set_path(), &set, patch, deadline).await?;
+            is_renewed |= self.patch(&self.set_path(), &set.metadata, patch, deadline).await?;
         }
     }
 
@@ -360,10 +345,10 @@ impl ContainerRuntime for StatefulSetPods {
         let mut may_own_fields = true;
         loop {
             let set = self.read_settled_set(hold, deadline).await?;
-            let spec = &set["spec"]["template"]["spec"];
+            let spec = &set.json()["spec"]["template"]["spec"];
             // After a run whose journal was lost, the revision before this one is that of a template with the gate.
             let revision = if before["has_gate"] == true {
-                &set["status"]["updateRevision"]
+                &json!(set.status().update_revision)
             } else {
                 &before["revision"]
             };
@@ -373,7 +358,7 @@ impl ContainerRuntime for StatefulSetPods {
                     return Ok(());
                 }
                 json!({ "metadata": { "annotations": { MARK: null, STRATEGY: before["strategy"].to_string() } } })
-            } else if has_gate(spec) {
+            } else if has_template_gate(&set) {
                 self.remove_other_helpers(deadline).await;
                 let template = json!({ "metadata": { "annotations": { GATE: null } }, "spec": { "schedulingGates": list_other_gates(spec) } });
                 json!({ "spec": { "template": template } })
@@ -383,7 +368,8 @@ impl ContainerRuntime for StatefulSetPods {
                 if let Some(patch) =
                     make_disowning_patch(&set).filter(|_| std::mem::take(&mut may_own_fields))
                 {
-                    may_own_fields = self.patch(&self.set_path(), &set, patch, deadline).await == Ok(false);
+                    may_own_fields =
+                        self.patch(&self.set_path(), &set.metadata, patch, deadline).await == Ok(false);
                     continue;
                 }
                 self.forget_pods().await;
@@ -397,7 +383,7 @@ impl ContainerRuntime for StatefulSetPods {
                 };
                 json!({ "metadata": { "annotations": annotations }, "spec": { "updateStrategy": before["strategy"] } })
             };
-            self.patch(&self.set_path(), &set, patch, deadline).await?;
+            self.patch(&self.set_path(), &set.metadata, patch, deadline).await?;
         }
     }
 
@@ -408,9 +394,7 @@ impl ContainerRuntime for StatefulSetPods {
             Some(node) if self.is_node_lost(&pod) => {
                 Err(format_err!("the node {node} of the pod {name} does not report"))
             }
-            Some(_) if runs && pod.object["metadata"]["deletionTimestamp"].is_null() => {
-                Ok(ContainerState::Running)
-            }
+            Some(_) if runs && !pod.object.is_being_deleted() => Ok(ContainerState::Running),
             None if (is_gated(&pod) || !pod.exists) && is_held(&self.read_set(deadline).await?) => {
                 self.forget_pods().await;
                 Ok(ContainerState::Stopped)
@@ -426,16 +410,16 @@ impl ContainerRuntime for StatefulSetPods {
             );
         }
         let pod = self.read_pod(name, deadline).await?;
-        let metadata = &pod.object["metadata"];
+        let metadata = &pod.object.metadata;
         if pod.exists
             && !is_gated(&pod)
-            && metadata["deletionGracePeriodSeconds"].as_u64().is_none_or(|grace| grace > GRACE_SECONDS)
+            && metadata.deletion_grace_period_seconds.is_none_or(|grace| grace > GRACE_SECONDS)
         {
             if let Some(obstacle) = self.check_claims(std::slice::from_ref(&pod), deadline).await?.pop() {
                 return Err(ErrorChain::msg(obstacle.why));
             }
             let options =
-                json!({ "gracePeriodSeconds": GRACE_SECONDS, "preconditions": { "uid": metadata["uid"] } });
+                json!({ "gracePeriodSeconds": GRACE_SECONDS, "preconditions": { "uid": metadata.uid } });
             self.end_helpers(|helper| helper.runs_in(name), deadline).await;
             self.change(Method::DELETE, &self.object_path("pods", name), &options, deadline).await?;
         }
@@ -467,30 +451,5 @@ impl ContainerRuntime for StatefulSetPods {
     async fn remove_helpers(&self, deadline: Deadline) {
         self.end_helpers(|_| true, deadline).await;
         self.remove_ended_helpers(deadline).await;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_node_is_added_to_each_term_that_a_pod_has() {
-        let terms = |spec: &Value| {
-            bind_to_node(spec, "a")["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"].clone()
-        };
-        let field = json!([{ "key": "metadata.name", "operator": "In", "values": ["a"] }]);
-        assert_eq!(terms(&json!({})), json!([{ "matchFields": field }]));
-        let own = json!({ "nodeSelectorTerms": [{ "matchExpressions": [1] }, { "matchExpressions": [2] }] });
-        let spec = json!({ "affinity": { "nodeAffinity": { "requiredDuringSchedulingIgnoredDuringExecution": own } } });
-        assert_eq!(terms(&spec)[1], json!({ "matchExpressions": [2], "matchFields": field }));
-    }
-
-    #[test]
-    fn the_gates_of_others_stay() {
-        let set = json!({ "spec": { "template": { "spec": { "schedulingGates": [{ "name": "other" }] } } } });
-        let spec = &make_hold_patch(&set, "")["spec"]["template"]["spec"];
-        assert!(has_gate(spec));
-        assert_eq!(list_other_gates(spec), json!([{ "name": "other" }]));
     }
 }

@@ -1,25 +1,27 @@
 //! The annotation of a StatefulSet in which a run keeps the copy of its journal.
 
 use super::hold::read_mark;
-use super::{StatefulSetPods, group, read_text};
+use super::{PodSet, StatefulSetPods, group};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::error::ErrorChain;
 use crate::facts::OpenRun;
 use crate::host::volumes::JournalNote;
+use crate::kubernetes::ObjectFields;
 use async_trait::async_trait;
-use serde_json::{Value, json};
+use serde_json::json;
 
 const JOURNAL: &str = "quorate.recovery/journal";
 
-fn find_note(set: &Value) -> Option<&str> {
-    set["metadata"]["annotations"][JOURNAL].as_str()
+fn find_note(set: &PodSet) -> Option<&str> {
+    set.annotation(JOURNAL)
 }
 
 /// A change of members holds the pods too, and its mark does not say so: both can leave a member without data.
-pub(super) fn describe_holding_run(set: &Value) -> Option<OpenRun> {
+pub(super) fn describe_holding_run(set: &PodSet) -> Option<OpenRun> {
     let mark = Some(read_mark(set)).filter(|mark| !mark.is_null())?;
-    let [run, journal, machine] = ["run", "journal", "machine"].map(|key| read_text(&mark[key]).to_owned());
+    let [run, journal, machine] =
+        ["run", "journal", "machine"].map(|key| mark[key].as_str().unwrap_or_default().to_owned());
     Some(OpenRun {
         id: run,
         work: "run".to_owned(),
@@ -32,15 +34,15 @@ pub(super) fn describe_holding_run(set: &Value) -> Option<OpenRun> {
 
 impl StatefulSetPods {
     /// No run can have begun on pods without a StatefulSet.
-    async fn read_annotated(&self, deadline: Deadline) -> Result<Value, ErrorChain> {
-        if group::is_group(&self.set) { Ok(Value::Null) } else { self.read_set(deadline).await }
+    async fn read_annotated(&self, deadline: Deadline) -> Result<Option<PodSet>, ErrorChain> {
+        if group::is_group(&self.set) { Ok(None) } else { self.read_set(deadline).await.map(Some) }
     }
 }
 
 #[async_trait]
 impl JournalNote for StatefulSetPods {
     async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, ErrorChain> {
-        Ok(find_note(&self.read_annotated(deadline).await?).map(str::to_owned))
+        Ok(self.read_annotated(deadline).await?.as_ref().and_then(find_note).map(str::to_owned))
     }
 
     async fn swap_note(
@@ -56,7 +58,7 @@ impl JournalNote for StatefulSetPods {
         }
         self.patch(
             &self.set_path(),
-            &set,
+            &set.metadata,
             json!({ "metadata": { "annotations": { JOURNAL: new } } }),
             deadline,
         )
@@ -64,6 +66,7 @@ impl JournalNote for StatefulSetPods {
     }
 
     async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, ErrorChain> {
-        Ok(read_mark(&self.read_annotated(deadline).await?)["run"].as_str().map(str::to_owned))
+        let set = self.read_annotated(deadline).await?;
+        Ok(set.and_then(|set| read_mark(&set)["run"].as_str().map(str::to_owned)))
     }
 }

@@ -1,18 +1,20 @@
 //! Why a pod does not serve: its status, its events, and the log of its last run.
 
 use super::pod::MemberPod;
-use super::{StatefulSetPods, group, path_beside, read_name, read_text};
+use super::{StatefulSetPods, group, path_beside, read_text};
 use crate::containers::LOG_LINES;
 use crate::deadline::Deadline;
 use crate::error::{ErrorChain, format_err};
 use crate::facts::{
     ContainerLook, DataStorage, MemberMachine, Observed, PodObstacle, ServerActivity, ServiceRuns,
 };
-use crate::kubernetes::{Method, describe_answer, encode};
+use crate::kubernetes::{Method, ObjectFields, convert_time, describe_answer, encode};
 use crate::quote::{command_line, shell_join};
 use crate::service::{LogSource, LogTail};
 use jiff::{SignedDuration, Timestamp};
-use serde_json::Value;
+use k8s_openapi::List;
+use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 /// A run that is shorter has probably failed for the reason for which the next one will.
 const SHORT_RUN: SignedDuration = SignedDuration::from_mins(2);
@@ -20,14 +22,14 @@ const SHORT_RUN: SignedDuration = SignedDuration::from_mins(2);
 /// Between the event that the kubelet kills a container, and its end: the usual grace period, twice.
 const KILL_TIME: SignedDuration = SignedDuration::from_mins(1);
 
-fn read_time(value: &Value) -> Option<Timestamp> {
-    value.as_str()?.parse().ok()
+fn read_time(time: &Option<Time>) -> Option<Timestamp> {
+    convert_time(time.as_ref()?.0)
 }
 
-fn read_event_time(event: &Value) -> Option<Timestamp> {
-    [&event["series"]["lastObservedTime"], &event["lastTimestamp"], &event["eventTime"]]
-        .into_iter()
-        .find_map(read_time)
+fn read_event_time(event: &Event) -> Option<Timestamp> {
+    let of_series = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref());
+    let last = of_series.map(|time| time.0).or(event.last_timestamp.as_ref().map(|time| time.0));
+    convert_time(last.or(event.event_time.as_ref().map(|time| time.0))?)
 }
 
 impl StatefulSetPods {
@@ -56,7 +58,7 @@ impl StatefulSetPods {
         let set = if is_group {
             group::name_definition(&pod.object)
         } else {
-            format!("the StatefulSet {}", read_name(&self.set))
+            format!("the StatefulSet {}", self.set.name())
         };
         // A new pod loses what is on no claim, and the old one runs its hook first. Only a StatefulSet is known to make a new one.
         let may_be_deleted = !is_group
@@ -64,7 +66,7 @@ impl StatefulSetPods {
             && (activity != ServerActivity::Running || self.judge_hooks() == Observed::Known(false));
         let service = ServiceRuns {
             name: format!("the pod {}", pod.name),
-            restarts: pod.find_status()["restartCount"].as_u64(),
+            restarts: pod.count_restarts(),
             ending: pod.read_ending(),
             start_line: may_be_deleted.then(|| command("delete pod", &pod.name)),
             definition: Some(set.clone()),
@@ -73,7 +75,7 @@ impl StatefulSetPods {
         let describe_command = if pod.exists {
             command("describe pod", &pod.name)
         } else {
-            command("describe statefulset", read_name(&self.set))
+            command("describe statefulset", self.set.name())
         };
         let machine = MemberMachine {
             activity: if is_lost {
@@ -99,13 +101,14 @@ impl StatefulSetPods {
         (machine, logs.unwrap_or_default())
     }
 
-    /// The newest first: those of the pod, or of the StatefulSet if that has not created it. They only add to the status.
-    async fn read_events(&self, pod: &MemberPod, deadline: Deadline) -> Vec<Value> {
-        let about = if pod.exists { &pod.object } else { &self.set };
-        let selector = format!("involvedObject.uid={}", read_text(&about["metadata"]["uid"]));
+    /// The events of the pod, or of the StatefulSet if that has not created it, the newest first. They only add to the status, so a
+    /// failure to read them is no error.
+    async fn read_events(&self, pod: &MemberPod, deadline: Deadline) -> Vec<Event> {
+        let uid = if pod.exists { pod.object.uid() } else { self.set.uid() };
+        let selector = format!("involvedObject.uid={uid}");
         let path = format!("{}?fieldSelector={}", path_beside(&self.set, "events"), encode(&selector));
-        let list = self.api.get(&path, deadline).await.ok().flatten().unwrap_or_default();
-        let mut events = list["items"].as_array().cloned().unwrap_or_default();
+        let list: List<Event> = self.api.get(&path, deadline).await.ok().flatten().unwrap_or_default();
+        let mut events = list.items;
         events.sort_by_key(|event| std::cmp::Reverse(read_event_time(event)));
         events
     }
@@ -114,19 +117,16 @@ impl StatefulSetPods {
         &self,
         pod: &MemberPod,
         all: &[MemberPod],
-        events: &[Value],
+        events: &[Event],
     ) -> Option<(PodObstacle, String)> {
-        let find =
-            |reasons: &[&str]| events.iter().find(|event| reasons.contains(&read_text(&event["reason"])));
-        let message = |event: &Value| read_text(&event["message"]).to_owned();
+        let find = |reasons: &[&str]| events.iter().find(|event| reasons.contains(&read_text(&event.reason)));
+        let message = |event: &Event| read_text(&event.message).to_owned();
         match pod.find_obstacle() {
             Some((PodObstacle::NotCreated, _)) => {
                 let mut earlier = all.iter().take_while(|other| other.name != pod.name);
-                let blocker = earlier
-                    .find(|other| !other.is_ready())
-                    .filter(|_| self.set["spec"]["podManagementPolicy"] != "Parallel");
+                let blocker = earlier.find(|other| !other.is_ready()).filter(|_| self.set.is_ordered());
                 let refusal = find(&["FailedCreate", "SuccessfulCreate"])
-                    .filter(|event| event["reason"] == "FailedCreate");
+                    .filter(|event| read_text(&event.reason) == "FailedCreate");
                 Some(match blocker {
                     Some(blocker) => (PodObstacle::WaitsForTurn, blocker.name.clone()),
                     None => (PodObstacle::NotCreated, refusal.map(message).unwrap_or_default()),
@@ -134,7 +134,7 @@ impl StatefulSetPods {
             }
             Some((PodObstacle::Starting, state)) => {
                 Some(match find(&["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"]) {
-                    Some(event) if event["reason"] != "FailedCreatePodSandBox" => {
+                    Some(event) if read_text(&event.reason) != "FailedCreatePodSandBox" => {
                         (PodObstacle::Volume, message(event))
                     }
                     Some(event) => (PodObstacle::Starting, message(event)),
@@ -142,28 +142,28 @@ impl StatefulSetPods {
                 })
             }
             None => {
-                let ended = read_time(&pod.find_last_run()?["finishedAt"])?;
+                let ended = read_time(&pod.find_last_run()?.finished_at)?;
                 let kill = find(&["Killing"]).filter(|event| message(event).contains(" probe"))?;
                 // The kubelet drops repeated events for minutes, so one can stand for the later kills too.
-                let is_last = read_event_time(kill)?.duration_since(ended).abs() <= KILL_TIME
-                    || kill["count"].as_u64() > Some(1);
+                let is_last =
+                    read_event_time(kill)?.duration_since(ended).abs() <= KILL_TIME || kill.count > Some(1);
                 is_last.then(|| (PodObstacle::Probe, message(kill)))
             }
             found => found,
         }
     }
 
-    /// Of a container that waits, the kubelet gives that of its last run.
+    /// For a container that waits, the kubelet gives the log of its last run.
     async fn read_logs(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<LogTail>, ErrorChain> {
         let last_run = pod.find_last_run();
         let is_running = pod.read_activity() == ServerActivity::Running;
         if !is_running && last_run.is_none() {
             return Ok(Vec::new());
         }
-        let is_short = |run: &Value| {
-            Some(read_time(&run["finishedAt"])?.duration_since(read_time(&run["startedAt"])?) < SHORT_RUN)
+        let is_short = |run: &ContainerStateTerminated| {
+            Some(read_time(&run.finished_at)?.duration_since(read_time(&run.started_at)?) < SHORT_RUN)
         };
-        let has_just_failed = last_run.is_some_and(|run| run["exitCode"] != 0 && is_short(run) == Some(true));
+        let has_just_failed = last_run.is_some_and(|run| run.exit_code != 0 && is_short(run) == Some(true));
         let last = self.read_log(pod, false, deadline).await;
         // A run that has just begun has logged nothing yet.
         let has_nothing = last

@@ -4,6 +4,7 @@
 mod activity;
 mod discover;
 mod exec;
+mod fields;
 mod forward;
 mod group;
 mod helper;
@@ -12,6 +13,7 @@ mod journal_note;
 mod look;
 mod obstacles;
 mod pod;
+mod pod_set;
 mod quantity;
 mod restart;
 mod scripts;
@@ -27,12 +29,16 @@ use crate::deadline::Deadline;
 use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{BackendKind, MemberMachine, Observed, ServerContainer, Trouble, TroubleKind, Workload};
 use crate::host::CommandOutput;
-use crate::kubernetes::{ApiServer, encode};
+use crate::kubernetes::{ApiServer, ObjectFields, WithJson, encode};
 use crate::service::LogTail;
 use crate::target::{ContainerInstance, ContainerLimits, Platform};
 use async_trait::async_trait;
+use fields::{SpecAndStatus, find_entry, find_json_entry, read_count, read_json_list, read_list, read_text};
+use k8s_openapi::api::core::v1::{Node, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use pod::MemberPod;
-use serde_json::Value;
+use pod_set::PodSet;
+use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::IpAddr;
@@ -40,7 +46,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use template::Referenced;
 
-/// For so long, the list of pods is not read again.
+/// The list of pods is cached for this time.
 const FRESH_FOR: Duration = Duration::from_secs(1);
 
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,63 +55,51 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 struct StatefulSetPods {
     api: ApiServer,
     backend: BackendKind,
-    set: Value,
+    set: PodSet,
     /// Name of the server's container.
     container: String,
-    /// The beginning of a command about it.
+    /// The first words of a kubectl command about these pods. The last two are `-n NAMESPACE`.
     kubectl: Vec<String>,
     referenced: Referenced,
     scripts: scripts::ImageScripts,
-    nodes: BTreeMap<String, Result<Value, ErrorChain>>,
-    claims: Result<Vec<Value>, ErrorChain>,
-    budgets: Result<Vec<Value>, ErrorChain>,
+    nodes: BTreeMap<String, Result<Node, ErrorChain>>,
+    claims: Result<Vec<PersistentVolumeClaim>, ErrorChain>,
+    budgets: Result<Vec<PodDisruptionBudget>, ErrorChain>,
     pods: Mutex<Arc<Vec<MemberPod>>>,
     fresh_until: tokio::sync::Mutex<Deadline>,
-    /// By the name of their member's pod.
+    /// The key of a helper is the name of its member's pod.
     helpers: Mutex<BTreeMap<String, helper::Helper>>,
     helper_fit: tokio::sync::OnceCell<helper::HelperFit>,
     /// By the name of a node: whether it gives each pod an SELinux level of its own.
     labelling_nodes: Mutex<BTreeMap<String, Arc<tokio::sync::OnceCell<bool>>>>,
 }
 
-/// The objects have secrets.
+/// Only the name is shown, because the objects contain secrets.
 impl std::fmt::Debug for StatefulSetPods {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("StatefulSetPods").field(&read_name(&self.set)).finish()
+        f.debug_tuple("StatefulSetPods").field(&self.set.name()).finish()
     }
 }
 
-fn read_text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
+/// The path of a collection of the core API, in the namespace of the pods.
+fn path_beside(set: &PodSet, collection: &str) -> String {
+    format!("/api/v1/namespaces/{}/{collection}", encode(set.namespace()))
 }
 
-fn read_name(object: &Value) -> &str {
-    read_text(&object["metadata"]["name"])
-}
-
-fn read_list(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
-}
-
-fn find_named<'a>(list: &'a Value, name: &str) -> Option<&'a Value> {
-    read_list(list).iter().find(|entry| entry["name"] == name)
-}
-
-/// The path of a collection of the core API, in the namespace of an object.
-fn path_beside(object: &Value, collection: &str) -> String {
-    format!("/api/v1/namespaces/{}/{collection}", encode(read_text(&object["metadata"]["namespace"])))
-}
-
-async fn list_owned_pods(api: &ApiServer, set: &Value, deadline: Deadline) -> Result<Vec<Value>, Trouble> {
-    let labels = set["spec"]["selector"]["matchLabels"].as_object().into_iter().flatten();
-    let selector: Vec<String> = labels.map(|(key, value)| format!("{key}={}", read_text(value))).collect();
-    let is_owned = |pod: &Value| {
+async fn list_owned_pods(
+    api: &ApiServer,
+    set: &PodSet,
+    deadline: Deadline,
+) -> Result<Vec<WithJson<Pod>>, Trouble> {
+    let labels = set.spec().selector.match_labels.iter().flatten();
+    let selector: Vec<String> = labels.map(|(key, value)| format!("{key}={value}")).collect();
+    let is_owned = |pod: &WithJson<Pod>| {
         if group::is_group(set) {
-            return group::name_group(pod).is_some_and(|name| name == read_name(set));
+            return group::name_group(pod).is_some_and(|name| name == set.name());
         }
-        read_list(&pod["metadata"]["ownerReferences"])
+        read_list(&pod.metadata.owner_references)
             .iter()
-            .any(|owner| owner["kind"] == "StatefulSet" && owner["name"] == set["metadata"]["name"])
+            .any(|owner| owner.kind == "StatefulSet" && owner.name == set.name())
     };
     api.list(&path_beside(set, "pods"), &selector.join(","), is_owned, deadline).await
 }
@@ -129,12 +123,12 @@ impl StatefulSetPods {
         self.list_pods()
     }
 
-    /// `None` without the right to list them.
-    async fn list_if_allowed(
+    /// `None` if the user has no right to list the collection.
+    async fn list_if_allowed<T: DeserializeOwned>(
         &self,
         path: &str,
         deadline: Deadline,
-    ) -> Result<Option<Vec<Value>>, ErrorChain> {
+    ) -> Result<Option<Vec<T>>, ErrorChain> {
         match self.api.list(path, "", |_| true, deadline).await {
             Ok(objects) => Ok(Some(objects)),
             Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(None),
@@ -156,7 +150,7 @@ impl StatefulSetPods {
 
     fn describe_container(&self, pod: &MemberPod) -> ServerContainer {
         let (storage, claim) = pod.find_storage();
-        let claim = self.claims.iter().flatten().find(|object| Some(read_name(object)) == claim);
+        let claim = self.claims.iter().flatten().find(|object| Some(object.name()) == claim);
         let node = pod.find_node();
         let zone = match node.and_then(|node| self.nodes.get(node)) {
             Some(node) => Observed::from_result(node.as_ref().map(stateful_set::read_zone)),
@@ -170,8 +164,8 @@ impl StatefulSetPods {
             zone,
             storage,
             is_ready: Some(pod.takes_clients()),
-            restarts: pod.find_status()["restartCount"].as_u64(),
-            volume_created_at: claim.and_then(stateful_set::read_creation),
+            restarts: pod.count_restarts(),
+            volume_created_at: claim.and_then(ObjectFields::created_at),
         }
     }
 }

@@ -4,13 +4,15 @@ use super::helper::{has_sub_path, is_exclusive};
 use super::hold::{MARK, is_held, make_hold_patch, read_mark};
 use super::pod::MemberPod;
 use super::template::{self, find_container};
-use super::{StatefulSetPods, read_list, read_name, read_text};
+use super::{PodSet, SpecAndStatus, StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::error::ErrorChain;
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
-use crate::kubernetes::{Method, encode};
+use crate::kubernetes::{Method, ObjectFields, encode, parse_object};
 use crate::quote::shell_join;
 use futures_util::future::join_all;
+use k8s_openapi::api::authorization::v1::SelfSubjectAccessReview;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use serde_json::{Value, json};
 
 /// Verb, and resource as kubectl names it. An exec over a WebSocket needs both verbs.
@@ -29,7 +31,7 @@ const RIGHTS: [(&str, &str); 12] = [
     ("create", "persistentvolumeclaims"),
 ];
 
-/// For a helper in the pod of its member.
+/// A helper in the pod of its member needs this right too.
 const EXCLUSIVE_RIGHT: (&str, &str) = ("patch", "pods/ephemeralcontainers");
 
 const DRUID_NOTES: [&str; 2] = [
@@ -49,25 +51,26 @@ fn obstacle(why: String, instead: String) -> HoldObstacle {
 #[derive(Debug, PartialEq)]
 pub(super) struct SetOwner {
     pub(super) name: String,
-    /// A sentence.
+    /// A whole sentence, with the command that pauses the owner.
     pub(super) pause: String,
     /// A collection, and the name of the object in it that shows whether it is paused.
     pub(super) object: Option<(String, String)>,
 }
 
 /// `kubectl` is the beginning of a command, without a namespace.
-pub(super) fn list_owners(set: &Value, kubectl: &[String]) -> Vec<SetOwner> {
-    let metadata = &set["metadata"];
-    let namespace = read_text(&metadata["namespace"]);
+pub(super) fn list_owners(set: &PodSet, kubectl: &[String]) -> Vec<SetOwner> {
+    let namespace = set.namespace();
     let run = |words: &[&str]| {
         let words: Vec<String> =
             kubectl.iter().cloned().chain(words.iter().map(|word| (*word).to_owned())).collect();
         format!("Pause it: `{}`.", shell_join(&words))
     };
     let mut owners = Vec::new();
-    for owner in read_list(&metadata["ownerReferences"]).iter().filter(|owner| owner["controller"] == true) {
-        let [version, kind, name] = ["apiVersion", "kind", "name"].map(|key| read_text(&owner[key]));
-        let is_druid = version.starts_with("druid.gardener.cloud/") && kind == "Etcd";
+    for owner in
+        read_list(&set.metadata.owner_references).iter().filter(|owner| owner.controller == Some(true))
+    {
+        let (kind, name) = (owner.kind.as_str(), owner.name.as_str());
+        let is_druid = owner.api_version.starts_with("druid.gardener.cloud/") && kind == "Etcd";
         let notes = DRUID_NOTES.map(|note| format!("{note}=true"));
         owners.push(SetOwner {
             name: format!("the operator of the {kind} {name}"),
@@ -84,7 +87,7 @@ pub(super) fn list_owners(set: &Value, kubectl: &[String]) -> Vec<SetOwner> {
         });
     }
     for (group, version, kind) in FLUX_KINDS {
-        let label = |key: &str| metadata["labels"][format!("{group}/{key}")].as_str();
+        let label = |key: &str| set.label(&format!("{group}/{key}"));
         let Some((name, namespace)) = label("name").zip(label("namespace")) else { continue };
         owners.push(SetOwner {
             name: format!("Flux, by the {kind} {namespace}/{name},"),
@@ -104,17 +107,13 @@ pub(super) fn list_owners(set: &Value, kubectl: &[String]) -> Vec<SetOwner> {
             )),
         });
     }
-    let tracked = metadata["annotations"]["argocd.argoproj.io/tracking-id"]
-        .as_str()
-        .and_then(|id| id.split(':').next());
-    let is_argo = read_list(&metadata["managedFields"])
+    let tracked = set.annotation("argocd.argoproj.io/tracking-id").and_then(|id| id.split(':').next());
+    let is_argo = read_list(&set.metadata.managed_fields)
         .iter()
-        .any(|field| read_text(&field["manager"]).starts_with("argocd"));
-    let instance = metadata["labels"]["app.kubernetes.io/instance"].as_str().filter(|_| is_argo);
-    if let Some(application) =
-        tracked.or(metadata["labels"]["argocd.argoproj.io/instance"].as_str()).or(instance)
-    {
-        // One outside the namespace of Argo CD is NAMESPACE_NAME.
+        .any(|field| read_text(&field.manager).starts_with("argocd"));
+    let instance = set.label("app.kubernetes.io/instance").filter(|_| is_argo);
+    if let Some(application) = tracked.or(set.label("argocd.argoproj.io/instance")).or(instance) {
+        // An application outside the namespace of Argo CD is named NAMESPACE_NAME.
         let (namespace, name) = application.split_once('_').unwrap_or(("argocd", application));
         owners.push(SetOwner {
             name: format!("Argo CD, by the application {name},"),
@@ -135,9 +134,10 @@ pub(super) fn list_owners(set: &Value, kubectl: &[String]) -> Vec<SetOwner> {
     owners
 }
 
+/// The owners are custom resources, for which k8s-openapi has no types.
 pub(super) fn is_paused(owner: &Value) -> bool {
     let notes = &owner["metadata"]["annotations"];
-    match read_text(&owner["kind"]) {
+    match owner["kind"].as_str().unwrap_or_default() {
         "Application" => {
             let automated = &owner["spec"]["syncPolicy"]["automated"];
             notes["argocd.argoproj.io/skip-reconcile"] == "true"
@@ -163,7 +163,7 @@ impl StatefulSetPods {
 
     pub(super) async fn find_obstacles(
         &self,
-        set: &Value,
+        set: &PodSet,
         deadline: Deadline,
     ) -> Result<Vec<HoldObstacle>, ErrorChain> {
         if let Some(other) = self.describe_other_run(set) {
@@ -187,12 +187,12 @@ impl StatefulSetPods {
         self.claims
             .iter()
             .flatten()
-            .chain(read_list(&self.set["spec"]["volumeClaimTemplates"]))
+            .chain(read_list(&self.set.spec().volume_claim_templates))
             .any(is_exclusive)
     }
 
-    fn check_sub_paths(&self, set: &Value) -> Option<HoldObstacle> {
-        (has_sub_path(&template::make_pod(set, 0), &self.container) && self.has_exclusive_claims()).then(|| {
+    fn check_sub_paths(&self, set: &PodSet) -> Option<HoldObstacle> {
+        (has_sub_path(&set.sample_pod, &self.container) && self.has_exclusive_claims()).then(|| {
             obstacle(
                 "its claims are ReadWriteOncePod and mounted with a subPath: neither a second pod nor an ephemeral container can read them".into(),
                 "`quorate runbook show pods` says what is safe by hand.".into(),
@@ -200,9 +200,10 @@ impl StatefulSetPods {
         })
     }
 
-    fn describe_other_run(&self, set: &Value) -> Option<HoldObstacle> {
+    fn describe_other_run(&self, set: &PodSet) -> Option<HoldObstacle> {
         let mark = Some(read_mark(set)).filter(|mark| !mark.is_null())?;
-        let [run, journal, machine] = ["run", "journal", "machine"].map(|key| read_text(&mark[key]));
+        let [run, journal, machine] =
+            ["run", "journal", "machine"].map(|key| mark[key].as_str().unwrap_or_default());
         Some(HoldObstacle {
             kind: ObstacleKind::OtherRun,
             why: format!("run {run} is unfinished: the StatefulSet has its annotation {MARK}"),
@@ -216,15 +217,15 @@ impl StatefulSetPods {
         let ask = async |&(verb, name): &(&str, &str)| {
             let (resource, part) = name.split_once('/').unwrap_or((name, ""));
             let (resource, group) = resource.split_once('.').unwrap_or((resource, ""));
-            let object = if group.is_empty() { "" } else { read_name(&self.set) };
-            let wanted = json!({ "namespace": self.set["metadata"]["namespace"], "verb": verb, "group": group, "resource": resource, "subresource": part, "name": object });
+            let object = if group.is_empty() { "" } else { self.set.name() };
+            let wanted = json!({ "namespace": self.set.metadata.namespace, "verb": verb, "group": group, "resource": resource, "subresource": part, "name": object });
             let path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
             let review = self
                 .change(Method::POST, path, &json!({ "spec": { "resourceAttributes": wanted } }), deadline)
                 .await?;
-            Ok::<_, ErrorChain>(
-                (review.unwrap_or_default()["status"]["allowed"] != true).then(|| format!("{verb} {name}")),
-            )
+            let review: Option<SelfSubjectAccessReview> = review.map(parse_object).transpose()?;
+            let is_allowed = review.and_then(|review| review.status).is_some_and(|status| status.allowed);
+            Ok::<_, ErrorChain>((!is_allowed).then(|| format!("{verb} {name}")))
         };
         let rights: Vec<_> =
             RIGHTS.into_iter().chain(self.has_exclusive_claims().then_some(EXCLUSIVE_RIGHT)).collect();
@@ -247,7 +248,7 @@ impl StatefulSetPods {
         }))
     }
 
-    async fn check_owners(&self, set: &Value, deadline: Deadline) -> Vec<HoldObstacle> {
+    async fn check_owners(&self, set: &PodSet, deadline: Deadline) -> Vec<HoldObstacle> {
         let mut found = Vec::new();
         // The last two words are `-n NAMESPACE`.
         for owner in list_owners(set, &self.kubectl[..self.kubectl.len().saturating_sub(2)]) {
@@ -279,9 +280,10 @@ impl StatefulSetPods {
     }
 
     /// An API server before 1.27 drops the gate, and a webhook may refuse the change.
-    async fn try_hold(&self, set: &Value, deadline: Deadline) -> Option<HoldObstacle> {
+    async fn try_hold(&self, set: &PodSet, deadline: Deadline) -> Option<HoldObstacle> {
         let path = format!("{}?dryRun=All", self.set_path());
-        let why = match self.change(Method::PATCH, &path, &make_hold_patch(set, "{}"), deadline).await {
+        let answer = self.change(Method::PATCH, &path, &make_hold_patch(set, "{}"), deadline).await;
+        let why = match answer.and_then(|changed| Ok(changed.map(parse_object::<PodSet>).transpose()?)) {
             Ok(Some(changed)) if is_held(&changed) => return None,
             Ok(_) => "the API server keeps no scheduling gates, which Kubernetes has from 1.27 on".to_owned(),
             Err(why) => format!("the StatefulSet cannot be changed: {why}"),
@@ -300,12 +302,10 @@ impl StatefulSetPods {
             .flat_map(|pod| pod.list_claims().map(move |claim| (&pod.name, claim)))
             .collect::<Vec<_>>()
         {
-            let claim = self
-                .read_object(&self.object_path("persistentvolumeclaims", name), deadline)
-                .await?
-                .unwrap_or_default();
-            if claim["metadata"]["deletionTimestamp"].is_string() {
-                let volume = read_text(&claim["spec"]["volumeName"]);
+            let claim: Option<PersistentVolumeClaim> =
+                self.read_object(&self.object_path("persistentvolumeclaims", name), deadline).await?;
+            if let Some(claim) = claim.filter(ObjectFields::is_being_deleted) {
+                let volume = read_text(&claim.spec().volume_name);
                 let keep = self.format_command(&[
                     "patch",
                     "pv",
@@ -339,13 +339,13 @@ impl StatefulSetPods {
         ))
     }
 
-    fn check_entry_script(&self, set: &Value) -> Option<HoldObstacle> {
+    fn check_entry_script(&self, set: &PodSet) -> Option<HoldObstacle> {
         const VARIABLE: &str = "ETCD_DISASTER_RECOVERY";
-        let pod = template::make_pod(set, 0);
-        let variables = template::describe_container(&pod, &self.container, &self.referenced).command.env;
+        let pod = &set.sample_pod;
+        let variables = template::describe_container(pod, &self.container, &self.referenced).command.env;
         variables.get(VARIABLE).filter(|value| ["yes", "true", "1"].contains(&value.as_str()))?;
-        let container = read_text(&find_container(&pod, &self.container)["name"]);
-        let name = format!("statefulset/{}", read_name(set));
+        let container = &find_container(pod, &self.container).name;
+        let name = format!("statefulset/{}", set.name());
         let keep = self.format_command(&[
             "patch",
             &name,

@@ -1,8 +1,9 @@
 //! Amounts of a resource, such as `250m` or `1Gi`.
 
-use serde_json::Value;
+use super::find_entry;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use std::collections::BTreeMap;
 
-/// The suffixes of a quantity.
 const UNITS: [(&str, f64); 10] = [
     ("", 1.0),
     ("m", 1e-3),
@@ -16,10 +17,14 @@ const UNITS: [(&str, f64); 10] = [
     ("Ti", (1_u64 << 40) as f64),
 ];
 
-/// In cores, bytes or objects.
-pub(super) fn parse_quantity(quantity: &Value) -> Option<f64> {
-    let text = quantity.as_str()?;
+/// The amount is in cores, bytes or objects.
+pub(super) fn parse_quantity(text: &str) -> Option<f64> {
     let number = text.trim_end_matches(char::is_alphabetic);
     let (_, factor) = UNITS.iter().find(|(unit, _)| *unit == &text[number.len()..])?;
     Some(number.parse::<f64>().ok()? * factor).filter(|amount| amount.is_finite() && *amount >= 0.0)
+}
+
+/// The amount of one resource in a list of requests, limits or quotas.
+pub(super) fn read_amount(amounts: &Option<BTreeMap<String, Quantity>>, resource: &str) -> Option<f64> {
+    parse_quantity(&find_entry(amounts, resource)?.0)
 }

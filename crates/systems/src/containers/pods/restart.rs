@@ -2,13 +2,14 @@
 
 use super::pod::MemberPod;
 use super::stateful_set::{count_allowed, is_selected};
-use super::{StatefulSetPods, read_name, read_text};
+use super::{SpecAndStatus, StatefulSetPods, read_count, read_text};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::error::{ErrorChain, ErrorContext, bail};
 use crate::facts::{PodObstacle, ServerActivity};
-use crate::kubernetes::{Method, describe_answer, encode};
+use crate::kubernetes::{Method, ObjectFields, describe_answer, encode};
 use crate::target::ContainerInstance;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::{Value, json};
 
 /// A server can fail once because its own name does not resolve yet.
@@ -26,9 +27,9 @@ impl StatefulSetPods {
         }
         let is_running = pod.read_activity() == ServerActivity::Running;
         let is_stuck = matches!(pod.find_obstacle(), Some((PodObstacle::Image | PodObstacle::Settings, _)));
-        let restarts = pod.find_status()["restartCount"].as_u64().unwrap_or(0);
+        let restarts = pod.count_restarts().unwrap_or(0);
         Ok(ContainerInstance {
-            id: read_text(&pod.object["metadata"]["uid"]).to_owned(),
+            id: pod.object.uid().to_owned(),
             is_running,
             is_ready: pod.takes_clients(),
             has_failed: !is_running && (is_stuck || restarts >= FAILED_RESTARTS),
@@ -41,28 +42,30 @@ impl StatefulSetPods {
         if super::group::is_group(&self.set) {
             bail!("{}; let their operator restart them", super::group::ONLY_READ);
         }
-        let name = read_name(&self.set);
+        let name = self.set.name();
         let set = self.read_set(deadline).await?;
-        let strategy = &set["spec"]["updateStrategy"];
-        let count = |value: &Value| value.as_u64().unwrap_or(0);
+        let count = |field: Option<i32>| read_count(field).unwrap_or(0);
         let outdated =
-            count(&set["status"]["replicas"]).saturating_sub(count(&set["status"]["updatedReplicas"]));
-        if strategy["type"] == "RollingUpdate" && outdated > count(&strategy["rollingUpdate"]["partition"]) {
+            count(Some(set.status().replicas)).saturating_sub(count(set.status().updated_replicas));
+        if let Some(strategy) = &set.spec().update_strategy
+            && read_text(&strategy.type_) == "RollingUpdate"
+            && outdated > count(strategy.rolling_update.as_ref().and_then(|update| update.partition))
+        {
             let status = crate::quote::shell_join(&self.kubectl);
             bail!("its StatefulSet is being updated: see `{status} rollout status statefulset/{name}`");
         }
         let own = self.read_pod(pod, deadline).await?;
-        let replicas = count(&set["spec"]["replicas"]);
+        let replicas = count(set.spec().replicas);
         let budgets = self.read_budgets(&own, deadline).await?;
         if let Some(budget) =
             budgets.iter().find(|budget| own.takes_clients() && count_allowed(budget, replicas) == 0)
         {
-            bail!("the disruption budget {} lets no pod be evicted", read_name(budget));
+            bail!("the disruption budget {} lets no pod be evicted", budget.name());
         }
         self.remove_pod(&own, &json!({ "dryRun": ["All"] }), deadline).await.map(drop)
     }
 
-    /// Returns why that has to wait.
+    /// Returns the reason if the eviction has to wait.
     pub(super) async fn evict_pod(
         &self,
         _: &Consent,
@@ -71,7 +74,8 @@ impl StatefulSetPods {
         deadline: Deadline,
     ) -> Result<Option<String>, ErrorChain> {
         let pods = self.read_pods(deadline).await?;
-        let Some(pod) = pods.iter().find(|pod| pod.name == name && pod.object["metadata"]["uid"] == uid)
+        let Some(pod) =
+            pods.iter().find(|pod| pod.name == name && pod.object.metadata.uid.as_deref() == Some(uid))
         else {
             return Ok(None);
         };
@@ -111,21 +115,28 @@ impl StatefulSetPods {
             _ => return Err(describe_answer(&answer).without_kind()),
         }
         let budgets = self.read_budgets(pod, deadline).await?;
-        let is_used_up = |budget: &&Value| pod.takes_clients() && budget["status"]["disruptionsAllowed"] == 0;
+        let is_used_up = |budget: &&PodDisruptionBudget| {
+            pod.takes_clients()
+                && budget.status.as_ref().is_some_and(|status| status.disruptions_allowed == 0)
+        };
         if let Some(budget) = budgets.iter().find(is_used_up).filter(|_| options["dryRun"].is_null()) {
-            return Ok(Some(format!("the disruption budget {} allows no disruption now", read_name(budget))));
+            return Ok(Some(format!("the disruption budget {} allows no disruption now", budget.name())));
         }
         self.change(Method::DELETE, &self.object_path("pods", &pod.name), options, deadline)
             .await
             .map(|_| None)
     }
 
-    /// None if they may not be read: the right to delete pods is enough for a restart.
-    async fn read_budgets(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<Value>, ErrorChain> {
-        let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
+    /// The list is empty if the budgets may not be read: the right to delete pods is enough for a restart.
+    async fn read_budgets(
+        &self,
+        pod: &MemberPod,
+        deadline: Deadline,
+    ) -> Result<Vec<PodDisruptionBudget>, ErrorChain> {
+        let namespace = encode(self.set.namespace());
         let path = format!("/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets");
         let selects =
-            |budget: &Value| is_selected(&pod.object["metadata"]["labels"], &budget["spec"]["selector"]);
+            |budget: &PodDisruptionBudget| is_selected(pod.object.labels(), budget.spec().selector.as_ref());
         Ok(self.list_if_allowed(&path, deadline).await?.into_iter().flatten().filter(selects).collect())
     }
 }

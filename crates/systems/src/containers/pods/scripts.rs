@@ -3,7 +3,7 @@
 
 use super::exec::PodCommand;
 use super::pod::MemberPod;
-use super::template::{describe_container, find_container, make_pod};
+use super::template::{describe_container, find_container};
 use super::{StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::discovery::contained::ContainerSpec;
@@ -11,7 +11,8 @@ use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, Observed, QuorumNeed, ServerActivity};
 use crate::format::probes::{find_image_script, needs_quorum, removes_member};
 use crate::format::shell::{list_programs, list_script_programs};
-use serde_json::Value;
+use k8s_openapi::api::core::v1::{Container, ExecAction, HTTPGetAction, LifecycleHandler, Pod, Probe};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -33,10 +34,10 @@ const PLAIN_PROGRAMS: [&str; 14] = [
     "zkCli.sh",
 ];
 
-/// Those of them that can change the member list.
+/// The plain programs that can change the member list.
 const CLIENTS: [&str; 5] = ["etcdctl", "consul", "curl", "wget", "zkCli.sh"];
 
-/// They neither talk to a server nor start a program.
+/// These programs neither talk to a server nor start a program.
 const UTILITIES: &str = ": [ [[ basename cd cut date dirname exit export false grep head hostname ls pidof pkill printf ps return rm seq set \
                          sync tail tee touch tr unset wait wc";
 
@@ -47,6 +48,30 @@ const PRINT_SCRIPT: &str = r#"head -c "$1" <"$(command -v "$0" || echo "$0")""#;
 
 /// The text, or why it was not read, by the image and the name by which it is run.
 pub(super) type ImageScripts = BTreeMap<(String, String), Result<String, ErrorChain>>;
+
+/// The command or the HTTP request of a probe or a hook. Both are empty if the container has no such probe or hook.
+#[derive(Clone, Copy, Default)]
+struct Action<'a> {
+    argv: &'a [String],
+    path: &'a str,
+}
+
+impl<'a> Action<'a> {
+    fn new(exec: Option<&'a ExecAction>, http_get: Option<&'a HTTPGetAction>) -> Action<'a> {
+        Action {
+            argv: exec.map(|exec| read_list(&exec.command)).unwrap_or_default(),
+            path: http_get.map(|get| read_text(&get.path)).unwrap_or_default(),
+        }
+    }
+
+    fn from_probe(probe: Option<&'a Probe>) -> Action<'a> {
+        probe.map(|probe| Action::new(probe.exec.as_ref(), probe.http_get.as_ref())).unwrap_or_default()
+    }
+
+    fn from_hook(hook: Option<&'a LifecycleHandler>) -> Action<'a> {
+        hook.map(|hook| Action::new(hook.exec.as_ref(), hook.http_get.as_ref())).unwrap_or_default()
+    }
+}
 
 /// A probe or a hook, followed through its scripts.
 #[derive(Default)]
@@ -78,13 +103,10 @@ impl ScriptReader<'_> {
         Some(String::from_utf8_lossy(self.spec.files.get(Path::new(program))?).into_owned())
     }
 
-    fn trace(&self, action: &Value) -> Trace {
-        let argv = read_argv(action);
-        let mut trace = Trace {
-            texts: vec![argv.join(" "), read_text(&action["httpGet"]["path"]).to_owned()],
-            ..Trace::default()
-        };
-        let mut programs = list_programs(&argv);
+    fn trace(&self, action: Action<'_>) -> Trace {
+        let mut trace =
+            Trace { texts: vec![action.argv.join(" "), action.path.to_owned()], ..Trace::default() };
+        let mut programs = list_programs(action.argv);
         while let Some(program) = programs.pop() {
             let name = program.rsplit('/').next().unwrap_or_default();
             let script = self.find_mounted(&program).or_else(|| self.find_in_image(&program)?.clone().ok());
@@ -119,11 +141,11 @@ impl ScriptReader<'_> {
         }
     }
 
-    /// Whether it removes the member. The answer no permits a restart, so it needs every program to be known.
-    pub(super) fn judge_hook(&self, hook: &Value) -> Observed<bool> {
-        let trace = self.trace(hook);
+    /// Whether the hook removes the member. The answer no permits a restart, so it needs every program to be known.
+    pub(super) fn judge_hook(&self, hook: Option<&LifecycleHandler>) -> Observed<bool> {
+        let trace = self.trace(Action::from_hook(hook));
         match trace.texts.iter().any(|text| removes_member(self.backend, text)) {
-            false if hook["httpGet"].is_object() => {
+            false if hook.is_some_and(|hook| hook.http_get.is_some()) => {
                 Observed::unknown("it sends an HTTP request, whose effect is not known")
             }
             false if !trace.unread.is_empty() => self.explain_unread(&trace),
@@ -137,17 +159,16 @@ impl ScriptReader<'_> {
     }
 
     /// A probe asks one thing, so a client in its text is enough, whatever processes the answer.
-    pub(super) fn judge_probe(&self, probe: &Value, client_port: Option<u16>) -> Observed<QuorumNeed> {
-        let port =
-            [&probe["httpGet"]["port"], &probe["grpc"]["port"]].into_iter().find(|port| !port.is_null());
-        let port = port.and_then(|port| match port.as_str() {
-            Some(name) => self.spec.ports.iter().find(|(own, _)| own == name).map(|(_, port)| *port),
-            None => port.as_u64()?.try_into().ok(),
-        });
-        let asks_clients_port =
-            probe["exec"].to_string().contains("etcdctl") || port.is_some() && port == client_port;
-        let mut trace = self.trace(probe);
-        let command = read_argv(probe).join(" ");
+    pub(super) fn judge_probe(
+        &self,
+        probe: Option<&Probe>,
+        client_port: Option<u16>,
+    ) -> Observed<QuorumNeed> {
+        let action = Action::from_probe(probe);
+        let command = action.argv.join(" ");
+        let port = probe.and_then(|probe| self.find_port(probe));
+        let asks_clients_port = command.contains("etcdctl") || port.is_some() && port == client_port;
+        let mut trace = self.trace(action);
         for word in command.split(|c: char| c.is_whitespace() || ";|&\"'".contains(c)) {
             let mounted =
                 self.find_mounted(word).filter(|text| text.starts_with("#!") || word.ends_with(".sh"));
@@ -170,19 +191,32 @@ impl ScriptReader<'_> {
         }
     }
 
+    fn find_port(&self, probe: &Probe) -> Option<u16> {
+        match probe.http_get.as_ref().map(|get| &get.port) {
+            Some(IntOrString::String(name)) => {
+                self.spec.ports.iter().find(|(own, _)| own == name).map(|(_, port)| *port)
+            }
+            Some(IntOrString::Int(number)) => (*number).try_into().ok(),
+            None => probe.grpc.as_ref()?.port.try_into().ok(),
+        }
+    }
+
     /// The next script of the image on which an answer depends.
-    fn find_wanted(&self, container: &Value) -> Option<String> {
-        let hook =
-            Some(&container["lifecycle"]["preStop"]).filter(|hook| self.judge_hook(hook).known().is_none());
-        let probes = [&container["livenessProbe"], &container["readinessProbe"]];
-        let probes = probes.into_iter().filter(|probe| self.judge_probe(probe, None).known().is_none());
-        let mut unread = hook.into_iter().chain(probes).flat_map(|action| self.trace(action).unread);
+    fn find_wanted(&self, container: &Container) -> Option<String> {
+        let hook = find_stop_hook(container);
+        let hook = self.judge_hook(hook).known().is_none().then(|| Action::from_hook(hook));
+        let probes = [container.liveness_probe.as_ref(), container.readiness_probe.as_ref()];
+        let probes = probes.into_iter().filter(|probe| self.judge_probe(*probe, None).known().is_none());
+        let mut unread = hook
+            .into_iter()
+            .chain(probes.map(Action::from_probe))
+            .flat_map(|action| self.trace(action).unread);
         unread.find(|program| may_be_script(program) && self.find_in_image(program).is_none())
     }
 }
 
-fn read_argv(action: &Value) -> Vec<String> {
-    read_list(&action["exec"]["command"]).iter().map(|word| read_text(word).to_owned()).collect()
+fn find_stop_hook(container: &Container) -> Option<&LifecycleHandler> {
+    container.lifecycle.as_ref()?.pre_stop.as_ref()
 }
 
 impl StatefulSetPods {
@@ -224,14 +258,14 @@ impl StatefulSetPods {
 
     /// A pod runs the hook that it was created with, and the next pod gets that of the template.
     pub(super) fn judge_hooks(&self) -> Observed<bool> {
-        let judge = |pod: &Value, container: &str| {
+        let judge = |pod: &Pod, container: &str| {
             let spec = describe_container(pod, container, &self.referenced);
             let reader = ScriptReader { backend: self.backend, spec: &spec, scripts: &self.scripts };
-            reader.judge_hook(&find_container(pod, container)["lifecycle"]["preStop"])
+            reader.judge_hook(find_stop_hook(find_container(pod, container)))
         };
         // The scripts of a new image cannot be read yet, and no restart runs them.
         let next =
-            Some(judge(&make_pod(&self.set, 0), &self.container)).filter(|answer| answer.known().is_some());
+            Some(judge(&self.set.sample_pod, &self.container)).filter(|answer| answer.known().is_some());
         let pods = self.list_pods();
         let answers = pods.iter().map(|pod| judge(&pod.object, &pod.container)).chain(next);
         let worst = answers.max_by_key(|answer| (answer.known() == Some(&true), answer.known().is_none()));

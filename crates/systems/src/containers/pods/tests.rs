@@ -4,9 +4,21 @@ use super::template::{describe_container, expand_variables, list_references, mak
 use super::*;
 use crate::error::ErrorChain;
 use crate::facts::{DataStorage, PodObstacle, QuorumNeed};
-use serde_json::json;
+use serde_json::{Value, json};
 
-fn etcd_set() -> Value {
+pub(super) fn parse<T: DeserializeOwned>(json: Value) -> T {
+    serde_json::from_value(json).expect("an object")
+}
+
+fn etcd_set() -> PodSet {
+    parse(etcd_set_json())
+}
+
+fn etcd_pod(ordinal: u64) -> WithJson<Pod> {
+    parse(make_pod(&etcd_set(), ordinal))
+}
+
+fn etcd_set_json() -> Value {
     json!({
         "metadata": { "name": "e", "namespace": "ns" },
         "spec": {
@@ -42,12 +54,11 @@ fn referenced() -> Referenced {
     let secret = json!({ "kind": "Secret", "data": { "password": "Y2FuYXJ5", "other": "eA==" } });
     let settings =
         json!({ "kind": "ConfigMap", "data": { "DIR": "db", "probe.sh": "etcdctl endpoint health" } });
-    let entries =
-        [(("secrets", "login".to_owned()), secret), (("configmaps", "settings".to_owned()), settings)];
-    Referenced {
-        entries: entries.map(|(name, object)| (name, template::read_entries(&object))).into(),
-        unread: Vec::new(),
-    }
+    let entries = [
+        (("secrets", "login".to_owned()), template::read_secret(parse(secret))),
+        (("configmaps", "settings".to_owned()), template::read_config_map(parse(settings))),
+    ];
+    Referenced { entries: entries.into(), unread: Vec::new() }
 }
 
 pub(super) fn platform() -> StatefulSetPods {
@@ -73,7 +84,7 @@ pub(super) fn platform() -> StatefulSetPods {
 #[test]
 fn a_container_gets_what_the_kubelet_would_give_it() {
     assert_eq!(discover::recognise_set(&etcd_set()), Some((BackendKind::Etcd, "etcd".into())));
-    let pod = make_pod(&etcd_set(), 2);
+    let pod = etcd_pod(2);
     let spec = describe_container(&pod, "etcd", &referenced());
     assert_eq!(spec.command.argv, ["etcd", "--name=e-2", "--data-dir=/data/db"]);
     assert_eq!(spec.command.env["PASSWORD"], "canary");
@@ -89,13 +100,14 @@ fn a_container_gets_what_the_kubelet_would_give_it() {
 
 #[test]
 fn the_members_are_those_that_the_owner_wants_or_still_has() {
-    let pods =
-        platform().describe_pods(vec![make_pod(&etcd_set(), 10), make_pod(&etcd_set(), 2)]).expect("pods");
+    let pods = platform().describe_pods(vec![etcd_pod(10), etcd_pod(2)]).expect("pods");
     let found: Vec<(&str, bool)> = pods.iter().map(|pod| (pod.name.as_str(), pod.exists)).collect();
     assert_eq!(found, [("e-1", false), ("e-2", true), ("e-3", false), ("e-10", true)]);
     assert_eq!(pods[1].find_storage(), (Observed::Known(DataStorage::Durable), Some("data-e-2")));
     let mut too_many = platform();
-    too_many.set["spec"]["replicas"] = 1_000_000_000.into();
+    let mut set = etcd_set_json();
+    set["spec"]["replicas"] = 1_000_000_000.into();
+    too_many.set = parse(set);
     assert!(too_many.describe_pods(Vec::new()).is_err());
 }
 
@@ -105,7 +117,7 @@ fn a_pod_on_a_lost_node_is_not_known_to_be_down() {
     let with_conditions = |ready: &str, containers: &str| {
         let mut pod = make_pod(&etcd_set(), 1);
         pod["status"] = json!({ "conditions": [{ "type": "Ready", "status": ready }, { "type": "ContainersReady", "status": containers }] });
-        platform.is_node_lost(&platform.describe_pods(vec![pod]).expect("pods")[0])
+        platform.is_node_lost(&platform.describe_pods(vec![parse(pod)]).expect("pods")[0])
     };
     assert!(with_conditions("False", "True"));
     assert!(!with_conditions("False", "False") && !with_conditions("True", "True"));
@@ -117,11 +129,9 @@ fn events_tell_what_a_status_does_not() {
     let find = |status: Value, event: Value| {
         let mut pod = make_pod(&etcd_set(), 1);
         pod["status"] = json!({ "containerStatuses": [status] });
-        let pods = platform.describe_pods(vec![pod]).expect("pods");
+        let pods = platform.describe_pods(vec![parse(pod)]).expect("pods");
         [0, 1].map(|at| {
-            platform
-                .find_obstacle(&pods[at], &pods, std::slice::from_ref(&event))
-                .map(|(obstacle, _)| obstacle)
+            platform.find_obstacle(&pods[at], &pods, &[parse(event.clone())]).map(|(obstacle, _)| obstacle)
         })
     };
     let creating = json!({ "name": "etcd", "state": { "waiting": { "reason": "ContainerCreating" } } });
@@ -136,10 +146,12 @@ fn events_tell_what_a_status_does_not() {
 
 #[test]
 fn a_script_that_cannot_be_read_is_unknown() {
-    let spec = describe_container(&make_pod(&etcd_set(), 1), "etcd", &referenced());
+    let spec = describe_container(&etcd_pod(1), "etcd", &referenced());
     let run = |argv: &[&str]| json!({ "exec": { "command": argv } });
     let reader = ScriptReader { backend: BackendKind::Etcd, spec: &spec, scripts: &BTreeMap::new() };
-    let judge = |probe: Value| reader.judge_probe(&probe, Some(2379)).known().copied();
+    let judge =
+        |probe: Value| reader.judge_probe(parse::<Option<_>>(probe).as_ref(), Some(2379)).known().copied();
+    let judge_hook = |hook: Value| reader.judge_hook(Some(&parse(hook)));
     assert_eq!(judge(Value::Null), Some(QuorumNeed::Never));
     assert_eq!(judge(json!({ "httpGet": { "path": "/livez", "port": 2381 } })), Some(QuorumNeed::Never));
     assert_eq!(
@@ -150,15 +162,15 @@ fn a_script_that_cannot_be_read_is_unknown() {
     assert_eq!(judge(run(&["/opt/bitnami/scripts/etcd/healthcheck.sh"])), Some(QuorumNeed::Always));
     assert_eq!(judge(run(&["sh", "-c", "sleep 1; /own.sh"])), None);
     assert_eq!(judge(run(&["/bin/own"])), None);
-    assert_eq!(reader.judge_hook(&json!({ "httpGet": { "path": "/stop", "port": 8080 } })).known(), None);
-    assert_eq!(reader.judge_hook(&json!({ "sleep": { "seconds": 5 } })).known(), Some(&false));
-    assert_eq!(reader.judge_hook(&json!({ "sleep": { "seconds": 5 } })), Observed::Known(false));
-    assert_eq!(reader.judge_hook(&run(&["sh", "-c", "sleep 1; own"])).known(), None);
+    assert_eq!(judge_hook(json!({ "httpGet": { "path": "/stop", "port": 8080 } })).known(), None);
+    assert_eq!(judge_hook(json!({ "sleep": { "seconds": 5 } })).known(), Some(&false));
+    assert_eq!(judge_hook(json!({ "sleep": { "seconds": 5 } })), Observed::Known(false));
+    assert_eq!(judge_hook(run(&["sh", "-c", "sleep 1; own"])).known(), None);
 }
 
 #[test]
 fn a_hook_is_judged_by_its_text_and_not_by_its_path() {
-    let spec = describe_container(&make_pod(&etcd_set(), 1), "etcd", &referenced());
+    let spec = describe_container(&etcd_pod(1), "etcd", &referenced());
     let path = "/opt/bitnami/scripts/etcd/prestop.sh";
     for (script, removes) in [
         (Ok("#!/bin/bash\n# member remove\n"), Some(false)),
@@ -174,7 +186,7 @@ fn a_hook_is_judged_by_its_text_and_not_by_its_path() {
                 .into();
         let reader = ScriptReader { backend: BackendKind::Etcd, spec: &spec, scripts: &scripts };
         assert_eq!(
-            reader.judge_hook(&json!({ "exec": { "command": [path] } })).known().copied(),
+            reader.judge_hook(Some(&parse(json!({ "exec": { "command": [path] } })))).known().copied(),
             removes,
             "{script:?}"
         );
@@ -184,26 +196,23 @@ fn a_hook_is_judged_by_its_text_and_not_by_its_path() {
 #[test]
 fn budgets_count_as_in_kubernetes() {
     let allowed = |spec: Value, expected: u64| {
-        count_allowed(&json!({ "spec": spec, "status": { "expectedPods": expected } }), 3)
+        count_allowed(&parse(json!({ "spec": spec, "status": { "expectedPods": expected } })), 3)
     };
     assert_eq!(allowed(json!({ "maxUnavailable": "34%" }), 3), 2);
     assert_eq!(allowed(json!({ "minAvailable": "51%" }), 0), 1);
     assert_eq!(allowed(json!({ "minAvailable": 2 }), 5), 3, "it covers further pods");
-    let labels = json!({ "app": "e" });
+    let labels = parse(json!({ "app": "e" }));
+    let selects = |selector: Value| is_selected(&labels, parse::<Option<_>>(selector).as_ref());
     let term = |operator: &str| json!({ "matchExpressions": [{ "key": "app", "operator": operator, "values": ["e"] }] });
-    assert!(
-        is_selected(&labels, &json!({}))
-            && is_selected(&labels, &term("In"))
-            && is_selected(&labels, &term("Exists"))
-    );
-    assert!(!is_selected(&labels, &Value::Null) && !is_selected(&labels, &term("NotIn")));
-    assert!(!is_selected(&labels, &json!({ "matchLabels": { "app": "e", "role": "x" } })));
+    assert!(selects(json!({})) && selects(term("In")) && selects(term("Exists")));
+    assert!(!selects(Value::Null) && !selects(term("NotIn")));
+    assert!(!selects(json!({ "matchLabels": { "app": "e", "role": "x" } })));
 }
 
 #[test]
 fn each_owner_is_named_with_the_command_that_pauses_it() {
     let pause = |metadata: Value| {
-        let owners = obstacles::list_owners(&json!({ "metadata": metadata }), &["kubectl".to_owned()]);
+        let owners = obstacles::list_owners(&parse(json!({ "metadata": metadata })), &["kubectl".to_owned()]);
         owners.into_iter().map(|owner| (owner.pause, owner.object.is_some())).collect::<Vec<_>>()
     };
     assert_eq!(

@@ -5,12 +5,14 @@ use super::settings::{ANNOTATION, HelperSettings};
 use super::size::Sizing;
 use super::{POLL, has_ended};
 use crate::containers::pods::template::find_container;
-use crate::containers::pods::{StatefulSetPods, path_beside, read_name};
+use crate::containers::pods::{SpecAndStatus, StatefulSetPods, path_beside};
 use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
-use crate::kubernetes::{Method, describe_answer};
+use crate::kubernetes::{Method, ObjectFields, describe_answer};
+use k8s_openapi::api::core::v1::{Pod, ResourceRequirements, Service};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,8 +30,8 @@ const ABOUT_SIZE: [&str; 5] =
 pub(in crate::containers::pods) struct HelperFit {
     pub(super) settings: HelperSettings,
     /// Values of `resources`, in the order in which they are tried. Only the first requests more CPU than the rules require.
-    sizes: Vec<Value>,
-    /// The same for labels. Those of the members come last, because an operator may watch pods by them.
+    sizes: Vec<ResourceRequirements>,
+    /// Sets of labels, in the order in which they are tried. The labels of the members come last, because an operator may watch pods by them.
     labels: Vec<BTreeMap<String, String>>,
     obstacle: Option<HoldObstacle>,
 }
@@ -62,7 +64,7 @@ impl StatefulSetPods {
             "annotate",
             "--overwrite",
             "statefulset",
-            read_name(&self.set),
+            self.set.name(),
             &format!("{ANNOTATION}{setting}"),
         ])
     }
@@ -82,7 +84,7 @@ impl StatefulSetPods {
             &pods.iter().min_by_key(|pod| !pod.exists).context("the StatefulSet has no pods")?.object;
         let sizing = Sizing {
             member,
-            resources: &find_container(member, &self.container)["resources"],
+            resources: &find_container(member, &self.container).resources.clone().unwrap_or_default(),
             chosen: &settings.limits,
             ranges: ranges.as_deref().unwrap_or_default(),
             quotas: quotas.as_deref().unwrap_or_default(),
@@ -96,7 +98,7 @@ impl StatefulSetPods {
         }
         // Admission cannot show this shortage: the helpers would get the room of the pods that the run has to create. On exclusive
         // claims, they are created only after the first change.
-        let creates_pods = sizing.missing > 0 && self.set["spec"]["podManagementPolicy"] != "Parallel";
+        let creates_pods = sizing.missing > 0 && self.set.is_ordered();
         let obstacle = sizing.find_shortage().filter(|_| creates_pods || self.has_exclusive_claims()).map(
             |(quota, key)| HoldObstacle {
                 kind: ObstacleKind::Other,
@@ -109,6 +111,7 @@ impl StatefulSetPods {
         );
         let selectors = self.collect_selectors(member, services);
         if let Some(selector) = selectors.find_matching(&settings.labels) {
+            let selector = json!(selector);
             let why = format!(
                 "with the annotation {ANNOTATION}labels, the selector {selector} would take helpers for members"
             );
@@ -117,7 +120,7 @@ impl StatefulSetPods {
             // A run that is resumed does not look at obstacles.
             return Ok(HelperFit { settings, sizes, labels: vec![BTreeMap::new()], obstacle });
         }
-        let mut derived = selectors.derive_labels(&member["metadata"]["labels"]);
+        let mut derived = selectors.derive_labels(member.labels());
         derived.extend(settings.labels.clone());
         let mut labels = vec![settings.labels.clone()];
         if selectors.find_matching(&derived).is_none() {
@@ -126,16 +129,18 @@ impl StatefulSetPods {
         Ok(HelperFit { settings, sizes, labels, obstacle })
     }
 
-    fn collect_selectors(&self, member: &Value, services: Option<Vec<Value>>) -> Selectors {
-        let of_services =
-            services.iter().flatten().map(|service| json!({ "matchLabels": service["spec"]["selector"] }));
-        let others =
-            self.budgets.iter().flatten().chain([&self.set]).map(|object| object["spec"]["selector"].clone());
+    fn collect_selectors(&self, member: &Pod, services: Option<Vec<Service>>) -> Selectors {
+        let of_services = services
+            .iter()
+            .flatten()
+            .filter_map(|service| service.spec.as_ref())
+            .map(|spec| LabelSelector { match_labels: spec.selector.clone(), match_expressions: None });
+        let of_budgets = self.budgets.iter().flatten().filter_map(|budget| budget.spec().selector.clone());
         let mut selectors = Selectors {
-            known: of_services.chain(others).collect(),
+            known: of_services.chain(of_budgets).chain([self.set.spec().selector.clone()]).collect(),
             is_complete: services.is_some() && self.budgets.is_ok(),
         };
-        selectors.add_rules(&member["spec"]);
+        selectors.add_rules(member.spec());
         selectors
     }
 
@@ -155,7 +160,8 @@ impl StatefulSetPods {
         }
     }
 
-    /// Creates the pod or the ConfigMap of a helper, with the first size and labels that are admitted.
+    /// Creates the pod or the ConfigMap of a helper, with the first size and labels that are admitted. The object stays JSON, because a
+    /// pod has copies of its member's fields, which the types may not know.
     pub(super) async fn create_admitted(
         &self,
         collection: &str,
@@ -171,7 +177,7 @@ impl StatefulSetPods {
         loop {
             let mut object = object.clone();
             if let Some(container) = object.pointer_mut("/spec/containers/0") {
-                container["resources"] = fit.sizes[size_at].clone();
+                container["resources"] = json!(fit.sizes[size_at]);
             }
             for (key, value) in &fit.labels[labels_at] {
                 let label = &mut object["metadata"]["labels"][key];

@@ -1,16 +1,19 @@
 //! A helper as an ephemeral container in its member's pod: for claims that no other pod can use while that one has them.
 //! An ephemeral container can get no ConfigMap, so a shell receives the program.
 
-use super::spec::{choose_pull_policy, has_sub_path, list_durable_mounts};
+use super::spec::{choose_pull_policy, copy_security_context, has_sub_path, list_durable_mounts};
 use super::{Exclusion, Helper, POLL, checksum_programs, explain_waiting};
 use crate::containers::pods::exec::PodCommand;
-use crate::containers::pods::pod::MemberPod;
+use crate::containers::pods::pod::{MemberPod, find_terminated, find_waiting, is_running};
 use crate::containers::pods::template::find_container;
-use crate::containers::pods::{StatefulSetPods, find_named, read_list, read_text};
+use crate::containers::pods::{SpecAndStatus, StatefulSetPods, read_json_list, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::host::volumes::{find_helper_program, make_random_name};
+use crate::kubernetes::{ObjectFields, WithJson};
+use k8s_openapi::api::core::v1::{ContainerStatus, EphemeralContainer, Pod};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// An ephemeral container cannot be removed, so it has to end by itself: without the program, or when that is no longer used.
@@ -18,10 +21,16 @@ const AWAIT_PROGRAM: &str = r#"trap exit TERM; sleep 60 & wait; exec "$0" wait"#
 
 const RECEIVE_PROGRAM: &str = r#"head -c "$1" >"$0.$2" && chmod 555 "$0.$2" && mv -f "$0.$2" "$0""#;
 
-/// Null if the kubelet has not seen it yet.
-pub(super) fn find_state<'a>(pod: &'a Value, container: &str) -> &'a Value {
-    find_named(&pod["status"]["ephemeralContainerStatuses"], container)
-        .map_or(&Value::Null, |status| &status["state"])
+/// `None` if the kubelet has not seen the ephemeral container yet.
+pub(super) fn find_status<'a>(pod: &'a Pod, container: &str) -> Option<&'a ContainerStatus> {
+    read_list(&pod.status().ephemeral_container_statuses).iter().find(|status| status.name == container)
+}
+
+/// The runtime reports a missing program while the container waits, or as the cause of its end.
+fn lacks_program(status: &ContainerStatus) -> bool {
+    let waiting = find_waiting(status).into_iter().flat_map(|state| [&state.reason, &state.message]);
+    let ended = find_terminated(status).into_iter().flat_map(|state| [&state.reason, &state.message]);
+    waiting.chain(ended).any(|text| read_text(text).contains("executable file not found"))
 }
 
 impl StatefulSetPods {
@@ -52,18 +61,23 @@ impl StatefulSetPods {
         }
         let own = find_container(&member.object, &self.container);
         let mounts: Vec<Value> = list_durable_mounts(&member.object, &self.container)
-            .map(|(mount, _)| json!({ "name": mount["name"], "mountPath": mount["mountPath"] }))
+            .map(|(mount, _)| json!({ "name": mount.name, "mountPath": mount.mount_path }))
             .collect();
         let other_image = self.fit_helpers(deadline).await?.settings.image.as_deref();
         // Only a volume can take the program from one container to another.
         let dir = match other_image {
-            Some(_) => read_text(&mounts.first().context("its pod has no volume")?["mountPath"]),
+            Some(_) => list_durable_mounts(&member.object, &self.container)
+                .next()
+                .context("its pod has no volume")?
+                .0
+                .mount_path
+                .as_str(),
             None => "/tmp",
         };
         let program = format!("{dir}/.quorate-helper-{:08x}", checksum_programs());
         let in_own_image = json!({
-            "image": own["image"], "imagePullPolicy": choose_pull_policy(own), "command": [program, "wait"], "workingDir": "/",
-            "securityContext": own["securityContext"], "volumeMounts": mounts,
+            "image": own.image, "imagePullPolicy": choose_pull_policy(own), "command": [program, "wait"], "workingDir": "/",
+            "securityContext": copy_security_context(&member.object, &self.container), "volumeMounts": mounts,
         });
         let mut with_shell = in_own_image.clone();
         with_shell["command"] = json!(["sh", "-c", AWAIT_PROGRAM, program]);
@@ -111,16 +125,18 @@ impl StatefulSetPods {
         }))
     }
 
-    /// `None` if it has been deleted or replaced.
-    async fn read_again(&self, member: &MemberPod, deadline: Deadline) -> Result<Option<Value>, ErrorChain> {
-        let pod = self.read_object(&self.object_path("pods", &member.name), deadline).await?;
-        Ok(pod.filter(|pod| {
-            pod["metadata"]["uid"] == member.object["metadata"]["uid"]
-                && pod["metadata"]["deletionTimestamp"].is_null()
-        }))
+    /// `None` if the pod has been deleted or replaced.
+    async fn read_again(
+        &self,
+        member: &MemberPod,
+        deadline: Deadline,
+    ) -> Result<Option<WithJson<Pod>>, ErrorChain> {
+        let pod: Option<WithJson<Pod>> =
+            self.read_object(&self.object_path("pods", &member.name), deadline).await?;
+        Ok(pod.filter(|pod| pod.metadata.uid == member.object.metadata.uid && !pod.is_being_deleted()))
     }
 
-    /// Returns its name, or that of an equal one that runs.
+    /// Returns the name of the new container, or of an equal container that already runs.
     async fn add_container(
         &self,
         member: &MemberPod,
@@ -129,18 +145,28 @@ impl StatefulSetPods {
     ) -> Result<Option<String>, ErrorChain> {
         let name = make_random_name()?;
         container["name"] = name.as_str().into();
+        let wanted = EphemeralContainer::deserialize(&container)?;
         while let Some(pod) = self.read_again(member, deadline).await? {
-            let present = read_list(&pod["spec"]["ephemeralContainers"]);
-            let is_equal = |other: &&Value| {
-                ["image", "command", "volumeMounts"].iter().all(|key| other[*key] == container[*key])
+            let is_equal = |other: &&EphemeralContainer| {
+                other.image == wanted.image
+                    && other.command == wanted.command
+                    && other.volume_mounts == wanted.volume_mounts
             };
-            let mut equal = present.iter().filter(is_equal).map(|other| read_text(&other["name"]));
-            if let Some(running) = equal.find(|name| find_state(&pod, name)["running"].is_object()) {
+            let mut equal = read_list(&pod.spec().ephemeral_containers)
+                .iter()
+                .filter(is_equal)
+                .map(|other| other.name.as_str());
+            if let Some(running) = equal.find(|name| find_status(&pod, name).is_some_and(is_running)) {
                 return Ok(Some(running.to_owned()));
             }
+            // The patch replaces the list, and the API server refuses it if a present container lacks one of its fields.
+            let present = read_json_list(&pod.json()["spec"]["ephemeralContainers"]);
             let all: Vec<&Value> = present.iter().chain([&container]).collect();
             let patch = json!({ "spec": { "ephemeralContainers": all } });
-            if self.patch(&self.pod_path(&member.name, "ephemeralcontainers"), &pod, patch, deadline).await? {
+            if self
+                .patch(&self.pod_path(&member.name, "ephemeralcontainers"), &pod.metadata, patch, deadline)
+                .await?
+            {
                 return Ok(Some(name));
             }
             diagnostic::pause(POLL).await;
@@ -156,16 +182,16 @@ impl StatefulSetPods {
         deadline: Deadline,
     ) -> Result<bool, ErrorChain> {
         while let Some(pod) = self.read_again(member, deadline).await? {
-            let state = find_state(&pod, name);
-            if state["running"].is_object() {
+            let status = find_status(&pod, name);
+            if status.is_some_and(is_running) {
                 return Ok(true);
             }
-            if state.to_string().contains("executable file not found") {
+            if status.is_some_and(lacks_program) {
                 bail!("the image has no shell");
             }
-            let ended = state["terminated"]["reason"].as_str().map(str::to_owned);
+            let ended = status.and_then(|status| find_terminated(status)?.reason.clone());
             let late = (deadline.remaining() <= POLL * 20).then(|| "it has not started in time".to_owned());
-            if let Some(why) = ended.or(explain_waiting(state)).or(late) {
+            if let Some(why) = ended.or(status.and_then(explain_waiting)).or(late) {
                 bail!("the container {name} does not run ({why})");
             }
             diagnostic::pause(deadline.poll_interval(POLL)).await;

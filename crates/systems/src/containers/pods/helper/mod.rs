@@ -14,15 +14,16 @@ pub(super) use admission::HelperFit;
 pub(super) use spec::has_sub_path;
 
 use super::hold::{POLL, is_gated, is_held};
-use super::pod::MemberPod;
-use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
+use super::pod::{MemberPod, find_waiting, is_running};
+use super::{SpecAndStatus, StatefulSetPods, path_beside, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::error::{ErrorChain, ErrorContext, bail, format_err};
 use crate::host::volumes::{HELPER_LABEL, HELPER_PROGRAMS, HelperStream};
-use crate::kubernetes::{Method, encode};
+use crate::kubernetes::{Method, ObjectFields, encode};
 use futures_util::future::join_all;
-use serde_json::{Value, json};
+use k8s_openapi::api::core::v1::{ContainerStatus, Node, PersistentVolumeClaim, Pod};
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, MutexGuard, PoisonError};
@@ -46,11 +47,11 @@ enum Exclusion {
 pub(super) struct Helper {
     pod: String,
     container: String,
-    /// Its path in the container.
+    /// The path of the program in the container.
     program: String,
-    /// Of a pod of its own.
+    /// Only a helper in a pod of its own has a node here.
     node: Option<String>,
-    /// Then `pod` is the member's, and is never deleted here.
+    /// If true, `pod` is the member's, and is never deleted here.
     is_in_member: bool,
     /// A claim that is missing or not bound has no data. Before the hold it is left so, and the helper has an empty directory.
     pub(super) has_stand_in: bool,
@@ -62,11 +63,11 @@ impl Helper {
         self.pod == pod
     }
 
-    fn is_running(&self, pod: &Value) -> bool {
-        pod["metadata"]["deletionTimestamp"].is_null()
+    fn is_running(&self, pod: &Pod) -> bool {
+        !pod.is_being_deleted()
             && match self.is_in_member {
-                true => in_pod::find_state(pod, &self.container)["running"].is_object(),
-                false => pod["status"]["phase"] == "Running",
+                true => in_pod::find_status(pod, &self.container).is_some_and(is_running),
+                false => read_text(&pod.status().phase) == "Running",
             }
     }
 }
@@ -76,25 +77,25 @@ fn checksum_programs() -> u32 {
 }
 
 /// Whether this helper pod has the volumes of the member.
-fn is_for_member(pod: &Value, member: &str) -> bool {
-    read_text(&pod["metadata"]["annotations"][HELPER_LABEL]).split(' ').next() == Some(member)
+fn is_for_member(pod: &Pod, member: &str) -> bool {
+    pod.annotation(HELPER_LABEL).unwrap_or_default().split(' ').next() == Some(member)
 }
 
-fn has_ended(pod: &Value) -> bool {
-    matches!(read_text(&pod["status"]["phase"]), "Succeeded" | "Failed")
+fn has_ended(pod: &Pod) -> bool {
+    matches!(read_text(&pod.status().phase), "Succeeded" | "Failed")
 }
 
-/// Why a container in this state will not start.
-fn explain_waiting(state: &Value) -> Option<String> {
-    match read_text(&state["waiting"]["reason"]) {
+/// Why a container with this status will not start.
+fn explain_waiting(status: &ContainerStatus) -> Option<String> {
+    let waiting = find_waiting(status)?;
+    match read_text(&waiting.reason) {
         "" | "ContainerCreating" | "PodInitializing" => None,
-        reason => Some(format!("{reason}: {}", read_text(&state["waiting"]["message"]))),
+        reason => Some(format!("{reason}: {}", read_text(&waiting.message))),
     }
 }
 
-/// Of a claim, or of its template.
-pub(super) fn is_exclusive(claim: &Value) -> bool {
-    read_list(&claim["spec"]["accessModes"]).iter().any(|mode| mode == "ReadWriteOncePod")
+pub(super) fn is_exclusive(claim: &PersistentVolumeClaim) -> bool {
+    read_list(&claim.spec().access_modes).iter().any(|mode| mode == "ReadWriteOncePod")
 }
 
 impl StatefulSetPods {
@@ -103,7 +104,7 @@ impl StatefulSetPods {
     }
 
     fn name_helper_owner(&self) -> &str {
-        read_text(&self.set["metadata"]["uid"])
+        self.set.uid()
     }
 
     pub(super) async fn open_pod_helper(
@@ -114,9 +115,8 @@ impl StatefulSetPods {
         let earlier = self.lock_helpers().get(member).cloned();
         let mut usable = None;
         if let Some(helper) = earlier {
-            let pod =
-                self.read_object(&self.object_path("pods", &helper.pod), deadline).await?.unwrap_or_default();
-            match helper.is_running(&pod) {
+            let pod = self.read_object(&self.object_path("pods", &helper.pod), deadline).await?;
+            match pod.is_some_and(|pod| helper.is_running(&pod)) {
                 true => usable = Some(helper),
                 false => self.end_helpers(|other| other.runs_in(&helper.pod), deadline).await,
             }
@@ -141,16 +141,16 @@ impl StatefulSetPods {
         Ok(Box::new(ExecStream { channels, is_ended: helper.is_ended }))
     }
 
-    /// By name. Null for one that does not exist.
+    /// The claims of the member by their names, with `None` for a claim that does not exist.
     pub(super) async fn read_claims(
         &self,
         member: &MemberPod,
         deadline: Deadline,
-    ) -> Result<BTreeMap<String, Value>, ErrorChain> {
+    ) -> Result<BTreeMap<String, Option<PersistentVolumeClaim>>, ErrorChain> {
         let mut claims = BTreeMap::new();
         for name in member.list_claims().collect::<Vec<_>>() {
             let claim = self.read_object(&self.object_path("persistentvolumeclaims", name), deadline).await?;
-            claims.insert(name.to_owned(), claim.unwrap_or_default());
+            claims.insert(name.to_owned(), claim);
         }
         Ok(claims)
     }
@@ -165,7 +165,7 @@ impl StatefulSetPods {
             }
             let claims = self.read_claims(&member, deadline).await?;
             let reason = match member.find_node() {
-                _ if claims.values().any(is_exclusive) => Some(Exclusion::AccessMode),
+                _ if claims.values().flatten().any(is_exclusive) => Some(Exclusion::AccessMode),
                 Some(node) => self
                     .are_claims_labelled(&member, node, None, deadline)
                     .await?
@@ -196,15 +196,15 @@ impl StatefulSetPods {
 
     async fn list_helpers(
         &self,
-        is_meant: impl Fn(&Value) -> bool + Send,
+        is_meant: impl Fn(&Pod) -> bool + Send,
         deadline: Deadline,
-    ) -> Result<Vec<Value>, ErrorChain> {
+    ) -> Result<Vec<Pod>, ErrorChain> {
         let selector = format!("{HELPER_LABEL}={}", self.name_helper_owner());
         let found = self.api.list(&path_beside(&self.set, "pods"), &selector, is_meant, deadline).await;
         found.context("the API server")
     }
 
-    /// For a member that is about to get a node. Returns the node on which it has to start, because its helper has its volumes there.
+    /// Prepares a member that is about to get a node. Returns the node on which it has to start, because its helper has its volumes there.
     /// A helper that would keep it from starting is ended.
     pub(super) async fn share_volumes(
         &self,
@@ -217,7 +217,7 @@ impl StatefulSetPods {
             Some(node) => self.are_claims_labelled(member, node, Some(&own), deadline).await.unwrap_or(true),
             None => false,
         };
-        if is_labelled || self.read_claims(member, deadline).await?.values().any(is_exclusive) {
+        if is_labelled || self.read_claims(member, deadline).await?.values().flatten().any(is_exclusive) {
             self.end_helpers(|other| other.runs_in(&own.pod), deadline).await;
             return self
                 .remove_listed_helpers(|pod| is_for_member(pod, &member.name), deadline)
@@ -225,15 +225,15 @@ impl StatefulSetPods {
                 .map(|()| None);
         }
         let Some(name) = own.node else { return Ok(None) };
-        let node = self.read_object(&format!("/api/v1/nodes/{}", encode(&name)), deadline).await;
-        if node.is_ok_and(|node| node.is_none_or(|node| node["spec"]["unschedulable"] == true)) {
+        let node = self.read_object::<Node>(&format!("/api/v1/nodes/{}", encode(&name)), deadline).await;
+        if node.is_ok_and(|node| node.is_none_or(|node| node.spec().unschedulable == Some(true))) {
             self.end_helpers(|other| other.runs_in(&own.pod), deadline).await;
             return Ok(None);
         }
         Ok(Some(name))
     }
 
-    /// Of this process. One that is not reached ends by itself.
+    /// Ends helpers of this process. A helper that is not reached ends by itself.
     pub(super) async fn end_helpers(&self, is_meant: impl Fn(&Helper) -> bool, deadline: Deadline) {
         let mut ended: Vec<Helper> = self
             .lock_helpers()
@@ -245,28 +245,24 @@ impl StatefulSetPods {
         join_all(ended.iter().map(|helper| self.delete_helper(&helper.pod, deadline))).await;
     }
 
-    /// The next run removes those that stay.
+    /// A failure is no error, because the next run removes the helpers that stay.
     pub(super) async fn remove_ended_helpers(&self, deadline: Deadline) {
         let _ = self.remove_listed_helpers(has_ended, deadline).await;
     }
 
-    /// Those of a process that was killed. They also end by themselves.
+    /// Removes the helpers of a process that was killed. A failure is no error, because they also end by themselves.
     pub(super) async fn remove_other_helpers(&self, deadline: Deadline) {
         let own: Vec<String> = self.lock_helpers().values().map(|helper| helper.pod.clone()).collect();
-        let _ =
-            self.remove_listed_helpers(|pod| own.iter().all(|name| name != read_name(pod)), deadline).await;
+        let _ = self.remove_listed_helpers(|pod| own.iter().all(|name| name != pod.name()), deadline).await;
     }
 
     async fn remove_listed_helpers(
         &self,
-        is_meant: impl Fn(&Value) -> bool + Send,
+        is_meant: impl Fn(&Pod) -> bool + Send,
         deadline: Deadline,
     ) -> Result<(), ErrorChain> {
         let found = self.list_helpers(is_meant, deadline).await?;
-        join_all(found.iter().map(|pod| self.delete_helper(read_name(pod), deadline)))
-            .await
-            .into_iter()
-            .collect()
+        join_all(found.iter().map(|pod| self.delete_helper(pod.name(), deadline))).await.into_iter().collect()
     }
 
     async fn delete_helper(&self, name: &str, deadline: Deadline) -> Result<(), ErrorChain> {

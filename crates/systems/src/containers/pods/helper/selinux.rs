@@ -6,27 +6,27 @@ use super::own_pod::describe_pod;
 use crate::containers::pods::exec::PodCommand;
 use crate::containers::pods::pod::MemberPod;
 use crate::containers::pods::template::find_container;
-use crate::containers::pods::{StatefulSetPods, read_text};
+use crate::containers::pods::{SpecAndStatus, StatefulSetPods, read_text};
 use crate::deadline::Deadline;
 use crate::error::ErrorChain;
 use crate::host::volumes::{CONTEXT_FILE, read_security_context};
-use serde_json::Value;
+use k8s_openapi::api::core::v1::Pod;
 use std::sync::PoisonError;
 use std::time::Duration;
 
 const EXEC_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A helper has the same options, and so the same level.
-fn names_level(pod: &Value, container: &str) -> bool {
-    let options =
-        [find_container(pod, container), &pod["spec"]].map(|of| &of["securityContext"]["seLinuxOptions"]);
-    options
-        .into_iter()
-        .find(|options| options.is_object())
-        .is_some_and(|set| !read_text(&set["level"]).is_empty())
+fn names_level(pod: &Pod, container: &str) -> bool {
+    let of_container = find_container(pod, container)
+        .security_context
+        .as_ref()
+        .and_then(|context| context.se_linux_options.as_ref());
+    let of_pod = pod.spec().security_context.as_ref().and_then(|context| context.se_linux_options.as_ref());
+    of_container.or(of_pod).is_some_and(|options| !read_text(&options.level).is_empty())
 }
 
-/// `context` is `USER:ROLE:TYPE:s0:c1,c2` then. A privileged container, or one of a runtime without SELinux, has no categories or all.
+/// Such a context is `USER:ROLE:TYPE:s0:c1,c2`. A privileged container, or one of a runtime without SELinux, has no categories or all.
 fn has_own_level(context: &str) -> bool {
     let level = context.trim_end_matches(['\0', '\n']).splitn(4, ':').nth(3).unwrap_or_default();
     level.contains(":c") && !level.ends_with(":c0.c1023")
@@ -84,9 +84,9 @@ impl StatefulSetPods {
             }
             _ => {}
         }
-        // Those of a run that is resumed may leave no room in the quota for another one.
-        let is_near = |pod: &Value| {
-            pod["spec"]["nodeName"].as_str() == member.find_node() && describe_pod(pod).is_running(pod)
+        // The helpers of a run that is resumed may leave no room in the quota for another one.
+        let is_near = |pod: &Pod| {
+            pod.spec().node_name.as_deref() == member.find_node() && describe_pod(pod).is_running(pod)
         };
         for earlier in self.list_helpers(is_near, deadline).await? {
             if let Ok(context) = self.read_helper_context(&describe_pod(&earlier), deadline).await {
@@ -108,7 +108,8 @@ impl StatefulSetPods {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use crate::containers::pods::tests::parse;
+    use serde_json::{Value, json};
 
     #[test]
     fn only_categories_of_its_own_keep_other_pods_out() {
@@ -129,7 +130,9 @@ mod tests {
         let names = |of_pod: Value, of_container: Value| {
             let container = json!({ "name": "c", "securityContext": { "seLinuxOptions": of_container } });
             names_level(
-                &json!({ "spec": { "securityContext": { "seLinuxOptions": of_pod }, "containers": [container] } }),
+                &parse(
+                    json!({ "spec": { "securityContext": { "seLinuxOptions": of_pod }, "containers": [container] } }),
+                ),
                 "c",
             )
         };

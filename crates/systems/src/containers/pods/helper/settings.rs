@@ -3,15 +3,15 @@
 
 use crate::containers::pods::quantity::parse_quantity;
 use crate::error::{ErrorChain, bail, format_err};
-use serde_json::Value;
+use k8s_openapi::api::apps::v1::StatefulSet;
 use std::collections::BTreeMap;
 
-/// With `cpu`, `memory`, `labels`, `image` or `selinux` after it.
+/// The name of an annotation continues with `cpu`, `memory`, `labels`, `image` or `selinux`.
 pub(super) const ANNOTATION: &str = "quorate.recovery/helper-";
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct HelperSettings {
-    /// By resource, in cores and bytes.
+    /// The limit of each resource, in cores or bytes.
     pub(super) limits: BTreeMap<String, f64>,
     pub(super) labels: BTreeMap<String, String>,
     /// An image with a shell, which brings the program into a pod that runs.
@@ -21,15 +21,15 @@ pub(super) struct HelperSettings {
 }
 
 impl HelperSettings {
-    pub(super) fn read(set: &Value) -> Result<HelperSettings, ErrorChain> {
+    pub(super) fn read(set: &StatefulSet) -> Result<HelperSettings, ErrorChain> {
         let mut settings = HelperSettings::default();
-        for (name, value) in set["metadata"]["annotations"].as_object().into_iter().flatten() {
+        for (name, value) in set.metadata.annotations.iter().flatten() {
             let Some(key) = name.strip_prefix(ANNOTATION) else { continue };
-            let text = value.as_str().unwrap_or_default().trim();
+            let text = value.trim();
             let explain =
                 |wanted: &str| format_err!("the annotation {name} is `{text}`, but must be {wanted}");
             let read_amount = |least: f64, wanted: &str| {
-                parse_quantity(&text.into()).filter(|amount| *amount >= least).ok_or_else(|| explain(wanted))
+                parse_quantity(text).filter(|amount| *amount >= least).ok_or_else(|| explain(wanted))
             };
             match key {
                 "cpu" => {
@@ -68,14 +68,15 @@ fn parse_labels(text: &str) -> Option<BTreeMap<String, String>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::containers::pods::tests::parse;
     use serde_json::json;
 
     #[test]
     fn a_wrong_annotation_is_an_error() {
         let read = |key: &str, value: &str| {
-            HelperSettings::read(
-                &json!({ "metadata": { "annotations": { format!("{ANNOTATION}{key}"): value } } }),
-            )
+            HelperSettings::read(&parse(
+                json!({ "metadata": { "annotations": { format!("{ANNOTATION}{key}"): value } } }),
+            ))
         };
         assert_eq!(read("memory", "1Gi").expect("valid").limits["memory"], f64::from(1 << 30));
         assert_eq!(read("labels", "a=b, c/d=e,").expect("valid").labels["c/d"], "e");

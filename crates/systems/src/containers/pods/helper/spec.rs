@@ -2,17 +2,16 @@
 //! the member's variables or Secrets. `admission.rs` adds its size and further labels.
 
 use crate::containers::pods::pod::MemberPod;
-use crate::containers::pods::read_text;
-use crate::containers::pods::template::{self, find_container, list_mounts};
+use crate::containers::pods::template::{self, find_claim_name, find_container, list_mounts};
+use crate::containers::pods::{find_json_entry, read_text};
 use crate::host::volumes::HELPER_LABEL;
+use crate::kubernetes::WithJson;
+use k8s_openapi::api::core::v1::{Container, Pod, Volume, VolumeMount};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 pub(super) const CONTAINER: &str = "helper";
 pub(super) const PROGRAM: &str = "/quorate-helper/helper";
-
-/// Kinds of volumes that outlive a pod.
-const DURABLE: [&str; 3] = ["persistentVolumeClaim", "hostPath", "nfs"];
 
 /// What a helper needs to be admitted and placed as its member is.
 const COPIED: [&str; 10] = [
@@ -32,15 +31,16 @@ pub(super) struct HelperSpec<'a> {
     pub(super) name: &'a str,
     pub(super) member: &'a MemberPod,
     pub(super) container: &'a str,
-    /// The value of its label, the same for all helpers of the cluster.
+    /// The value of the helper's label. It is the same for all helpers of the cluster.
     pub(super) owner: &'a str,
-    /// Its annotation, if it has the real volumes: the name of the member, and a checksum of its program and size.
+    /// The annotation of the helper, if it has the real volumes: the name of the member, and a checksum of its program and size.
     pub(super) purpose: &'a str,
     pub(super) variables: BTreeMap<String, String>,
     pub(super) unbound: &'a [String],
 }
 
 impl HelperSpec<'_> {
+    /// The member's volumes and settings are copied from its JSON, so that they keep the fields that the types do not know.
     pub(super) fn make_pod(&self) -> Value {
         let member = &self.member.object;
         let own = find_container(member, self.container);
@@ -51,19 +51,20 @@ impl HelperSpec<'_> {
         let mut mounts =
             vec![json!({ "name": "quorate-helper", "mountPath": "/quorate-helper", "readOnly": true })];
         for (mount, volume) in list_durable_mounts(member, self.container) {
-            let name = read_text(&volume["name"]);
-            let is_unbound = self
-                .unbound
-                .iter()
-                .any(|claim| volume["persistentVolumeClaim"]["claimName"] == claim.as_str());
-            let below = mount["subPathExpr"]
-                .as_str()
-                .map(|text| json!(template::expand_variables(text, &self.variables)));
-            let below = below.unwrap_or_else(|| mount["subPath"].clone());
-            mounts.push(json!({ "name": name, "mountPath": mount["mountPath"], "subPath": below, "readOnly": is_unbound }));
+            let name = volume.name.as_str();
+            let is_unbound = self.unbound.iter().any(|claim| find_claim_name(volume) == Some(claim));
+            let below = match &mount.sub_path_expr {
+                Some(text) => Some(template::expand_variables(text, &self.variables)),
+                None => mount.sub_path.clone(),
+            };
+            mounts.push(json!({ "name": name, "mountPath": mount.mount_path, "subPath": below, "readOnly": is_unbound }));
             volumes.insert(
                 name,
-                if is_unbound { json!({ "name": name, "emptyDir": {} }) } else { volume.clone() },
+                if is_unbound {
+                    json!({ "name": name, "emptyDir": {} })
+                } else {
+                    find_json_entry(&member.json()["spec"]["volumes"], name).clone()
+                },
             );
         }
         let mut spec = json!({
@@ -74,12 +75,12 @@ impl HelperSpec<'_> {
             "enableServiceLinks": false,
             "volumes": volumes.into_values().collect::<Vec<_>>(),
             "containers": [{
-                "name": CONTAINER, "image": own["image"], "imagePullPolicy": choose_pull_policy(own), "command": [PROGRAM, "wait"], "workingDir": "/",
-                "securityContext": own["securityContext"], "volumeMounts": mounts,
+                "name": CONTAINER, "image": own.image, "imagePullPolicy": choose_pull_policy(own), "command": [PROGRAM, "wait"], "workingDir": "/",
+                "securityContext": copy_security_context(member, self.container), "volumeMounts": mounts,
             }],
         });
         for key in COPIED {
-            spec[key] = member["spec"][key].clone();
+            spec[key] = member.json()["spec"][key].clone();
         }
         if spec["securityContext"]["fsGroup"].is_number() {
             // Otherwise the kubelet changes the mode of every file, under the server that runs.
@@ -97,23 +98,31 @@ impl HelperSpec<'_> {
     }
 }
 
-/// Each mount that can have data, with its volume.
+/// The context stays JSON: without a field that the types do not know, a helper could be refused, or have more rights than its member.
+pub(super) fn copy_security_context(pod: &WithJson<Pod>, container: &str) -> Value {
+    find_json_entry(&pod.json()["spec"]["containers"], container)["securityContext"].clone()
+}
+
+/// Each mount that can have data, with its volume. These kinds of volumes outlive a pod.
 pub(super) fn list_durable_mounts<'a>(
-    pod: &'a Value,
+    pod: &'a Pod,
     container: &str,
-) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a> {
+) -> impl Iterator<Item = (&'a VolumeMount, &'a Volume)> + use<'a> {
     list_mounts(pod, container).filter(|(mount, volume)| {
-        mount["readOnly"] != true && DURABLE.iter().any(|kind| volume[*kind].is_object())
+        mount.read_only != Some(true)
+            && (volume.persistent_volume_claim.is_some()
+                || volume.host_path.is_some()
+                || volume.nfs.is_some())
     })
 }
 
-pub(in crate::containers::pods) fn has_sub_path(pod: &Value, container: &str) -> bool {
+pub(in crate::containers::pods) fn has_sub_path(pod: &Pod, container: &str) -> bool {
     list_durable_mounts(pod, container)
-        .any(|(mount, _)| mount["subPath"].is_string() || mount["subPathExpr"].is_string())
+        .any(|(mount, _)| mount.sub_path.is_some() || mount.sub_path_expr.is_some())
 }
 
-pub(super) fn choose_pull_policy(container: &Value) -> &'static str {
-    if container["imagePullPolicy"] == "Never" { "Never" } else { "IfNotPresent" }
+pub(super) fn choose_pull_policy(container: &Container) -> &'static str {
+    if read_text(&container.image_pull_policy) == "Never" { "Never" } else { "IfNotPresent" }
 }
 
 fn select_helpers(rules: &mut Value, owner: &str) {
@@ -130,17 +139,22 @@ fn select_helpers(rules: &mut Value, owner: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::containers::pods::{read_list, tests::platform};
+    use crate::containers::pods::{
+        SpecAndStatus, read_json_list,
+        tests::{parse, platform},
+    };
 
     #[test]
     fn a_helper_has_the_members_image_user_and_claim_and_nothing_else() {
         let mut member = platform().describe_pods(Vec::new()).expect("pods").remove(0);
-        let spec = &mut member.object["spec"];
+        let mut object = member.object.json().clone();
+        let spec = &mut object["spec"];
         spec["securityContext"] = json!({ "runAsUser": 1001, "fsGroup": 1001 });
         spec["affinity"] = json!({ "podAntiAffinity": { "required": [{ "labelSelector": { "matchLabels": { "app": "etcd" } } }] } });
         spec["volumes"] = json!([{ "name": "data", "persistentVolumeClaim": { "claimName": "c" } }, { "name": "tls", "secret": {} }]);
         spec["containers"][0]["volumeMounts"] = json!([{ "name": "data", "mountPath": "/data", "subPathExpr": "$(POD)" }, { "name": "tls", "mountPath": "/tls" }]);
-        let container = read_name_of_container(&member.object);
+        member.object = parse(object);
+        let container = member.object.spec().containers[0].name.clone();
         let make = |unbound: &[String]| {
             let variables = [("POD".to_owned(), "e-0".to_owned())].into();
             HelperSpec {
@@ -156,9 +170,9 @@ mod tests {
         };
         let pod = make(&[]);
         let (spec, own) = (&pod["spec"], &pod["spec"]["containers"][0]);
-        assert_eq!(own["image"], member.object["spec"]["containers"][0]["image"]);
+        assert_eq!(own["image"], member.object.json()["spec"]["containers"][0]["image"]);
         assert_eq!((&own["env"], &own["volumeMounts"][1]["subPath"]), (&Value::Null, &json!("e-0")));
-        assert_eq!(read_list(&spec["volumes"]).len(), 2, "the claim and the program");
+        assert_eq!(read_json_list(&spec["volumes"]).len(), 2, "the claim and the program");
         assert_eq!(
             spec["securityContext"],
             json!({ "runAsUser": 1001, "fsGroup": 1001, "fsGroupChangePolicy": "OnRootMismatch" })
@@ -166,9 +180,5 @@ mod tests {
         let apart = &spec["affinity"]["podAntiAffinity"]["required"][0]["labelSelector"];
         assert_eq!(*apart, json!({ "matchLabels": { "quorate.recovery/helper": "uid" } }));
         assert_eq!(make(&["c".to_owned()])["spec"]["volumes"][0], json!({ "name": "data", "emptyDir": {} }));
-    }
-
-    fn read_name_of_container(pod: &Value) -> String {
-        read_text(&pod["spec"]["containers"][0]["name"]).to_owned()
     }
 }
