@@ -12,10 +12,12 @@ use super::{LockError, LockName, LockRequest, LockService, LockSession, QueueEnt
 use crate::consent::Consent;
 use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
-use crate::kubernetes::ApiServer;
+use crate::kubernetes::{ApiServer, ObjectFields, WithJson, convert_time, parse_object};
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use jiff::Timestamp;
+use k8s_openapi::List;
+use k8s_openapi::api::coordination::v1::Lease;
 use serde_json::{Value, json};
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
@@ -38,19 +40,22 @@ pub struct KubernetesLocks {
     opened: (Timestamp, BootTime),
 }
 
+/// A PUT replaces the whole Lease, so each change is made to its JSON, which has the fields that the type does not know.
+type StoredLease = WithJson<Lease>;
+
 enum WriteResult {
-    Done(Value),
+    Done(StoredLease),
     /// The object has changed, or is new.
     Conflict,
 }
 
 impl KubernetesLocks {
-    /// Does not connect.
+    /// No connection is made before the first request.
     pub fn new(api: ApiServer, namespace: String, now: Timestamp) -> KubernetesLocks {
         KubernetesLocks { api, namespace, opened: (now, boot_time()) }
     }
 
-    /// For people, and for how long a client waits. It never decides who holds a Lease.
+    /// This time is shown to people, and limits how long a client waits. It never decides who holds a Lease.
     fn now(&self) -> Timestamp {
         let passed = boot_time().since_boot().saturating_sub(self.opened.1.since_boot());
         self.opened.0.checked_add(passed).unwrap_or(self.opened.0)
@@ -60,17 +65,21 @@ impl KubernetesLocks {
         format!("{:.6}", self.now())
     }
 
-    async fn read(&self, name: &str, deadline: Deadline) -> Result<Option<Value>, LockError> {
+    async fn read(&self, name: &str, deadline: Deadline) -> Result<Option<StoredLease>, LockError> {
         if name.contains('/') {
             return Err(LockError::Refused(format!("the name of a Lease cannot contain a slash: {name}")));
         }
         let (status, lease) = self.request(&format!("/{name}"), None, deadline).await?;
-        Ok((status == 200).then_some(lease))
+        Ok(if status == 200 { Some(parse_object(lease)?) } else { None })
     }
 
     async fn write(&self, name: &str, lease: &Value, deadline: Deadline) -> Result<WriteResult, LockError> {
         let (status, lease) = self.request(&format!("/{name}"), Some(lease), deadline).await?;
-        Ok(if matches!(status, 200 | 201) { WriteResult::Done(lease) } else { WriteResult::Conflict })
+        Ok(if matches!(status, 200 | 201) {
+            WriteResult::Done(parse_object(lease)?)
+        } else {
+            WriteResult::Conflict
+        })
     }
 
     /// Changes a Lease of this holder. False if it has another one.
@@ -82,11 +91,11 @@ impl KubernetesLocks {
         deadline: Deadline,
     ) -> Result<bool, LockError> {
         for _ in 0..ATTEMPTS {
-            let Some(mut lease) =
-                self.read(name, deadline).await?.filter(|lease| read_holder(lease) == holder)
+            let Some(lease) = self.read(name, deadline).await?.filter(|lease| read_holder(lease) == holder)
             else {
                 return Ok(false);
             };
+            let mut lease = lease.into_json();
             change(&mut lease);
             if let WriteResult::Done(_) = self.write(name, &lease, deadline).await? {
                 return Ok(true);
@@ -102,42 +111,42 @@ impl KubernetesLocks {
     }
 }
 
-fn read_holder(lease: &Value) -> &str {
-    lease["spec"]["holderIdentity"].as_str().unwrap_or_default()
+fn read_holder(lease: &Lease) -> &str {
+    lease.spec.as_ref().and_then(|spec| spec.holder_identity.as_deref()).unwrap_or_default()
 }
 
 /// Versions grow over all objects of the cluster. Kubernetes promises since 1.35 that they can be compared.
-fn read_version(lease: &Value) -> Result<u64, LockError> {
-    let version = lease["metadata"]["resourceVersion"].as_str().unwrap_or_default();
+fn read_version(lease: &Lease) -> Result<u64, LockError> {
+    let version = lease.metadata.resource_version.as_deref().unwrap_or_default();
     version
         .parse()
         .map_err(|_| LockError::Refused(format!("the resourceVersion `{version}` is not a number")))
 }
 
-fn is_same_version(one: &Value, other: &Value) -> bool {
-    one["metadata"]["resourceVersion"] == other["metadata"]["resourceVersion"]
+fn is_same_version(one: &Lease, other: &Lease) -> bool {
+    one.metadata.resource_version == other.metadata.resource_version
 }
 
-fn read_duration(lease: &Value) -> Option<Duration> {
-    lease["spec"]["leaseDurationSeconds"].as_u64().map(Duration::from_secs)
+fn read_duration(lease: &Lease) -> Option<Duration> {
+    lease.spec.as_ref()?.lease_duration_seconds?.try_into().ok().map(Duration::from_secs)
 }
 
-fn is_overdue(lease: &Value, now: Timestamp) -> bool {
-    let renewed = lease["spec"]["renewTime"].as_str().and_then(|text| text.parse::<Timestamp>().ok());
+fn is_overdue(lease: &Lease, now: Timestamp) -> bool {
+    let renewed = lease.spec.as_ref().and_then(|spec| convert_time(spec.renew_time.as_ref()?.0));
     let Some(renewed) = renewed else { return true };
     renewed.checked_add(read_duration(lease).unwrap_or_default()).is_ok_and(|end| end < now)
 }
 
-fn describe_lease(lease: &Value, now: Timestamp) -> Option<QueueEntry> {
+fn describe_lease(lease: &Lease, now: Timestamp) -> Option<QueueEntry> {
     let holder = Some(read_holder(lease)).filter(|holder| !holder.is_empty())?;
-    let noted = lease["metadata"]["annotations"][TOKEN_NOTE].as_str().and_then(|noted| noted.split_once(' '));
+    let noted = lease.annotation(TOKEN_NOTE).and_then(|noted| noted.split_once(' '));
     let token = noted.filter(|(_, by)| *by == holder).and_then(|(token, _)| token.parse().ok());
     Some(QueueEntry {
-        key: lease["metadata"]["name"].as_str().unwrap_or_default().to_owned(),
+        key: lease.name().to_owned(),
         holder: holder.to_owned(),
         // Without a note, the token is at most this.
         token: token.or_else(|| read_version(lease).ok()).unwrap_or_default(),
-        session: lease["metadata"]["uid"].as_str().unwrap_or_default().to_owned(),
+        session: lease.uid().to_owned(),
         is_overdue: is_overdue(lease, now),
     })
 }
@@ -167,8 +176,10 @@ impl LockService for KubernetesLocks {
     }
 
     async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
-        let (_, list) = self.request("", None, deadline).await?;
-        let leases = list["items"].as_array().into_iter().flatten();
+        let (status, list) = self.request("", None, deadline).await?;
+        let list: List<Lease> =
+            if matches!(status, 200 | 201) { parse_object(list)? } else { List::default() };
+        let leases = list.items.iter();
         Ok(leases.filter_map(|lease| describe_lease(lease, self.now())).map(|entry| entry.key).collect())
     }
 
@@ -187,8 +198,8 @@ impl LockService for KubernetesLocks {
     }
 
     async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
-        let lease = self.read(name.as_str(), deadline).await?.unwrap_or_default();
-        Ok(lease["metadata"]["annotations"][RECORD_NOTE].as_str().map(str::to_owned))
+        let lease = self.read(name.as_str(), deadline).await?;
+        Ok(lease.and_then(|lease| lease.annotation(RECORD_NOTE).map(str::to_owned)))
     }
 }
 
@@ -197,12 +208,12 @@ struct KubernetesEntry<'a> {
     locks: &'a KubernetesLocks,
     request: &'a LockRequest,
     ttl: Duration,
-    /// As we wrote it last.
-    lease: RefCell<Value>,
-    /// 0 while it is not ours.
+    /// The Lease after our last write. Its version is the condition of the next one.
+    lease: RefCell<StoredLease>,
+    /// The token is 0 while the Lease is not ours.
     token: Cell<u64>,
     /// The last Lease of another holder, and when we saw this version first.
-    seen: RefCell<Option<(Value, BootTime)>>,
+    seen: RefCell<Option<(StoredLease, BootTime)>>,
 }
 
 impl<'a> KubernetesEntry<'a> {
@@ -228,7 +239,7 @@ impl<'a> KubernetesEntry<'a> {
     /// A Lease with our name is written again: an earlier request of ours got no answer, and may have arrived long ago.
     async fn take_if_free(
         &self,
-        mut found: Option<Value>,
+        mut found: Option<StoredLease>,
         deadline: Deadline,
     ) -> Result<Option<(u64, Renewal)>, LockError> {
         if found.as_ref().is_some_and(|lease| !self.is_ours(lease) && !self.is_free(lease)) {
@@ -247,26 +258,27 @@ impl<'a> KubernetesEntry<'a> {
         Ok(None)
     }
 
-    fn is_ours(&self, lease: &Value) -> bool {
+    fn is_ours(&self, lease: &Lease) -> bool {
         read_holder(lease) == self.request.holder
     }
 
     /// `None` if the Lease is gone or has another holder.
-    async fn read_own(&self, deadline: Deadline) -> Result<Option<Value>, LockError> {
+    async fn read_own(&self, deadline: Deadline) -> Result<Option<StoredLease>, LockError> {
         Ok(self.locks.read(self.name(), deadline).await?.filter(|lease| self.is_ours(lease)))
     }
 
     /// `None` if the Lease has changed since it was found.
     async fn write_as_holder(
         &self,
-        found: Option<Value>,
+        found: Option<StoredLease>,
         deadline: Deadline,
     ) -> Result<Option<(u64, Renewal)>, LockError> {
-        let mut lease = found.unwrap_or_else(|| {
+        let transitions =
+            found.as_ref().and_then(|lease| u64::try_from(lease.spec.as_ref()?.lease_transitions?).ok());
+        let mut lease = found.map(StoredLease::into_json).unwrap_or_else(|| {
             json!({ "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": { "name": self.name() } })
         });
         let now = self.locks.format_now();
-        let transitions = lease["spec"]["leaseTransitions"].as_u64();
         lease["spec"] = json!({
             "holderIdentity": self.request.holder,
             "leaseDurationSeconds": self.ttl.as_secs(),
@@ -281,17 +293,18 @@ impl<'a> KubernetesEntry<'a> {
         }
     }
 
-    fn store_held_lease(&self, mut lease: Value) -> Result<u64, LockError> {
+    fn store_held_lease(&self, lease: StoredLease) -> Result<u64, LockError> {
         let token = read_version(&lease)?;
+        let mut lease = lease.into_json();
         // Others can read it after the next renewal.
         lease["metadata"]["annotations"][TOKEN_NOTE] = format!("{token} {}", self.request.holder).into();
+        self.lease.replace(parse_object(lease)?);
         self.token.set(token);
-        self.lease.replace(lease);
         Ok(token)
     }
 
     /// Times that the holder wrote are not compared: its clock may be wrong.
-    fn is_free(&self, lease: &Value) -> bool {
+    fn is_free(&self, lease: &StoredLease) -> bool {
         if read_holder(lease).is_empty() {
             return true;
         }
@@ -310,7 +323,7 @@ impl<'a> KubernetesEntry<'a> {
     /// Writes our Lease again, changed.
     async fn rewrite(&self, change: impl Fn(&mut Value), deadline: Deadline) -> Result<(), LockError> {
         for _ in 0..ATTEMPTS {
-            let mut lease = self.lease.borrow().clone();
+            let mut lease = self.lease.borrow().json().clone();
             change(&mut lease);
             if let WriteResult::Done(lease) = self.locks.write(self.name(), &lease, deadline).await? {
                 self.lease.replace(lease);
@@ -334,7 +347,7 @@ impl LockSession for KubernetesEntry<'_> {
     }
 
     fn id(&self) -> String {
-        self.lease.borrow()["metadata"]["uid"].as_str().unwrap_or_default().to_owned()
+        self.lease.borrow().uid().to_owned()
     }
 
     async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
@@ -379,7 +392,7 @@ impl LockSession for KubernetesEntry<'_> {
 
     async fn renew(&self, deadline: Deadline) -> Result<Renewal, LockError> {
         if self.token.get() == 0 {
-            // Who waits has nothing in the cluster that could expire.
+            // A client that waits has nothing in the cluster that could expire.
             return std::future::pending().await;
         }
         let renewal = Renewal { sent: boot_time(), ttl: self.ttl };

@@ -2,7 +2,7 @@
 
 use super::{KubernetesLocks, LockError};
 use crate::facts::{Trouble, TroubleKind};
-use crate::kubernetes::{Method, encode};
+use crate::kubernetes::{Method, encode, parse_status};
 use crate::lock::gateway::{RetryAfter, describe_gateway_answer, describe_rate_limit};
 use crate::lock::repeat::repeat;
 use crate::transport::Deadline;
@@ -45,20 +45,23 @@ impl KubernetesLocks {
     }
 }
 
+/// The body stays JSON until its sender is known: the types accept any JSON object, also one from a gateway.
 fn read_answer(answer: &HttpResponse) -> Result<(u16, Value), LockError> {
     let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
     let is_lease = body["metadata"]["resourceVersion"].is_string() || body["kind"] == "LeaseList";
     let message = body["message"].as_str().unwrap_or("no reason given").to_owned();
+    let status = parse_status(&body);
+    let subject = status.as_ref().and_then(|status| status.details.as_ref()?.kind.as_deref());
     let kind = match answer.status {
         200 | 201 if is_lease => return Ok((answer.status, body)),
         401 => TroubleKind::Unauthenticated,
         403 => TroubleKind::PermissionDenied,
         429 if body.is_object() => return Err(describe_rate_limit(&message).into()),
         429 => return Err(describe_rate_limit(&String::from_utf8_lossy(&answer.body)).into()),
-        _ if body["kind"] != "Status" => return Err(describe_gateway_answer(answer, "the API server").into()),
-        404 if body["details"]["kind"] == "namespaces" => return Err(LockError::Refused(message)),
+        _ if status.is_none() => return Err(describe_gateway_answer(answer, "the API server").into()),
+        404 if subject == Some("namespaces") => return Err(LockError::Refused(message)),
         // A gateway for several clusters can report in the same form that it misses the cluster.
-        404 if body["details"]["kind"] == "leases" => return Ok((answer.status, body)),
+        404 if subject == Some("leases") => return Ok((answer.status, body)),
         409 => return Ok((answer.status, body)),
         400 | 422 => return Err(LockError::Refused(message)),
         _ => TroubleKind::ServerError,

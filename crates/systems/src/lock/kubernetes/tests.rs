@@ -55,7 +55,7 @@ async fn no_command_is_started_under_a_lease_that_another_client_has() {
     let (locks, requests) = serve(vec![(409, json!({ "kind": "Status" })), (200, lease("another", "9"))]);
     let request = request();
     let entry = KubernetesEntry::new(&locks, &request);
-    entry.store_held_lease(lease("us", "7")).expect("a version");
+    entry.store_held_lease(parse_object(lease("us", "7")).expect("a Lease")).expect("a version");
     // So old that it is renewed before a command.
     let renewal = Renewal { sent: boot_time().before(TTL / 2), ttl: TTL };
     let mut held = HeldLock::new(Box::new(entry), 7, 0, renewal);
