@@ -7,6 +7,7 @@ use crate::facts::{ServiceRuns, StartObstacle};
 use crate::host::{Host, HostError};
 use crate::quote::command_line;
 use crate::service::history::{LogSource, LogTail, ServiceHistory, TAIL_BYTES, run_script};
+use serde::Deserialize;
 use serde_json::Value;
 use std::path::Path;
 
@@ -19,6 +20,30 @@ logs=$(list "$1-$(uname -n | tr A-Z a-z)_" "$2")
 printf '%s\n' "$logs" | tail -n 1
 printf '%s\n' "$logs" | while IFS= read -r log; do [ ! -f "$log" ] || tail -c "$3" -- "$log"; done | tail -c "$3"
 "#;
+
+/// The names in a manifest. The whole type `Pod` would make every field count, and a manifest that the kubelet accepts could be
+/// reported as invalid: the kubelet reads YAML 1.1, and takes null for an empty text.
+#[derive(Deserialize)]
+struct NamedPod {
+    metadata: PodNames,
+    spec: NamedContainers,
+}
+
+#[derive(Deserialize)]
+struct PodNames {
+    name: String,
+    namespace: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct NamedContainers {
+    containers: Vec<NamedContainer>,
+}
+
+#[derive(Deserialize)]
+struct NamedContainer {
+    name: String,
+}
 
 pub(super) async fn read_history(
     manifest: &Path,
@@ -42,14 +67,14 @@ pub(super) async fn read_history(
     };
     let documents: Vec<Value> =
         serde_saphyr::from_multiple(&String::from_utf8_lossy(&text)).unwrap_or_default();
-    let pod = documents.into_iter().next().unwrap_or_default();
-    let (Some(name), Some(container)) =
-        (pod["metadata"]["name"].as_str(), pod["spec"]["containers"][0]["name"].as_str())
+    let pod = documents.first().and_then(|document| NamedPod::deserialize(document).ok());
+    let Some((names, container)) =
+        pod.as_ref().and_then(|pod| Some((&pod.metadata, &pod.spec.containers.first()?.name)))
     else {
         runs.obstacle = Some(StartObstacle::Other { what: "is not a valid manifest".into(), cure: None });
         return Ok(ServiceHistory { runs, logs: Vec::new() });
     };
-    let prefix = format!("{}_{name}", pod["metadata"]["namespace"].as_str().unwrap_or("default"));
+    let prefix = format!("{}_{}", names.namespace.as_deref().unwrap_or("default"), names.name);
     let log = run_script(host, LAST_LOGS, &[&prefix, container, TAIL_BYTES], deadline).await.map(|output| {
         let end = memchr::memchr(b'\n', &output).unwrap_or_default();
         let path = String::from_utf8_lossy(&output[..end]).into_owned();
