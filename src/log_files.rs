@@ -1,6 +1,7 @@
 //! Text logs as users have them: compressed, rotated, or saved by PowerShell.
 
 use crate::format::signature::{Packing, Signature};
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::read::MultiGzDecoder;
 use std::io::{self, Cursor, Read};
 use std::path::Path;
@@ -15,12 +16,10 @@ const ZSTD_WINDOW_LOG: u32 = 25;
 
 /// What PowerShell's `>` begins a file with.
 const UTF16_MARK: &[u8] = b"\xff\xfe";
-const UTF8_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// The text of a log, in UTF-8.
 pub struct LogText<'a> {
     input: Box<dyn Read + 'a>,
-    is_utf16: bool,
     pub is_compressed: bool,
 }
 
@@ -38,31 +37,23 @@ impl<'a> LogText<'a> {
                 input = Box::new(Damaged(Some(error)));
             }
         }
-        let is_utf16 = head.starts_with(UTF16_MARK);
-        let is_text = is_utf16 || !head.iter().take(TEXT_HEAD_BYTES).any(|byte| *byte == 0);
+        let is_text =
+            head.starts_with(UTF16_MARK) || !head.iter().take(TEXT_HEAD_BYTES).any(|byte| *byte == 0);
         if !is_text || Signature::detect(&head) != Signature::Unknown {
             return Ok(None);
         }
-        let mark = [UTF16_MARK, UTF8_MARK].into_iter().find(|mark| head.starts_with(mark));
-        head.drain(..mark.map_or(0, <[u8]>::len));
-        Ok(Some(LogText {
-            input: Box::new(Cursor::new(head).chain(input)),
-            is_utf16,
-            is_compressed: outer != Signature::Unknown,
-        }))
+        // UTF-8 passes unchanged, also with invalid bytes.
+        let text = DecodeReaderBytesBuilder::new()
+            .utf8_passthru(true)
+            .strip_bom(true)
+            .build(Cursor::new(head).chain(input));
+        Ok(Some(LogText { input: Box::new(text), is_compressed: outer != Signature::Unknown }))
     }
 
     /// Replaces `chunk` with the next piece; it is empty at the end. After an error, it has what came before the error.
     pub fn read_chunk(&mut self, chunk: &mut Vec<u8>) -> io::Result<()> {
         chunk.clear();
-        let result = self.input.by_ref().take(CHUNK_BYTES).read_to_end(chunk);
-        if self.is_utf16 {
-            let units = chunk.as_chunks().0.iter().map(|pair| u16::from_le_bytes(*pair));
-            let text: String =
-                char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)).collect();
-            *chunk = text.into_bytes();
-        }
-        result.map(|_| ())
+        self.input.by_ref().take(CHUNK_BYTES).read_to_end(chunk).map(drop)
     }
 }
 
@@ -125,6 +116,44 @@ mod tests {
             (".log", ".log"),
         ] {
             assert_eq!(strip_rotation(Path::new(file)), expected);
+        }
+    }
+
+    /// With whether it ended without an error.
+    fn read_whole(file: &[u8]) -> (Vec<u8>, bool) {
+        let mut text = LogText::open(file).expect("memory").expect("text");
+        let (mut whole, mut chunk) = (Vec::new(), Vec::new());
+        loop {
+            let result = text.read_chunk(&mut chunk);
+            whole.extend(&chunk);
+            if result.is_err() || chunk.is_empty() {
+                return (whole, result.is_ok());
+            }
+        }
+    }
+
+    fn encode_utf16(text: &str) -> Vec<u8> {
+        format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
+    }
+
+    #[test]
+    fn utf16_is_decoded_and_utf8_is_unchanged() {
+        let text = "a😀\n".repeat(40_000);
+        assert!(read_whole(&encode_utf16(&text)) == (text.into_bytes(), true));
+        for file in [&b"a line \xff\xe9\n"[..], b"\xef\xbb\xbfa line \xff\xe9\n"] {
+            assert_eq!(read_whole(file), (b"a line \xff\xe9\n".to_vec(), true));
+        }
+    }
+
+    #[test]
+    fn the_text_before_a_damage_is_read() {
+        for text in ["a line\n".to_owned(), "a line\n".repeat(20_000)] {
+            for plain in [text.clone().into_bytes(), encode_utf16(&text)] {
+                let mut packed = Vec::new();
+                let mut encoder = flate2::read::GzEncoder::new(&plain[..], flate2::Compression::fast());
+                encoder.read_to_end(&mut packed).expect("memory");
+                assert!(read_whole(&packed[..packed.len() - 4]) == (text.clone().into_bytes(), false));
+            }
         }
     }
 }

@@ -1,17 +1,11 @@
 //! Text as editors save it.
 
+use encoding_rs::{Encoding, UTF_8};
+
 /// Decodes UTF-8 or, by its byte order mark, UTF-16, which Windows PowerShell writes. The mark is no part of the text.
 pub fn decode_text(bytes: &[u8]) -> Option<String> {
-    let decode_wide = |rest: &[u8], read: fn([u8; 2]) -> u16| {
-        let (units, odd) = rest.as_chunks::<2>();
-        let text = char::decode_utf16(units.iter().copied().map(read)).collect::<Result<String, _>>();
-        text.ok().filter(|_| odd.is_empty())
-    };
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => decode_wide(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => decode_wide(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => str::from_utf8(rest).ok().map(str::to_owned),
-    }
+    let (encoding, mark_bytes) = Encoding::for_bom(bytes).unwrap_or((UTF_8, 0));
+    encoding.decode_without_bom_handling_and_without_replacement(&bytes[mark_bytes..]).map(String::from)
 }
 
 #[cfg(test)]
