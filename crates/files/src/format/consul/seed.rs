@@ -39,8 +39,9 @@ impl SeedSnapshot<'_> {
         let changed = || io::Error::other("it cannot be read, or was changed after the plan was made");
         let mut plain = BufReader::new(MultiGzDecoder::new(BufReader::new(SourceReader::new(archive))));
         let mut files = TarReader::new(&mut plain);
-        while files.next_file().ok().flatten().ok_or_else(changed)?.name != STATE_FILE {}
-        let mut hashing = HashingReader::new(&mut files, Some(Crc64::default()));
+        let mut files = files.read_files().map_err(|_| changed())?.map_while(Result::ok);
+        let mut file = files.find(|file| file.name == STATE_FILE).ok_or_else(changed)?;
+        let mut hashing = HashingReader::new(&mut file.content, Some(Crc64::default()));
         let size = io::copy(&mut hashing, state)?;
         if format_hex(&hashing.sha256.finalize()) != sha256 {
             return Err(changed());

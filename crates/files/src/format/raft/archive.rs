@@ -20,7 +20,6 @@ use std::io::{self, BufRead, BufReader, Read};
 const MAX_SMALL_FILE_BYTES: u64 = 4 << 20;
 /// A snapshot has three files: an archive of more than so many is read no further.
 const MAX_FILES: usize = 64;
-/// How much is read at once.
 const CHUNK: usize = 64 << 10;
 
 /// Returns what it has read, also after damage.
@@ -104,9 +103,10 @@ fn find_state_file<T>(
     read: impl FnOnce(&mut dyn BufRead) -> Result<T, MsgpackError>,
 ) -> Result<T, ReadStop> {
     let mut archive = TarReader::new(input);
-    while let Some(file) = archive.next_file()? {
+    for file in archive.read_files()? {
+        let file = file?;
         if file.name == STATE_FILE {
-            let read = read(&mut BufReader::with_capacity(CHUNK, &mut archive));
+            let read = read(&mut BufReader::with_capacity(CHUNK, file.content));
             return read.map_err(|error| match error {
                 MsgpackError::Input(error) => ReadStop::Input(error),
                 MsgpackError::Form(damage) => ReadStop::Form(damage),
@@ -146,7 +146,6 @@ pub(in crate::format) fn read_snapshot_files<S: Default>(
     parts
 }
 
-/// Why reading stopped.
 enum ReadStop {
     Input(io::Error),
     Form(Damage),
@@ -187,7 +186,8 @@ pub(in crate::format) struct ArchiveParts<S> {
 impl<S> ArchiveParts<S> {
     fn read_files(&mut self, input: &mut dyn BufRead, reader: StateReader<S>) -> Result<(), ReadStop> {
         let mut archive = TarReader::new(input);
-        while let Some(file) = archive.next_file()? {
+        for file in archive.read_files()? {
+            let mut file = file?;
             let known = [META_FILE, STATE_FILE, SUMS_FILE, SEALED_SUMS_FILE].contains(&file.name.as_str());
             if self.names.is_empty() && !known && !is_snapshot_file(&file.name) {
                 return Err(ReadStop::Foreign(NotASnapshot::OtherArchive(file.name)));
@@ -206,12 +206,12 @@ impl<S> ArchiveParts<S> {
             } else if repeated {
                 self.add_damage(format!("it contains {} twice", file.name));
             } else if file.name == STATE_FILE {
-                self.read_state(&mut archive, reader)?;
+                self.read_state(&mut file.content, reader)?;
             } else if file.size > MAX_SMALL_FILE_BYTES {
                 self.add_damage(format!("{} has {} bytes, which is too large", file.name, file.size));
             } else {
                 let mut content = Vec::new();
-                archive.read_to_end(&mut content).map_err(ReadStop::Input)?;
+                file.content.read_to_end(&mut content).map_err(ReadStop::Input)?;
                 match file.name.as_str() {
                     META_FILE => self.read_meta(&content),
                     SUMS_FILE => self.sums = Some(content),

@@ -2,15 +2,16 @@
 //! the old dialect, in which text and bytes are one family; whatever a newer one may write is understood too.
 
 use crate::format::source::{Damage, Location};
+use rmp::Marker;
+use rmp::encode::{ByteBuf, write_map_len, write_u64};
 use std::io::{self, BufRead};
 
 /// Longer names of fields are cut; the longest that Consul has is of 31 bytes.
 const MAX_NAME_BYTES: usize = 64;
 
-/// Why it cannot be read on.
 #[derive(Debug)]
 pub(in crate::format) enum MsgpackError {
-    /// What it is read from fails, and knows its own place.
+    /// The input has failed, and knows its own offset.
     Input(io::Error),
     /// It is not MessagePack, or not the expected value. The location is an offset in the input.
     Form(Damage),
@@ -21,9 +22,7 @@ pub(in crate::format) enum MsgpackError {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(in crate::format) enum Token {
     Nil,
-    /// True or false.
     Bool(bool),
-    /// A number that is not negative.
     Unsigned(u64),
     Negative(i64),
     Float(f64),
@@ -39,7 +38,6 @@ pub(in crate::format) enum Token {
 pub(in crate::format) type FieldHandler<'f, 'i> =
     dyn FnMut(&mut MsgpackReader<'i>, &[u8]) -> Result<bool, MsgpackError> + 'f;
 
-/// Reads values, and knows how far it is.
 pub(in crate::format) struct MsgpackReader<'i> {
     input: &'i mut dyn BufRead,
     at: u64,
@@ -56,7 +54,6 @@ impl<'i> MsgpackReader<'i> {
         self.at
     }
 
-    /// Damage at the present position.
     pub(in crate::format) fn damage_here(&self, what: impl Into<String>) -> MsgpackError {
         MsgpackError::Form(Damage::new(Location::Offset(self.at), what))
     }
@@ -75,40 +72,45 @@ impl<'i> MsgpackReader<'i> {
         let Some(first) = self.read_byte()? else {
             return Err(self.damage_here("it ends where a value should begin"));
         };
-        Ok(match first {
-            0x00..=0x7f => Token::Unsigned(first.into()),
-            0x80..=0x8f => Token::Map(u64::from(first & 0x0f)),
-            0x90..=0x9f => Token::Array(u64::from(first & 0x0f)),
-            0xa0..=0xbf => Token::Bytes(u64::from(first & 0x1f)),
-            0xc0 => Token::Nil,
-            0xc1 => {
+        Ok(match Marker::from_u8(first) {
+            Marker::Reserved => {
                 self.at -= 1;
                 return Err(self.damage_here("invalid byte c1 where a value should begin"));
             }
-            0xc2 | 0xc3 => Token::Bool(first == 0xc3),
-            0xc4 | 0xd9 => Token::Bytes(self.read_big_endian(1)?),
-            0xc5 | 0xda => Token::Bytes(self.read_big_endian(2)?),
-            0xc6 | 0xdb => Token::Bytes(self.read_big_endian(4)?),
-            0xc7 => Token::Bytes(self.read_big_endian(1)? + 1),
-            0xc8 => Token::Bytes(self.read_big_endian(2)? + 1),
-            0xc9 => Token::Bytes(self.read_big_endian(4)? + 1),
-            0xca => Token::Float(f32::from_bits(self.read_big_endian(4)? as u32).into()),
-            0xcb => Token::Float(f64::from_bits(self.read_big_endian(8)?)),
-            0xcc => Token::Unsigned(self.read_big_endian(1)?),
-            0xcd => Token::Unsigned(self.read_big_endian(2)?),
-            0xce => Token::Unsigned(self.read_big_endian(4)?),
-            0xcf => Token::Unsigned(self.read_big_endian(8)?),
-            0xd0 => signed_token(i64::from(self.read_big_endian(1)? as i8)),
-            0xd1 => signed_token(i64::from(self.read_big_endian(2)? as i16)),
-            0xd2 => signed_token(i64::from(self.read_big_endian(4)? as i32)),
-            0xd3 => signed_token(self.read_big_endian(8)? as i64),
-            // an extension of 1, 2, 4, 8 or 16 bytes, and the byte that says which
-            0xd4..=0xd8 => Token::Bytes((1 << (first - 0xd4)) + 1),
-            0xdc => Token::Array(self.read_big_endian(2)?),
-            0xdd => Token::Array(self.read_big_endian(4)?),
-            0xde => Token::Map(self.read_big_endian(2)?),
-            0xdf => Token::Map(self.read_big_endian(4)?),
-            0xe0..=0xff => Token::Negative(i64::from(first as i8)),
+            Marker::Null => Token::Nil,
+            Marker::False => Token::Bool(false),
+            Marker::True => Token::Bool(true),
+            Marker::FixPos(number) => Token::Unsigned(number.into()),
+            Marker::U8 => Token::Unsigned(self.read_big_endian(1)?),
+            Marker::U16 => Token::Unsigned(self.read_big_endian(2)?),
+            Marker::U32 => Token::Unsigned(self.read_big_endian(4)?),
+            Marker::U64 => Token::Unsigned(self.read_big_endian(8)?),
+            Marker::FixNeg(number) => Token::Negative(number.into()),
+            Marker::I8 => signed_token(i64::from(self.read_big_endian(1)? as i8)),
+            Marker::I16 => signed_token(i64::from(self.read_big_endian(2)? as i16)),
+            Marker::I32 => signed_token(i64::from(self.read_big_endian(4)? as i32)),
+            Marker::I64 => signed_token(self.read_big_endian(8)? as i64),
+            Marker::F32 => Token::Float(f32::from_bits(self.read_big_endian(4)? as u32).into()),
+            Marker::F64 => Token::Float(f64::from_bits(self.read_big_endian(8)?)),
+            Marker::FixStr(length) => Token::Bytes(length.into()),
+            Marker::Bin8 | Marker::Str8 => Token::Bytes(self.read_big_endian(1)?),
+            Marker::Bin16 | Marker::Str16 => Token::Bytes(self.read_big_endian(2)?),
+            Marker::Bin32 | Marker::Str32 => Token::Bytes(self.read_big_endian(4)?),
+            // The length of an extension does not count the byte with its type.
+            Marker::FixExt1 => Token::Bytes(1 + 1),
+            Marker::FixExt2 => Token::Bytes(2 + 1),
+            Marker::FixExt4 => Token::Bytes(4 + 1),
+            Marker::FixExt8 => Token::Bytes(8 + 1),
+            Marker::FixExt16 => Token::Bytes(16 + 1),
+            Marker::Ext8 => Token::Bytes(self.read_big_endian(1)? + 1),
+            Marker::Ext16 => Token::Bytes(self.read_big_endian(2)? + 1),
+            Marker::Ext32 => Token::Bytes(self.read_big_endian(4)? + 1),
+            Marker::FixArray(values) => Token::Array(values.into()),
+            Marker::Array16 => Token::Array(self.read_big_endian(2)?),
+            Marker::Array32 => Token::Array(self.read_big_endian(4)?),
+            Marker::FixMap(entries) => Token::Map(entries.into()),
+            Marker::Map16 => Token::Map(self.read_big_endian(2)?),
+            Marker::Map32 => Token::Map(self.read_big_endian(4)?),
         })
     }
 
@@ -263,22 +265,25 @@ fn signed_token(number: i64) -> Token {
 }
 
 pub(in crate::format) fn encode_number(number: u64) -> Vec<u8> {
-    [&[0xcf][..], &number.to_be_bytes()].concat()
+    let mut bytes = ByteBuf::new();
+    let Ok(()) = write_u64(&mut bytes, number);
+    bytes.into_vec()
 }
 
-/// Less than 64 KiB, as go-msgpack writes it.
+/// In the old dialect, which has no `Str8`. rmp's `write_str_len` would choose that for 32 to 255 bytes.
 pub(in crate::format) fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
-    let head = match bytes.len() {
-        short @ 0..=31 => vec![0xa0 | short as u8],
-        long @ ..=0xffff => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
-        long => [vec![0xdb], (long as u32).to_be_bytes().to_vec()].concat(),
-    };
-    [head, bytes.to_vec()].concat()
+    match bytes.len() {
+        short @ 0..=31 => [&[Marker::FixStr(short as u8).to_u8()], bytes].concat(),
+        long @ ..=0xffff => [&[Marker::Str16.to_u8()], &(long as u16).to_be_bytes()[..], bytes].concat(),
+        long => [&[Marker::Str32.to_u8()], &(long as u32).to_be_bytes()[..], bytes].concat(),
+    }
 }
 
-/// A map of up to 15 values that are encoded already.
+/// The values are encoded already.
 pub(in crate::format) fn encode_map(entries: &[(&str, Vec<u8>)]) -> Vec<u8> {
-    let mut bytes = vec![0x80 | entries.len() as u8];
+    let mut head = ByteBuf::new();
+    let Ok(_) = write_map_len(&mut head, entries.len() as u32);
+    let mut bytes = head.into_vec();
     for (name, value) in entries {
         bytes.extend(encode_bytes(name.as_bytes()));
         bytes.extend(value);
@@ -360,5 +365,12 @@ mod tests {
         });
         assert_eq!((entries.expect("whole"), text.as_str()), (Some(3), "hell"));
         assert_eq!(reader.read_map(&mut |_, _| Ok(false)).expect("whole"), None, "a number is no map");
+    }
+
+    #[test]
+    fn the_library_does_not_write_the_old_dialect() {
+        assert_eq!(rmp::encode::write_str_len(&mut Vec::new(), 36).expect("memory"), Marker::Str8);
+        assert_eq!(encode_bytes(&[0; 36])[..3], *b"\xda\0\x24");
+        assert_eq!(encode_map(&[("a", encode_number(1))]), b"\x81\xa1a\xcf\0\0\0\0\0\0\0\x01");
     }
 }

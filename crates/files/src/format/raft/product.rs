@@ -3,6 +3,7 @@
 use super::snapshot::parse_meta;
 use super::tar::TarReader;
 use super::{META_FILE, SEALED_SUMS_FILE, STATE_FILE};
+use rmp::Marker;
 use std::io::Read;
 
 /// So many bytes of `state.bin` decide.
@@ -44,10 +45,12 @@ impl ProductSigns {
     pub(in crate::format) fn identify_product(&self) -> RaftProduct {
         const LAST_INDEX: &[u8] = b"\xa9LastIndex";
         // The state of Consul and of Nomad begins with a header, which is a MessagePack map. That of Nomad is empty.
-        match self.state_head.as_slice() {
+        match self.state_head.split_first().map(|(first, rest)| (Marker::from_u8(*first), rest)) {
             _ if self.has_sealed_sums || self.id == VAULT_SNAPSHOT_ID => RaftProduct::Vault,
-            [0x80, ..] => RaftProduct::Nomad,
-            [0x81..=0x8f, fields @ ..] if fields.windows(LAST_INDEX.len()).any(|name| name == LAST_INDEX) => {
+            Some((Marker::FixMap(0), _)) => RaftProduct::Nomad,
+            Some((Marker::FixMap(_), fields))
+                if fields.windows(LAST_INDEX.len()).any(|name| name == LAST_INDEX) =>
+            {
                 RaftProduct::Consul
             }
             _ => RaftProduct::Unknown,
@@ -59,13 +62,15 @@ impl ProductSigns {
 pub(crate) fn identify_archive(mut head: &[u8]) -> RaftProduct {
     let mut signs = ProductSigns::default();
     let mut archive = TarReader::new(&mut head);
-    while let Ok(Some(file)) = archive.next_file() {
+    for mut file in archive.read_files().into_iter().flatten().map_while(Result::ok) {
         let mut content = Vec::new();
         match file.name.rsplit('/').next() {
-            Some(META_FILE) if archive.read_to_end(&mut content).is_ok() => {
+            Some(META_FILE) if file.content.read_to_end(&mut content).is_ok() => {
                 signs.id = parse_meta(&content).map(|meta| meta.id).unwrap_or_default();
             }
-            Some(STATE_FILE) if (&mut archive).take(STATE_HEAD_BYTES).read_to_end(&mut content).is_ok() => {
+            Some(STATE_FILE)
+                if (&mut file.content).take(STATE_HEAD_BYTES).read_to_end(&mut content).is_ok() =>
+            {
                 signs.state_head = content;
             }
             Some(SEALED_SUMS_FILE) => signs.has_sealed_sums = true,

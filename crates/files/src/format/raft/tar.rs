@@ -1,216 +1,190 @@
-//! Files of a tar archive, one after the other, as far as Go's archive/tar writes and reads them.
+//! The files of a tar archive, with the offset of any damage. The `tar` crate reads them, but its errors are only text, and it
+//! keeps headers of any size in memory. So its input is watched.
 
 use crate::format::source::{Damage, Location};
+use crate::value::format_bytes;
+use std::cell::Cell;
 use std::io::{self, BufRead, Read};
+use std::rc::Rc;
 
-/// Bytes of a block: headers are one, contents are filled up to one.
-const BLOCK_BYTES: usize = 512;
-/// Headers of Go's own with longer names or sizes are of a few hundred bytes.
-const MAX_EXTENDED_BYTES: u64 = 1 << 20;
+/// A header is one block, and each file is padded to whole blocks.
+const BLOCK_BYTES: u64 = 512;
+/// For all that precedes one file. Go's headers for a long name or a large size have a few hundred bytes.
+const MAX_HEADER_BYTES: u64 = 1 << 20;
 
-/// Why an archive cannot be read on.
 #[derive(Debug)]
 pub(in crate::format) enum TarError {
-    /// What it is read from fails, and knows its own place.
+    /// The input has failed, and knows its own offset.
     Input(io::Error),
-    /// It is no archive; the place is an offset in it.
+    /// The location is an offset in the archive.
     Form(Damage),
 }
 
-/// A file in an archive.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::format) struct TarFile {
+pub(in crate::format) struct TarFile<'a> {
     pub(in crate::format) name: String,
-    /// Its length in bytes.
+    /// Bytes in the archive.
     pub(in crate::format) size: u64,
-    /// Whether it is a file and not a link, a directory or a device.
+    /// Not a link, a directory, a device or a sparse file.
     pub(in crate::format) regular: bool,
+    /// It ends early without an error if the archive is cut. The next file is then the error.
+    pub(in crate::format) content: Box<dyn Read + 'a>,
 }
 
-/// Reads an archive from front to back.
 pub(in crate::format) struct TarReader<'i> {
-    input: &'i mut dyn BufRead,
-    at: u64,
-    /// Of the present file: bytes still to read, and those that fill up its last block.
-    left: u64,
-    padding: u64,
+    archive: tar::Archive<WatchedInput<'i>>,
+    progress: Rc<Progress>,
 }
 
 impl<'i> TarReader<'i> {
     /// Reads from the input's present position, which becomes offset 0.
     pub(in crate::format) fn new(input: &'i mut dyn BufRead) -> TarReader<'i> {
-        TarReader { input, at: 0, left: 0, padding: 0 }
+        let progress = Rc::<Progress>::default();
+        TarReader { archive: tar::Archive::new(WatchedInput { input, progress: progress.clone() }), progress }
     }
 
-    /// The next file, of which nothing is read yet; what was left of the one before is passed over. `None` at the end, which
-    /// two blocks of zeros make, or one, or that nothing follows.
-    pub(in crate::format) fn next_file(&mut self) -> Result<Option<TarFile>, TarError> {
-        let mut extended = ExtendedHeader::default();
-        loop {
-            io::copy(self, &mut io::sink()).map_err(TarError::Input)?;
-            if self.left > 0 {
-                return Err(self.damage_here("it ends inside a file"));
-            }
-            if !self.skip_bytes(self.padding)? {
-                return Err(self.damage_here("it ends inside the last block of a file"));
-            }
-            self.padding = 0;
-            let Some(block) = self.read_block()? else { return Ok(None) };
-            if block.iter().all(|byte| *byte == 0) {
-                self.read_block()?;
-                return Ok(None);
-            }
-            let size = self.check_header(&block)?;
-            let kind = block[156];
-            self.left = size;
-            self.padding = size.next_multiple_of(BLOCK_BYTES as u64) - size;
-            if !matches!(kind, b'x' | b'g' | b'L') {
-                let size = extended.size.unwrap_or(size);
-                self.left = size;
-                self.padding = size.next_multiple_of(BLOCK_BYTES as u64) - size;
-                let name = extended.name.unwrap_or_else(|| read_padded_text(&block[..100]));
-                return Ok(Some(TarFile { name, size, regular: matches!(kind, b'0' | 0) }));
-            }
-            let mut content = Vec::new();
-            if size > MAX_EXTENDED_BYTES {
-                return Err(self.damage_here(format!("a header of {size} bytes")));
-            }
-            self.read_to_end(&mut content).map_err(TarError::Input)?;
-            match kind {
-                b'x' => extended.parse_lines(&content),
-                b'L' => extended.name = Some(read_padded_text(&content)),
-                _ => {}
-            }
+    /// The files end at a block of zeros, or where nothing follows.
+    pub(in crate::format) fn read_files(
+        &mut self,
+    ) -> Result<impl Iterator<Item = Result<TarFile<'_>, TarError>>, TarError> {
+        let progress = &*self.progress;
+        let entries = self.archive.entries().map_err(TarError::Input)?;
+        Ok(entries.filter_map(|entry| {
+            entry
+                .and_then(|entry| progress.begin_file(entry))
+                .map_err(|error| progress.explain(error))
+                .transpose()
+        }))
+    }
+
+    /// After the last file: how many bytes follow the end of the archive, and whether one of them is not zero.
+    pub(in crate::format) fn count_trailing_bytes(self) -> Result<(u64, bool), TarError> {
+        let input = self.archive.into_inner().input;
+        // The library has read only the first of the two blocks at the end.
+        let second = io::copy(&mut input.take(BLOCK_BYTES), &mut io::sink()).map_err(TarError::Input)?;
+        if !second.is_multiple_of(BLOCK_BYTES) {
+            return Err(damage_at(self.progress.at.get(), "it ends inside a header"));
         }
-    }
-
-    /// How many bytes follow the end of the archive, and whether one of them is not zero.
-    pub(in crate::format) fn count_trailing_bytes(&mut self) -> Result<(u64, bool), TarError> {
         let mut bytes = 0;
         let mut more_than_zeros = false;
         loop {
-            let there = self.input.fill_buf().map_err(TarError::Input)?;
+            let there = input.fill_buf().map_err(TarError::Input)?;
             let length = there.len();
             if length == 0 {
                 return Ok((bytes, more_than_zeros));
             }
             more_than_zeros |= there.iter().any(|byte| *byte != 0);
             bytes += length as u64;
-            self.input.consume(length);
+            input.consume(length);
         }
-    }
-
-    /// The size that a header gives, when the header is whole.
-    fn check_header(&self, block: &[u8; BLOCK_BYTES]) -> Result<u64, TarError> {
-        let broken =
-            |what: &str| TarError::Form(Damage::new(Location::Offset(self.at - BLOCK_BYTES as u64), what));
-        let sum: u64 = block.iter().map(|byte| u64::from(*byte)).sum();
-        let own: u64 = block[148..156].iter().map(|byte| u64::from(*byte)).sum();
-        if parse_octal(&block[148..156]) != Some(sum - own + 8 * u64::from(b' ')) {
-            return Err(broken(
-                "not a file header of a tar archive, or a damaged one: the checksum does not match",
-            ));
-        }
-        parse_size(&block[124..136]).ok_or_else(|| broken("the header of a file has no valid size"))
-    }
-
-    fn read_block(&mut self) -> Result<Option<[u8; BLOCK_BYTES]>, TarError> {
-        let mut block = [0; BLOCK_BYTES];
-        let mut filled = 0;
-        while filled < BLOCK_BYTES {
-            match self.input.read(&mut block[filled..]) {
-                Ok(0) if filled == 0 => return Ok(None),
-                Ok(0) => return Err(self.damage_here("it ends inside a header")),
-                Ok(read) => filled += read,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(TarError::Input(error)),
-            }
-        }
-        self.at += BLOCK_BYTES as u64;
-        Ok(Some(block))
-    }
-
-    /// Passes over bytes; whether there were so many.
-    fn skip_bytes(&mut self, bytes: u64) -> Result<bool, TarError> {
-        let passed = io::copy(&mut Read::take(&mut *self.input, bytes), &mut io::sink());
-        let passed = passed.map_err(TarError::Input)?;
-        self.at += passed;
-        Ok(passed == bytes)
-    }
-
-    fn damage_here(&self, what: impl Into<String>) -> TarError {
-        TarError::Form(Damage::new(Location::Offset(self.at), what))
     }
 }
 
-/// The present file's content.
-impl Read for TarReader<'_> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        let most = into.len().min(usize::try_from(self.left).unwrap_or(usize::MAX));
-        let read = self.input.read(&mut into[..most])?;
-        self.at += read as u64;
-        self.left -= read as u64;
-        Ok(read)
-    }
+/// Why the input gave the library no more bytes.
+#[derive(Clone, Copy)]
+enum InputStop {
+    Failed,
+    Ended,
+    LongHeader,
 }
 
-/// What a header of its own says of the file that follows, where the file's own has no room for it.
+/// Offsets in the archive.
 #[derive(Default)]
-struct ExtendedHeader {
-    name: Option<String>,
-    size: Option<u64>,
+struct Progress {
+    at: Cell<u64>,
+    /// Of the latest file, without its padding.
+    file_end: Cell<u64>,
+    stop: Cell<Option<InputStop>>,
 }
 
-impl ExtendedHeader {
-    /// Lines `LENGTH NAME=VALUE`.
-    fn parse_lines(&mut self, content: &[u8]) {
-        for line in String::from_utf8_lossy(content).lines() {
-            match line.split_once(' ').and_then(|(_, rest)| rest.split_once('=')) {
-                Some(("path", name)) => self.name = Some(name.to_owned()),
-                Some(("size", size)) => self.size = size.parse().ok(),
-                _ => {}
+impl Progress {
+    /// `None` for a header that describes the whole archive.
+    fn begin_file<'a>(&self, entry: tar::Entry<'a, impl Read>) -> io::Result<Option<TarFile<'a>>> {
+        let kind = entry.header().entry_type();
+        let size = if kind.is_gnu_sparse() { entry.header().entry_size()? } else { entry.size() };
+        self.file_end.set(self.at.get().saturating_add(size));
+        let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
+        // The library fills the holes of a sparse file, which can be of any size.
+        let content = Box::new(entry.take(if kind.is_gnu_sparse() { 0 } else { size }));
+        Ok((!kind.is_pax_global_extensions()).then_some(TarFile {
+            name,
+            size,
+            regular: kind.is_file(),
+            content,
+        }))
+    }
+
+    fn find_next_header(&self) -> u64 {
+        self.file_end.get().checked_next_multiple_of(BLOCK_BYTES).unwrap_or(u64::MAX)
+    }
+
+    fn explain(&self, error: io::Error) -> TarError {
+        let at = self.at.get();
+        match self.stop.get() {
+            Some(InputStop::Failed) => TarError::Input(error),
+            Some(InputStop::Ended) if at < self.file_end.get() => damage_at(at, "it ends inside a file"),
+            Some(InputStop::Ended) if at < self.find_next_header() => {
+                damage_at(at, "it ends inside the last block of a file")
             }
+            Some(InputStop::Ended) => damage_at(at - at % BLOCK_BYTES, "it ends inside a header"),
+            Some(InputStop::LongHeader) => damage_at(
+                self.find_next_header(),
+                format!("a header of more than {}", format_bytes(MAX_HEADER_BYTES)),
+            ),
+            None => damage_at(
+                at.saturating_sub(BLOCK_BYTES),
+                "not a file header of a tar archive, or a damaged one: its checksum or another field is wrong",
+            ),
         }
     }
 }
 
-fn read_padded_text(bytes: &[u8]) -> String {
-    let end = bytes.iter().position(|byte| *byte == 0).unwrap_or(bytes.len());
-    String::from_utf8_lossy(&bytes[..end]).into_owned()
+fn damage_at(offset: u64, what: impl Into<String>) -> TarError {
+    TarError::Form(Damage::new(Location::Offset(offset), what))
 }
 
-fn parse_octal(bytes: &[u8]) -> Option<u64> {
-    let text = read_padded_text(bytes);
-    u64::from_str_radix(text.trim(), 8).ok()
+struct WatchedInput<'i> {
+    input: &'i mut dyn BufRead,
+    progress: Rc<Progress>,
 }
 
-/// Octal digits, or a big-endian number after a set first bit if the digits do not fit.
-fn parse_size(bytes: &[u8]) -> Option<u64> {
-    match bytes {
-        [0x80, rest @ ..] => {
-            rest.iter().try_fold(0u64, |number, byte| Some(number.checked_mul(256)? | u64::from(*byte)))
+impl Read for WatchedInput<'_> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        let Progress { at, stop, .. } = &*self.progress;
+        if at.get().saturating_sub(self.progress.find_next_header()) > MAX_HEADER_BYTES {
+            stop.set(Some(InputStop::LongHeader));
+            return Err(io::ErrorKind::InvalidData.into());
         }
-        digits => parse_octal(digits),
+        loop {
+            match self.input.read(into) {
+                // The library would give up.
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => {
+                    stop.set(Some(InputStop::Failed));
+                    return Err(error);
+                }
+                Ok(read) => {
+                    at.update(|at| at + read as u64);
+                    stop.set((read == 0).then_some(InputStop::Ended));
+                    return Ok(read);
+                }
+            }
+        }
     }
 }
 
 #[cfg(test)]
 pub(in crate::format) mod handmade {
-    use super::BLOCK_BYTES;
-
-    /// A file with its header.
+    /// A header with its padded content.
     pub(in crate::format) fn encode_file(name: &str, kind: u8, content: &[u8]) -> Vec<u8> {
-        let mut block = vec![0; BLOCK_BYTES];
-        block[..name.len()].copy_from_slice(name.as_bytes());
-        block[124..135].copy_from_slice(format!("{:011o}", content.len()).as_bytes());
-        block[156] = kind;
-        block[257..263].copy_from_slice(b"ustar\0");
-        block[148..156].fill(b' ');
-        let sum: u64 = block.iter().map(|byte| u64::from(*byte)).sum();
-        block[148..155].copy_from_slice(format!("{sum:06o}\0").as_bytes());
-        block.extend_from_slice(content);
-        block.resize(block.len().next_multiple_of(BLOCK_BYTES), 0);
-        block
+        let mut header = tar::Header::new_ustar();
+        // The setters would refuse or change some names and types.
+        header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
+        header.as_old_mut().linkflag = [kind];
+        header.set_size(content.len() as u64);
+        header.set_cksum();
+        let mut file = [header.as_bytes(), content].concat();
+        file.resize(file.len().next_multiple_of(super::BLOCK_BYTES as usize), 0);
+        file
     }
 }
 
@@ -222,18 +196,24 @@ mod tests {
     fn read_all(mut bytes: &[u8]) -> (Vec<(String, Vec<u8>)>, String) {
         let mut archive = TarReader::new(&mut bytes);
         let mut files = Vec::new();
-        loop {
-            match archive.next_file() {
-                Ok(Some(file)) => {
-                    let mut content = Vec::new();
-                    archive.read_to_end(&mut content).expect("memory");
-                    files.push((file.name, content));
-                }
-                Ok(None) => return (files, format!("{:?}", archive.count_trailing_bytes().expect("memory"))),
-                Err(TarError::Form(damage)) => return (files, damage.to_string()),
-                Err(other) => return (files, format!("{other:?}")),
-            }
+        let read = archive.read_files().expect("at the start").try_for_each(|file| {
+            let (mut file, mut content) = (file?, Vec::new());
+            file.content.read_to_end(&mut content).expect("memory");
+            files.push((file.name, content));
+            Ok(())
+        });
+        match read.and_then(|()| archive.count_trailing_bytes()) {
+            Ok(trailing) => (files, format!("{trailing:?}")),
+            Err(TarError::Form(damage)) => (files, damage.to_string()),
+            Err(other) => (files, format!("{other:?}")),
         }
+    }
+
+    fn encode_header_with_size(size: &[u8; 12]) -> Vec<u8> {
+        let mut header = tar::Header::new_ustar();
+        header.as_old_mut().size = *size;
+        header.set_cksum();
+        header.as_bytes().to_vec()
     }
 
     #[test]
@@ -263,7 +243,38 @@ mod tests {
         flipped[1024] ^= 1;
         let (files, says) = read_all(&flipped);
         assert!(files.len() == 1 && says.starts_with("offset 1024: not a file header"), "{says}");
-        assert_eq!(parse_size(b"\x80\0\0\0\0\0\0\x01\0\0\0\0"), Some(1 << 32));
-        assert_eq!(parse_size(b"12x"), None);
+        assert_eq!(read_all(&archive[..2600]).1, "offset 2560: it ends inside a header");
+    }
+
+    #[test]
+    fn a_size_is_octal_or_binary() {
+        let mut large = &encode_header_with_size(b"\x80\0\0\0\0\0\0\x01\0\0\0\0")[..];
+        let mut archive = TarReader::new(&mut large);
+        let file = archive.read_files().expect("at the start").next().expect("a file").expect("valid");
+        assert_eq!(file.size, 1 << 32);
+        let (_, says) = read_all(&encode_header_with_size(b"12x\0\0\0\0\0\0\0\0\0"));
+        assert!(says.starts_with("offset 0: not a file header"), "{says}");
+    }
+
+    #[test]
+    fn only_headers_are_limited() {
+        let large = vec![b'a'; 2 << 20];
+        let archive =
+            [encode_file("a", b'0', &large), encode_file("x", b'L', &large), encode_file("b", b'0', b"")];
+        let (files, says) = read_all(&archive.concat());
+        assert_eq!((files.len(), says.as_str()), (1, "offset 2097664: a header of more than 1 MiB"));
+    }
+
+    #[test]
+    fn the_holes_of_a_sparse_file_are_not_read() {
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(tar::EntryType::GNUSparse);
+        header.set_size(0);
+        let gnu = header.as_gnu_mut().expect("of GNU");
+        gnu.set_real_size(1 << 30);
+        gnu.sparse[0].set_offset(1 << 30);
+        gnu.sparse[0].set_length(0);
+        header.set_cksum();
+        assert_eq!(read_all(header.as_bytes()), (vec![(String::new(), Vec::new())], "(0, false)".to_owned()));
     }
 }
