@@ -1,7 +1,9 @@
 //! Text that is safe to show: whatever a server put into a name or a key cannot drive the terminal.
 
 use std::fmt::Write as _;
-use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
+use textwrap::core::Word;
+use textwrap::wrap_algorithms::wrap_first_fit;
+use unicode_width::UnicodeWidthStr;
 
 /// Replaces control characters (C0, DEL, C1) and characters that reorder or hide text by a visible escape.
 pub fn escape(text: &str) -> String {
@@ -65,36 +67,31 @@ fn is_path_or_code(word: &str) -> bool {
 
 fn wrap_keeping(text: &str, width: Option<usize>, stays_whole: fn(&str) -> bool) -> Vec<String> {
     let Some(width) = width else { return vec![text.to_owned()] };
-    let mut lines = Vec::new();
-    let mut line = String::with_capacity(width.min(text.len()));
-    let mut columns = 0;
-    for word in split_words(text) {
-        if !line.is_empty() && columns + 1 + display_width(word) > width {
-            lines.push(std::mem::take(&mut line));
-            columns = 0;
-        }
-        if !line.is_empty() {
-            line.push(' ');
-            columns += 1;
-        }
-        if columns + word.len() <= width && is_plain(word) {
-            line.push_str(word);
-            columns += word.len();
-            continue;
-        }
-        let is_code = stays_whole(word);
-        for character in word.chars() {
-            let more = UnicodeWidthChar::width(character).unwrap_or(0);
-            if !is_code && !line.is_empty() && columns + more > width {
-                lines.push(std::mem::take(&mut line));
-                columns = 0;
-            }
-            line.push(character);
-            columns += more;
+    let mut pieces = Vec::new();
+    for word in measure_words(text) {
+        if word.width <= width || stays_whole(&word) {
+            pieces.push(word);
+        } else {
+            pieces.extend(word.break_apart(width));
         }
     }
-    lines.push(line);
-    lines
+    wrap_first_fit(&pieces, &[width as f64]).into_iter().map(join_words).collect()
+}
+
+/// Each word has the spaces that follow it.
+fn measure_words(text: &str) -> impl Iterator<Item = Word<'_>> {
+    let mut rest = text.trim_start_matches(' ');
+    split_words(text).filter(|word| !word.is_empty()).map(move |word| {
+        let after = &rest[word.len()..];
+        rest = after.trim_start_matches(' ');
+        Word { word, whitespace: &after[..after.len() - rest.len()], penalty: "", width: display_width(word) }
+    })
+}
+
+fn join_words(words: &[Word<'_>]) -> String {
+    let mut line: String = words.iter().flat_map(|word| [word.word, word.whitespace]).collect();
+    line.truncate(line.trim_end_matches(' ').len());
+    line
 }
 
 /// At the spaces that are not between a pair of backticks.
@@ -148,6 +145,8 @@ mod tests {
         assert_eq!(wrap("aa bb cc", Some(5)), ["aa bb", "cc"]);
         assert_eq!(wrap("aaaaaaa b", Some(5)), ["aaaaa", "aa b"]);
         assert_eq!(wrap("日本語 b", Some(4)), ["日本", "語 b"]);
+        assert_eq!(wrap(" a  b  cc", Some(5)), ["a  b", "cc"]);
+        assert_eq!(wrap("", Some(5)), [""]);
         assert_eq!(wrap("aa bb", None), ["aa bb"]);
         assert_eq!(wrap("in /a/long/path b", Some(5)), ["in", "/a/long/path", "b"]);
     }
