@@ -2,13 +2,14 @@
 
 use super::ObserveOptions;
 use crate::diagnostic;
-use crate::facts::{Facts, Observed, QuorumRead, Reason, ReasonKind};
+use crate::facts::{Facts, Observed, QuorumRead, Reason, ReasonKind, Trouble};
 use crate::transport::Deadline;
+use backon::{ConstantBuilder, Retryable};
 use futures_util::future::join_all;
 use std::time::Duration;
 
 /// How soon a refused quorum read is tried again.
-pub(crate) const RETRY_AFTER: Duration = Duration::from_millis(50);
+const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// How much longer a quorum read may take once it is clear that too few voters answer.
 const NO_QUORUM_GRACE: Duration = Duration::from_millis(250);
@@ -57,6 +58,42 @@ pub(crate) async fn repeat_slow_reads(
 pub(crate) async fn time_read<T, E>(read: impl Future<Output = Result<T, E>>) -> Option<f64> {
     let began = Deadline::after(Duration::ZERO);
     read.await.ok().map(|_| began.elapsed_ms())
+}
+
+pub(crate) struct FailedRead {
+    pub(crate) trouble: Trouble,
+    /// Of the last attempt alone.
+    pub(crate) took_ms: f64,
+    /// The server's words for the attempt before it.
+    pub(crate) earlier_refusal: Option<String>,
+}
+
+/// Reads until a quorum answers, and returns the milliseconds of that attempt. A server may serve a read soon after it refused one
+/// during an election: `is_temporary` recognises such a refusal.
+pub(crate) async fn retry_refused_read<T, F: Future<Output = Result<T, Trouble>>>(
+    deadline: Deadline,
+    is_temporary: impl Fn(&FailedRead) -> bool,
+    read: impl Fn() -> F,
+) -> Result<f64, FailedRead> {
+    let attempt = || async {
+        let began = Deadline::after(Duration::ZERO);
+        match read().await {
+            Ok(_) => Ok(began.elapsed_ms()),
+            Err(trouble) => Err(FailedRead { trouble, took_ms: began.elapsed_ms(), earlier_refusal: None }),
+        }
+    };
+    let mut earlier_refusal = None;
+    let result = attempt
+        .retry(ConstantBuilder::new().with_delay(RETRY_AFTER).without_max_times())
+        .sleep(async |pause| diagnostic::pause(pause).await)
+        .when(|failed| is_temporary(failed) && deadline.remaining() > RETRY_AFTER)
+        .notify(|failed, _| earlier_refusal = Some(failed.trouble.detail.to_string()))
+        .await;
+    if result.as_ref().is_err_and(is_temporary) {
+        // The report then says that the read was refused for the whole time.
+        diagnostic::pause(deadline.remaining()).await;
+    }
+    result.map_err(|failed| FailedRead { earlier_refusal, ..failed })
 }
 
 /// For an error that does not speak of the quorum, such as that of a rate limit. It proves neither a quorum nor its loss.

@@ -4,15 +4,12 @@
 use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
+use backon::{ExponentialBuilder, Retryable};
 use std::time::Duration;
 
-/// Pauses before the next attempts: on a busy machine, a server notices late that a connection was closed.
-const RETRY_PAUSES: [Duration; 4] = [
-    Duration::from_millis(50),
-    Duration::from_millis(100),
-    Duration::from_millis(200),
-    Duration::from_millis(400),
-];
+/// 50, 100, 200 and 400 ms: on a busy machine, a server notices late that a connection was closed.
+const RETRY_PAUSES: ExponentialBuilder =
+    ExponentialBuilder::new().with_min_delay(Duration::from_millis(50)).with_max_times(4);
 
 /// Whether the server may have refused the connection because of its limit.
 pub(crate) fn is_closed_without_answer(trouble: &Trouble) -> bool {
@@ -21,15 +18,13 @@ pub(crate) fn is_closed_without_answer(trouble: &Trouble) -> bool {
 
 pub(crate) async fn retry_if_refused<T, F: Future<Output = Result<T, Trouble>>>(
     deadline: Deadline,
-    is_refused: impl Fn(&Result<T, Trouble>) -> bool,
+    is_refused: impl Fn(&Trouble) -> bool,
     attempt: impl Fn() -> F,
 ) -> Result<T, Trouble> {
-    for pause in RETRY_PAUSES {
-        let outcome = attempt().await;
-        if !is_refused(&outcome) || deadline.remaining() <= pause {
-            return outcome;
-        }
-        diagnostic::pause(pause).await;
-    }
-    attempt().await
+    attempt
+        .retry(RETRY_PAUSES)
+        .sleep(async |pause| diagnostic::pause(pause).await)
+        .when(is_refused)
+        .adjust(|_, pause| pause.filter(|pause| *pause < deadline.remaining()))
+        .await
 }

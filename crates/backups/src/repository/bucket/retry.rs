@@ -1,6 +1,7 @@
 //! When a request is repeated, and how long an attempt may be silent.
 
 use super::fault::Cause;
+use backon::{BackoffBuilder, ExponentialBuilder};
 use std::time::Duration;
 
 /// From the first failure of a request. A download begins to count again after each progress.
@@ -9,10 +10,13 @@ pub(super) const RETRY_TIME: Duration = Duration::from_secs(180);
 /// Without a byte sent or received.
 pub(super) const STALL_TIME: Duration = Duration::from_secs(20);
 
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
-
 /// A shipper goes on at most this long after the end of an outage.
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+
+const PAUSES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(100))
+    .with_max_delay(LONGEST_PAUSE)
+    .without_max_times();
 
 const QUICK_RETRIES: u32 = 3;
 const QUICK_TIME: Duration = Duration::from_secs(3);
@@ -51,7 +55,7 @@ pub(super) fn decide(
     standing: Standing,
     limit: Option<Duration>,
 ) -> Decision {
-    let pause = FIRST_PAUSE.saturating_mul(1 << failures.count.saturating_sub(1).min(16)).min(LONGEST_PAUSE);
+    let pause = PAUSES.build().nth(failures.count.saturating_sub(1) as usize).unwrap_or(LONGEST_PAUSE);
     let is_patient = match cause {
         Cause::Busy => standing != Standing::GivenUp,
         // Before the first answer, the address is more likely wrong than the store away.

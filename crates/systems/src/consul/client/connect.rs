@@ -63,12 +63,10 @@ const MAX_REFUSAL_CHARS: usize = 300;
 
 /// Whether the server may have allowed no further connection from here. It says so before it has read the request, which
 /// confuses the HTTP library.
-fn is_connection_refused(answer: &Result<HttpResponse, Trouble>) -> bool {
-    answer.as_ref().is_err_and(|trouble| {
-        is_closed_without_answer(trouble)
-            || *trouble == over_connection_limit()
-            || trouble.detail.as_str().contains("received unexpected message")
-    })
+fn is_connection_refused(trouble: &Trouble) -> bool {
+    is_closed_without_answer(trouble)
+        || *trouble == over_connection_limit()
+        || trouble.detail.as_str().contains("received unexpected message")
 }
 
 impl<'a> ServerApi<'a> {

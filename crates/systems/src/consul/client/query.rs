@@ -9,9 +9,10 @@ use super::shared_address::find_servers_behind;
 use super::shared_queries::SharedQueries;
 use super::{Consul, client_agent, gossip_keys, metrics, zones};
 use crate::backend::hashicorp::recognise_other_product;
-use crate::backend::quorum_read::{self, RETRY_AFTER, await_quorum_read, record_other_refusal};
+use crate::backend::quorum_read::{
+    self, FailedRead, await_quorum_read, record_other_refusal, retry_refused_read,
+};
 use crate::backend::{ObserveOptions, clock};
-use crate::diagnostic;
 use crate::facts::*;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -357,36 +358,33 @@ pub(super) async fn repeat_slow_reads(consul: &Consul, facts: Facts, options: &O
     quorum_read::repeat_slow_reads(facts, options, read).await
 }
 
-/// Reads until a quorum answers. A server may serve a read soon after it refused one during an election.
 async fn retry_quorum_read(api: ServerApi<'_>, began: Deadline, deadline: Deadline) -> Observed<QuorumRead> {
-    let mut last_refusal = None;
-    loop {
-        let attempt = Deadline::after(Duration::ZERO);
-        let Err(trouble) = api.get_ok(QUORUM_READ, deadline).await else {
-            return Observed::Known(QuorumRead::Served { ms: attempt.elapsed_ms() });
-        };
-        let failed = |why: String, refused| {
-            Observed::Known(QuorumRead::Failed { why, after_ms: began.elapsed_ms(), refused })
-        };
-        match trouble.kind {
-            TroubleKind::ServerError if trouble.detail.as_str().to_lowercase().contains("rate limit") => {
-                return record_other_refusal(trouble.detail.as_str());
-            }
-            TroubleKind::ServerError => {
-                let refused = attempt.elapsed_ms() >= LEADER_HOLD_MS;
-                diagnostic::pause(RETRY_AFTER.min(deadline.remaining())).await;
-                if refused || deadline.remaining().is_zero() {
-                    return failed(trouble.detail.to_string(), refused);
-                }
-                last_refusal = Some(trouble.detail);
-            }
-            // This does not show whether a quorum would have answered.
-            TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => {
-                return Observed::unknown(trouble);
-            }
-            _ => return failed(last_refusal.unwrap_or_else(|| trouble.into()).to_string(), false),
+    let is_temporary = |failed: &FailedRead| {
+        failed.trouble.kind == TroubleKind::ServerError
+            && !is_rate_limit(&failed.trouble)
+            && failed.took_ms < LEADER_HOLD_MS
+    };
+    let read = retry_refused_read(deadline, is_temporary, || api.get_ok(QUORUM_READ, deadline));
+    let FailedRead { trouble, took_ms, earlier_refusal } = match read.await {
+        Ok(ms) => return Observed::Known(QuorumRead::Served { ms }),
+        Err(failed) => failed,
+    };
+    let (why, refused) = match trouble.kind {
+        TroubleKind::ServerError if is_rate_limit(&trouble) => {
+            return record_other_refusal(trouble.detail.as_str());
         }
-    }
+        TroubleKind::ServerError => (trouble.detail.to_string(), took_ms >= LEADER_HOLD_MS),
+        // A refusal of the token does not show whether a quorum would have answered.
+        TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => {
+            return Observed::unknown(trouble);
+        }
+        _ => (earlier_refusal.unwrap_or_else(|| trouble.to_string()), false),
+    };
+    Observed::Known(QuorumRead::Failed { why, after_ms: began.elapsed_ms(), refused })
+}
+
+fn is_rate_limit(trouble: &Trouble) -> bool {
+    trouble.detail.as_str().to_lowercase().contains("rate limit")
 }
 
 fn record_denial(denied: &mut BTreeMap<String, Reason>, path: &str, trouble: Option<&Trouble>) {

@@ -5,7 +5,9 @@ use super::response::{MemberDetails, MemberStatus};
 use super::{Etcd, EtcdError, auth, http_pages, parse, parse_address};
 use crate::backend::ObserveOptions;
 use crate::backend::membership::ListedMembers;
-use crate::backend::quorum_read::{self, RETRY_AFTER, await_quorum_read, record_other_refusal};
+use crate::backend::quorum_read::{
+    self, FailedRead, await_quorum_read, record_other_refusal, retry_refused_read,
+};
 use crate::backend::refused_connection::retry_if_refused;
 use crate::diagnostic;
 use crate::facts::{EndpointOrigin, EtcdStatus, Facts, Observed, QuorumRead, Trouble, TroubleKind};
@@ -212,8 +214,8 @@ pub(super) async fn fetch_status(client: &Client, deadline: Deadline) -> Result<
 }
 
 /// Our own requests may be those that reached the limit.
-fn is_stream_refused<T>(answer: &Result<T, Trouble>) -> bool {
-    answer.as_ref().is_err_and(|trouble| *trouble == connect::too_many_streams())
+fn is_stream_refused(trouble: &Trouble) -> bool {
+    *trouble == connect::too_many_streams()
 }
 
 /// The quorum read and the HTTP pages, queried at the same time as the status and given up if that fails.
@@ -285,38 +287,33 @@ pub(super) async fn repeat_slow_reads(etcd: &Etcd, facts: Facts, options: &Obser
     quorum_read::repeat_slow_reads(facts, options, read).await
 }
 
-/// Reads until a quorum answers. A server may serve a read soon after it refused one during an election (`leader changed`,
-/// `no leader`).
+/// During an election, a server refuses with `leader changed` or `no leader`.
 async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline) -> Observed<QuorumRead> {
-    let mut last_refusal = None;
-    loop {
-        let attempt = Deadline::after(Duration::ZERO);
-        let mut kv = client.kv_client();
+    let read = || async {
         // The key that etcdctl's `endpoint health` reads: it need not exist.
-        let read =
-            await_response(deadline, kv.get("health", Some(GetOptions::new().with_count_only()))).await;
-        let served = Observed::Known(QuorumRead::Served { ms: attempt.elapsed_ms() });
-        let Err(trouble) = read else { return served };
-        let failed = |why: String, refused| {
-            Observed::Known(QuorumRead::Failed { why, after_ms: began.elapsed_ms(), refused })
+        await_response(deadline, client.kv_client().get("health", Some(GetOptions::new().with_count_only())))
+            .await
+    };
+    let is_temporary = |failed: &FailedRead| {
+        failed.trouble.kind == TroubleKind::ServerError && !is_learner_refusal(&failed.trouble)
+    };
+    let FailedRead { trouble, took_ms, earlier_refusal } =
+        match retry_refused_read(deadline, is_temporary, read).await {
+            Ok(ms) => return Observed::Known(QuorumRead::Served { ms }),
+            Err(failed) => failed,
         };
-        match trouble.kind {
-            // The server authorises a linearizable read only after the quorum confirmed it (etcd server/etcdserver/
-            // v3_server.go Range): a refusal for lack of permission proves that a quorum answered.
-            TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => return served,
-            TroubleKind::ServerError if !is_learner_refusal(&trouble) => {
-                last_refusal = Some(trouble.detail);
-                diagnostic::pause(RETRY_AFTER.min(deadline.remaining())).await;
-                if !deadline.remaining().is_zero() {
-                    continue;
-                }
-            }
-            TroubleKind::ServerError => last_refusal = Some(trouble.detail),
-            _ if last_refusal.is_none() => return failed(trouble.to_string(), false),
-            _ => {}
+    let after_ms = began.elapsed_ms();
+    match (trouble.kind, earlier_refusal) {
+        // The server authorises a linearizable read only after the quorum confirmed it (etcd server/etcdserver/
+        // v3_server.go Range): a refusal for lack of permission proves that a quorum answered.
+        (TroubleKind::PermissionDenied | TroubleKind::Unauthenticated, _) => {
+            Observed::Known(QuorumRead::Served { ms: took_ms })
         }
-        let why = last_refusal.unwrap_or_default();
-        return judge_refusal(why.to_string(), began.elapsed_ms());
+        (TroubleKind::ServerError, _) => judge_refusal(trouble.detail.to_string(), after_ms),
+        (_, Some(why)) => judge_refusal(why, after_ms),
+        (_, None) => {
+            Observed::Known(QuorumRead::Failed { why: trouble.to_string(), after_ms, refused: false })
+        }
     }
 }
 

@@ -80,6 +80,8 @@ pub(super) async fn ask_word(
     deadline: Deadline,
 ) -> Result<String, Trouble> {
     let material = zookeeper.connection.credentials.tls_for(address);
-    let is_refused = |answer: &Result<_, Trouble>| answer.as_ref().is_err_and(is_closed_without_answer);
-    retry_if_refused(deadline, is_refused, || try_word(zookeeper, address, word, material, deadline)).await
+    retry_if_refused(deadline, is_closed_without_answer, || {
+        try_word(zookeeper, address, word, material, deadline)
+    })
+    .await
 }

@@ -163,9 +163,8 @@ impl Session {
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
         let credentials = &zookeeper.connection.credentials;
-        let is_refused = |session: &Result<_, Trouble>| session.as_ref().is_err_and(is_closed_without_answer);
         let session = login::open_session(login, "/", deadline, async |login| {
-            retry_if_refused(deadline, is_refused, || {
+            retry_if_refused(deadline, is_closed_without_answer, || {
                 Session::try_open(credentials, address, login, timeout, deadline)
             })
             .await

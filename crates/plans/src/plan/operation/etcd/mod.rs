@@ -55,6 +55,7 @@ use super::AnyOperation;
 use crate::backend::membership::MemberChangeError;
 use crate::diagnostic;
 use crate::plan::prelude::*;
+use backon::{ConstantBuilder, Retryable};
 
 variants! {
     /// What can be done to an etcd cluster.
@@ -109,21 +110,20 @@ pub(in crate::plan) async fn retry_until_ready<F: Future<Output = Result<(), Mem
 ) -> Result<(), ErrorChain> {
     let deadline = Deadline::after(SERVER_TIMEOUT);
     let mut wait = None;
-    loop {
-        match ask().await {
-            Ok(()) => return Ok(()),
-            Err(MemberChangeError::NotYet(why)) if deadline.remaining().is_zero() => {
-                return Err(ErrorChain::msg(why));
-            }
-            Err(MemberChangeError::NotYet(why)) => {
+    let asked = ask
+        .retry(ConstantBuilder::new().with_delay(POLL_INTERVAL / 2).without_max_times())
+        .sleep(async |pause| diagnostic::pause(pause).await)
+        .when(|error| matches!(error, MemberChangeError::NotYet(_)) && !deadline.remaining().is_zero())
+        .notify(|error, _| {
+            if let MemberChangeError::NotYet(why) = error {
                 let reason = format!("etcd does not accept the change yet: {why}");
                 wait.get_or_insert_with(|| diagnostic::Wait::begin(&reason)).change_reason(&reason);
-                diagnostic::pause(POLL_INTERVAL / 2).await;
             }
-            Err(MemberChangeError::Refused(why)) => return Err(ErrorChain::msg(why)),
-            Err(MemberChangeError::InDoubt(trouble) | MemberChangeError::NotAsked(trouble)) => {
-                return Err(ErrorChain::from(trouble));
-            }
+        });
+    asked.await.map_err(|error| match error {
+        MemberChangeError::NotYet(why) | MemberChangeError::Refused(why) => ErrorChain::msg(why),
+        MemberChangeError::InDoubt(trouble) | MemberChangeError::NotAsked(trouble) => {
+            ErrorChain::from(trouble)
         }
-    }
+    })
 }
