@@ -4,7 +4,7 @@ use super::chain::BrokenEvidence;
 use super::evidence::DrillRecord;
 use super::report::{DrillReport, DrillVerdict, DrilledCluster};
 use super::scenarios::find_scenario;
-use crate::value::version_numbers;
+use crate::value::{AgeStyle, format_age, version_numbers};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -111,7 +111,11 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
     let limit = question.max_age.as_secs_f64();
     let is_newest = records.iter().rfind(counts).is_some_and(|newest| has_result(&newest));
     let later = if is_newest { "" } else { " A later drill had no result." };
-    let why = format!("Passed {} ago (limit {}).{later}", format_age(age), format_age(limit));
+    let why = format!(
+        "Passed {} ago (limit {}).{later}",
+        format_age(age, AgeStyle::Span),
+        format_age(limit, AgeStyle::Span)
+    );
     match age {
         age if age < 0.0 => answer(
             DrillState::Due,
@@ -152,15 +156,6 @@ fn describe_cluster(cluster: &DrilledCluster) -> String {
 /// `3.6` counts every `3.6.x`, `3.6.1` only itself.
 fn matches_version(version: &str, wanted: &str) -> bool {
     version == wanted || version.strip_prefix(wanted).is_some_and(|rest| rest.starts_with('.'))
-}
-
-fn format_age(seconds: f64) -> String {
-    match seconds {
-        short if short < 120.0 => format!("{short:.0} s"),
-        short if short < 7200.0 => format!("{:.0} minutes", short / 60.0),
-        short if short < 172_800.0 => format!("{:.0} hours", short / 3600.0),
-        long => format!("{:.0} days", long / 86_400.0),
-    }
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::facts::{
     ConsulChecksum, ConsulDataDir, ConsulFiles, ConsulLog, ConsulRaftSnapshot, ConsulSecrets, ConsulSnapshot,
     ConsulVaultStorage, FilesVerdict,
 };
-use crate::value::{format_bytes, format_count};
+use crate::value::{AgeStyle, format_age, format_bytes, format_count};
 
 /// Writes what the files hold.
 pub(super) fn write_consul_files(files: &ConsulFiles, page: &mut Page) {
@@ -53,7 +53,9 @@ fn write_snapshot_details(snapshot: &ConsulSnapshot, files: &ConsulFiles, page: 
     } else {
         page.fact("id", &snapshot.id.clone().unwrap_or_else(unknown));
     }
-    let age = snapshot.age_seconds.map_or_else(String::new, |age| format!(", {}", format_age(age)));
+    let age = snapshot
+        .age_seconds
+        .map_or_else(String::new, |age| format!(", {}", format_age(age, AgeStyle::Sentence)));
     let taken = snapshot.taken_at.as_ref().map(|taken| format!("{taken}{age}"));
     page.fact("taken", &taken.unwrap_or_else(unknown));
     let index = snapshot.index.zip(snapshot.term).map(|(index, term)| format!("{index} of term {term}"));
@@ -236,19 +238,6 @@ fn write_log_tail(log: &ConsulLog, page: &mut Page) {
     page.fact("key changes", &format!("{}{rest}", log.behind_changes[..shown].join(", ")));
 }
 
-/// `3 hours ago`, in the largest unit.
-fn format_age(seconds: f64) -> String {
-    let units = [(86_400.0, "day"), (3600.0, "hour"), (60.0, "minute")];
-    if seconds < 0.0 {
-        return "in the future: a clock is wrong".to_owned();
-    }
-    let unit = units.iter().find(|(unit, ..)| seconds >= *unit);
-    unit.map_or_else(
-        || "less than a minute ago".to_owned(),
-        |(unit, name)| format!("{} ago", format_count((seconds / unit) as u64, name)),
-    )
-}
-
 pub fn write_consul_log_header(page: &mut Page) {
     writeln!(page, "{:>10} {:>6} {:>8}  OPERATION", "INDEX", "TERM", "BYTES")
 }
@@ -410,7 +399,7 @@ mod tests {
         files.unread = vec!["raft.db: permission denied".into()];
         files.verdict = FilesVerdict::Undecided;
         assert!(render_text(&files, Some(80), false).contains("UNDECIDED"));
-        let ages = [-1.0, 30.0, 90.0, 200_000.0].map(format_age);
+        let ages = [-1.0, 30.0, 90.0, 200_000.0].map(|age| format_age(age, AgeStyle::Sentence));
         let expected =
             ["in the future: a clock is wrong", "less than a minute ago", "1 minute ago", "2 days ago"];
         assert_eq!(ages, expected);

@@ -5,7 +5,7 @@ use super::text::escape;
 use crate::offline::{SnapshotContent, SnapshotManifest};
 use crate::profile::SnapshotFormat;
 use crate::snapshot::{KeyDifferenceKind, KeyDifferences, StoredSnapshot};
-use crate::value::{format_bytes, format_count};
+use crate::value::{AgeStyle, format_age, format_bytes, format_count};
 
 /// What was saved.
 pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
@@ -79,7 +79,7 @@ pub fn write_stored_snapshots(
         };
         vec![
             escape(&kept.file),
-            kept.age_seconds.map_or_else(|| "-".into(), format_age),
+            kept.age_seconds.map_or_else(|| "-".into(), |age| format_age(age as f64, AgeStyle::Column)),
             match (find_number(&kept.file), &kept.manifest) {
                 (Some(number), Some(manifest)) => format!("#{number} {}", escape(&manifest.cluster)),
                 (Some(number), None) => format!("#{number}"),
@@ -94,16 +94,6 @@ pub fn write_stored_snapshots(
     let rows: Vec<Vec<String>> = kept.iter().map(row).collect();
     let header = ["FILE", "AGE", "CLUSTER", "MEMBER", "REVISION", "SIZE", "VERIFIED"];
     page.condensed_grid(&header, &rows, &["FILE", "CLUSTER", "VERIFIED"], &["CLUSTER", "VERIFIED", "MEMBER"]);
-}
-
-fn format_age(seconds: i64) -> String {
-    match seconds {
-        ..0 => "in the future".to_owned(),
-        0..120 => format!("{seconds}s"),
-        120..7200 => format!("{}m", seconds / 60),
-        7200..172_800 => format!("{}h", seconds / 3600),
-        _ => format!("{}d", seconds / 86_400),
-    }
 }
 
 /// How the keys of two files differ.

@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 
-/// A typed value in a finding. The table prints `1.9 GiB`, JSON prints a number.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
     Count(u64),
@@ -138,6 +137,71 @@ pub fn format_millis(ms: f64) -> String {
     }
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AgeStyle {
+    /// `90m`.
+    Column,
+    /// `90 min ago`, as page.js writes it. A clock may be ahead by a minute.
+    StatusPage,
+    /// `1 hour ago`.
+    Sentence,
+    /// `90 minutes`, rounded to the nearest.
+    Span,
+}
+
+pub fn format_age(seconds: f64, style: AgeStyle) -> String {
+    const UNITS: [(f64, &str, &str, &str); 3] =
+        [(86_400.0, "d", "days", "day"), (3600.0, "h", "h", "hour"), (60.0, "m", "min", "minute")];
+    // "1 h" would stand for anything up to 119 minutes.
+    let least_count = if style == AgeStyle::Sentence { 1.0 } else { 2.0 };
+    let Some((unit, letter, symbol, noun)) =
+        UNITS.into_iter().find(|(unit, ..)| seconds >= least_count * unit)
+    else {
+        return match style {
+            AgeStyle::Column if seconds < 0.0 => "in the future".to_owned(),
+            AgeStyle::Column => format!("{}s", seconds as u64),
+            AgeStyle::StatusPage if seconds < -60.0 => "in the future".to_owned(),
+            AgeStyle::StatusPage => format!("{} s ago", seconds as u64),
+            AgeStyle::Sentence if seconds < 0.0 => "in the future: a clock is wrong".to_owned(),
+            AgeStyle::Sentence => "less than a minute ago".to_owned(),
+            AgeStyle::Span => format!("{seconds:.0} s"),
+        };
+    };
+    let count = seconds / unit;
+    match style {
+        AgeStyle::Column => format!("{}{letter}", count as u64),
+        AgeStyle::StatusPage => format!("{} {symbol} ago", count as u64),
+        AgeStyle::Sentence => format!("{} ago", format_count(count as u64, noun)),
+        AgeStyle::Span => format_count(format_args!("{count:.0}"), noun),
+    }
+}
+
+/// A duration as Go prints and reads it, such as `1m0.5s`, `17.081265ms` or `0`, in milliseconds. humantime also accepts what a server
+/// refuses, such as `1d`.
+pub fn parse_go_duration_ms(mut text: &str) -> Option<f64> {
+    if matches!(text, "" | "0") {
+        return text.parse().ok();
+    }
+    let is_number = |c: char| c.is_ascii_digit() || c == '.';
+    let mut millis = 0.0;
+    while !text.is_empty() {
+        let (number, rest) = text.split_at(text.find(|c| !is_number(c))?);
+        let (unit, rest) = rest.split_at(rest.find(is_number).unwrap_or(rest.len()));
+        let unit_ms = match unit {
+            "h" => 3_600_000.0,
+            "m" => 60_000.0,
+            "s" => 1000.0,
+            "ms" => 1.0,
+            "µs" | "us" => 1e-3,
+            "ns" => 1e-6,
+            _ => return None,
+        };
+        millis += number.parse::<f64>().ok()? * unit_ms;
+        text = rest;
+    }
+    millis.is_finite().then_some(millis)
+}
+
 /// `2026-12-18T16:30:00Z`: UTC, to the second.
 pub fn format_rfc3339(moment: Timestamp) -> String {
     moment.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
@@ -156,5 +220,48 @@ mod tests {
         let counted =
             [(1, "key"), (0, "key"), (2, "entry"), (2, "watch")].map(|(n, noun)| format_count(n, noun));
         assert_eq!(counted, ["1 key", "0 keys", "2 entries", "2 watches"]);
+    }
+
+    #[test]
+    fn durations_as_go_prints_them() {
+        for (text, ms) in [
+            ("0", Some(0.0)),
+            ("0s", Some(0.0)),
+            ("1m0.5s", Some(60_500.0)),
+            ("200ms", Some(200.0)),
+            ("1.5µs", Some(0.0015)),
+            ("87600h0m0s", Some(87_600.0 * 3_600_000.0)),
+            ("never", None),
+            ("", None),
+            ("5", None),
+        ] {
+            assert_eq!(parse_go_duration_ms(text), ms, "{text}");
+        }
+    }
+
+    #[test]
+    fn humantime_accepts_durations_that_go_refuses() {
+        for text in ["1d", "1h 30m", "5min"] {
+            assert!(
+                humantime::parse_duration(text).is_ok() && parse_go_duration_ms(text).is_none(),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn each_style_of_an_age_has_its_words() {
+        let styles = [AgeStyle::Column, AgeStyle::StatusPage, AgeStyle::Sentence, AgeStyle::Span];
+        for (seconds, expected) in [
+            (-61.0, ["in the future", "in the future", "in the future: a clock is wrong", "-61 s"]),
+            (-1.0, ["in the future", "0 s ago", "in the future: a clock is wrong", "-1 s"]),
+            (30.0, ["30s", "30 s ago", "less than a minute ago", "30 s"]),
+            (90.0, ["90s", "90 s ago", "1 minute ago", "90 s"]),
+            (7199.0, ["119m", "119 min ago", "1 hour ago", "120 minutes"]),
+            (7200.0, ["2h", "2 h ago", "2 hours ago", "2 hours"]),
+            (200_000.0, ["2d", "2 days ago", "2 days ago", "2 days"]),
+        ] {
+            assert_eq!(styles.map(|style| format_age(seconds, style)), expected);
+        }
     }
 }

@@ -1,10 +1,10 @@
 //! All clusters in one table.
 
-use super::{ClusterView, StatusPage, draw_badge, format_age};
+use super::{ClusterView, StatusPage, draw_badge};
 use crate::checks::Concern;
 use crate::render::text::escape;
 use crate::report::{ClusterReport, Standing};
-use crate::value::format_count;
+use crate::value::{AgeStyle, format_age, format_count};
 use maud::{Html, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -97,7 +97,7 @@ pub(super) fn draw_backup_age(page: &StatusPage<'_>, report: &ClusterReport) -> 
 pub(super) fn draw_recovery_point(page: &StatusPage<'_>, report: &ClusterReport) -> Html {
     let Some(point) = &report.recovery_point else { return draw_backup_age(page, report) };
     html! { span title=(point.time) {
-        @if point.seconds_behind == 0 { "up to date" } @else { (format_age(point.seconds_behind as i64).replace(" ago", " behind")) }
+        @if point.seconds_behind == 0 { "up to date" } @else { (format_age(point.seconds_behind as f64, AgeStyle::StatusPage).replace(" ago", " behind")) }
     } }
 }
 

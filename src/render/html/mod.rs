@@ -15,7 +15,7 @@ use crate::quorum::QuorumState;
 use crate::report::fsync_history::FsyncHistory;
 use crate::report::{CheckReport, ClusterReport, format_rfc3339};
 use crate::runbook;
-use crate::value::format_count;
+use crate::value::{AgeStyle, format_age};
 use jiff::Timestamp;
 use maud::{DOCTYPE, Html, html};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
@@ -83,7 +83,7 @@ impl StatusPage<'_> {
     /// The script keeps the age current.
     fn draw_age(&self, moment: Timestamp, is_data: bool) -> Html {
         let text = match self.is_served {
-            true => format_age(self.now.duration_since(moment).as_secs()),
+            true => format_age(self.now.duration_since(moment).as_secs() as f64, AgeStyle::StatusPage),
             false => moment.strftime("%Y-%m-%d %H:%M UTC").to_string(),
         };
         let exact = format_rfc3339(moment);
@@ -225,17 +225,6 @@ fn draw_markdown(text: &'static str, cluster: Option<&str>) -> Html {
     let mut markup = String::new();
     pulldown_cmark::html::push_html(&mut markup, events);
     Html::from_already_escaped(markup)
-}
-
-/// As page.js writes it.
-fn format_age(seconds: i64) -> String {
-    match seconds {
-        ..-60 => "in the future".to_owned(),
-        -60..120 => format!("{} s ago", seconds.max(0)),
-        120..7200 => format!("{} min ago", seconds / 60),
-        7200..172_800 => format!("{} h ago", seconds / 3600),
-        _ => format!("{} ago", format_count(seconds / 86_400, "day")),
-    }
 }
 
 /// The worst is the least.

@@ -3,6 +3,7 @@
 use super::BuiltInError;
 use super::line::compile;
 use crate::facts::history::{EventKind, SignKind};
+use crate::value::parse_go_duration_ms;
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde::Deserialize;
 use std::sync::LazyLock;
@@ -229,7 +230,8 @@ impl Rules {
         let label = found
             .rfind(['=', '(', '['])
             .or_else(|| found.find(|c: char| c.is_ascii_digit())?.checked_sub(1))?;
-        parse_duration(found.get(label + 1..)?)
+        // ZooKeeper has a space before the unit.
+        parse_go_duration_ms(&found.get(label + 1..)?.replace(' ', ""))
     }
 
     pub(super) fn find_hosts<'t>(&self, text: &'t str) -> impl Iterator<Item = &'t str> {
@@ -238,26 +240,6 @@ impl Rules {
         let searched = if may_have_one { text } else { "" };
         self.address.find_iter(searched.as_bytes()).filter_map(|found| text.get(found.range()))
     }
-}
-
-pub(super) fn parse_duration(mut text: &str) -> Option<f64> {
-    let is_number = |c: char| c.is_ascii_digit() || c == '.';
-    let mut millis = 0.0;
-    while !text.is_empty() {
-        let (number, rest) = text.split_at(text.find(|c| !is_number(c))?);
-        let (unit, rest) = rest.split_at(rest.find(is_number).unwrap_or(rest.len()));
-        let unit_ms = match unit.trim() {
-            "h" => 3_600_000.0,
-            "m" => 60_000.0,
-            "s" => 1000.0,
-            "ms" => 1.0,
-            "µs" => 1e-3,
-            _ => 1e-6,
-        };
-        millis += number.parse::<f64>().ok()? * unit_ms;
-        text = rest;
-    }
-    millis.is_finite().then_some(millis)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The trace that etcd logs for a request of more than 100 ms, since 3.5. Its longest step says where the request waited.
 
-use super::rules::parse_duration;
 use crate::facts::history::SignKind;
+use crate::value::parse_go_duration_ms;
 
 pub(super) struct Trace<'a> {
     pub(super) kind: SignKind,
@@ -17,10 +17,10 @@ pub(super) fn parse_trace(message: &str) -> Option<Trace<'_>> {
         return None;
     }
     let (fields, steps) = fields.rsplit_once(" steps=")?;
-    let ms = parse_duration(fields.rsplit_once(" duration=")?.1.split(' ').next()?)?;
+    let ms = parse_go_duration_ms(fields.rsplit_once(" duration=")?.1.split(' ').next()?)?;
     let timed = steps.split("] '").skip(1).filter_map(|step| {
         let (name, rest) = step.split_once('\'')?;
-        Some((name, parse_duration(rest.rsplit_once("duration: ")?.1.split(')').next()?)?))
+        Some((name, parse_go_duration_ms(rest.rsplit_once("duration: ")?.1.split(')').next()?)?))
     });
     let (longest, _) = timed.max_by(|a, b| a.1.total_cmp(&b.1))?;
     let find = |name| Some(fields.split_once(name)?.1.split_once(';')?.0);

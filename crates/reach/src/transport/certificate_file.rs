@@ -45,7 +45,7 @@ impl Decoder<'_> {
         if text.contains("-----BEGIN ") { self.decode_pem(&text) } else { Ok(decode_der(bytes, &text)) }
     }
 
-    /// Blocks may be indented, or on one line.
+    /// Blocks may be indented, on one line, or encrypted. rustls's `PemObject` reads none of these, and does not name a block that it skips.
     fn decode_pem(self, text: &str) -> Result<Contents, DecodeError> {
         let mut found = Contents::default();
         for block in text.split("-----BEGIN ").skip(1) {
@@ -114,6 +114,19 @@ fn decode_der(mut der: &[u8], text: &str) -> Contents {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use rustls::pki_types::pem::PemObject;
+
+    #[test]
+    fn rustls_does_not_read_pem_as_people_paste_it() {
+        let plain = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
+        assert!(CertificateDer::from_pem_slice(plain.as_bytes()).is_ok());
+        let indented = format!("  {}", plain.replace('\n', "\n  "));
+        for text in [indented, plain.replace('\n', " "), plain.replace('\n', "\\n")] {
+            assert!(CertificateDer::from_pem_slice(text.as_bytes()).is_err(), "{text}");
+            let decoded = Decoder { password: None, needs_keys: false }.decode(text.as_bytes());
+            assert!(decoded.is_ok_and(|found| found.certificates.len() == 1), "{text}");
+        }
+    }
 
     proptest! {
         #[test]

@@ -3,7 +3,6 @@
 
 use crate::address::Address;
 use crate::backend::DECLARED_PREFIX;
-use crate::backend::hashicorp::parse_duration_ms;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::rancher::find_data_dir;
@@ -20,6 +19,7 @@ use crate::offline::read_stored_members;
 use crate::service::{ServiceManager, Unit};
 use crate::target::{DeclaredMember, KnownPeers, TlsFiles};
 use crate::transport::Deadline;
+use crate::value::parse_go_duration_ms;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -195,7 +195,7 @@ pub(super) async fn describe_server(
 
 /// etcd reads it only after it has opened its ports, so no validator gets so far (embed/etcd.go).
 fn judge_retention(text: &str) -> Option<String> {
-    let is_valid = text.is_empty() || text.parse::<f64>().is_ok() || parse_duration_ms(text).is_some();
+    let is_valid = text.is_empty() || text.parse::<f64>().is_ok() || parse_go_duration_ms(text).is_some();
     (!is_valid).then(|| {
         format!("auto-compaction-retention is `{text}`, but must be a number, or a duration such as 24h")
     })

@@ -1,8 +1,8 @@
 //! `/v1/agent/self`: who a server is, how it was started, and raft's own numbers.
 
-use super::parse::parse_duration_ms;
 use crate::facts::{ConsulSettings, Observed, RaftServer, RaftStats};
 use crate::transport::limits::check_member_list;
+use crate::value::parse_go_duration_ms;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -164,7 +164,7 @@ impl Agent {
             applied_index: number("applied_index"),
             last_snapshot_index: number("last_snapshot_index"),
             fsm_pending: number("fsm_pending"),
-            last_contact_ms: self.find_stat("raft", "last_contact").and_then(parse_duration_ms),
+            last_contact_ms: self.find_stat("raft", "last_contact").and_then(parse_go_duration_ms),
             protocol: number("protocol_version"),
             leader_address: self.find_stat("consul", "leader_addr").unwrap_or_default().to_owned(),
         })
@@ -206,8 +206,8 @@ impl Agent {
             dev_mode: debug.dev_mode,
             data_dir: debug.data_dir.clone(),
             read_replica: debug.read_replica,
-            heartbeat_ms: debug.consul_raft_heartbeat_timeout.as_deref().and_then(parse_duration_ms),
-            lease_ms: debug.consul_raft_leader_lease_timeout.as_deref().and_then(parse_duration_ms),
+            heartbeat_ms: debug.consul_raft_heartbeat_timeout.as_deref().and_then(parse_go_duration_ms),
+            lease_ms: debug.consul_raft_leader_lease_timeout.as_deref().and_then(parse_go_duration_ms),
             log_store: debug.raft_log_store_config.as_ref().and_then(|store| store.backend.clone()),
             snapshot_threshold: debug.raft_snapshot_threshold.filter(|entries| *entries > 0),
             log_verification: debug

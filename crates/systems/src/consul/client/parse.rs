@@ -1,9 +1,9 @@
 //! Parses Consul's answers into facts.
 
 use crate::backend::hashicorp::parse_answer;
-pub(super) use crate::backend::hashicorp::parse_duration_ms;
 use crate::facts::*;
 use crate::transport::limits::check_member_list;
+use crate::value::parse_go_duration_ms;
 use jiff::Timestamp;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -133,8 +133,8 @@ pub(super) fn parse_autopilot(body: &[u8]) -> Result<AutopilotConfig, Trouble> {
         cleanup_dead_servers: read.cleanup_dead_servers,
         min_quorum: read.min_quorum,
         max_trailing_logs: read.max_trailing_logs,
-        last_contact_ms: parse_duration_ms(&read.last_contact_threshold),
-        stabilization_ms: parse_duration_ms(&read.server_stabilization_time),
+        last_contact_ms: parse_go_duration_ms(&read.last_contact_threshold),
+        stabilization_ms: parse_go_duration_ms(&read.server_stabilization_time),
         redundancy_zone_tag: read.redundancy_zone_tag,
     })
 }
@@ -171,7 +171,7 @@ pub(super) fn parse_autopilot_health(body: &[u8], now: Timestamp) -> Result<Auto
         let health = ServerHealth {
             healthy: server.healthy,
             voter: server.voter,
-            last_contact_ms: parse_duration_ms(&server.last_contact),
+            last_contact_ms: parse_go_duration_ms(&server.last_contact),
             last_term: server.last_term,
             last_index: server.last_index,
             stable_seconds: server.stable_since.map(|since| now.duration_since(since).as_secs_f64()),
@@ -247,26 +247,4 @@ pub(super) fn parse_keyring(body: &[u8]) -> Result<(Vec<GossipKeys>, BTreeSet<St
         primary_of: counts(pool.primary_keys),
     });
     Ok((read.collect(), keys))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn durations_as_go_prints_them() {
-        for (text, ms) in [
-            ("0", Some(0.0)),
-            ("0s", Some(0.0)),
-            ("1m0.5s", Some(60_500.0)),
-            ("200ms", Some(200.0)),
-            ("1.5µs", Some(0.0015)),
-            ("87600h0m0s", Some(87_600.0 * 3_600_000.0)),
-            ("never", None),
-            ("", None),
-            ("5", None),
-        ] {
-            assert_eq!(parse_duration_ms(text), ms, "{text}");
-        }
-    }
 }

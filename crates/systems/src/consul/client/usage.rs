@@ -3,7 +3,7 @@
 use super::Consul;
 use super::connect::ServerConnection;
 use super::metrics::{MetricsPage, Sample, find_known_name};
-use super::parse::{parse_duration_ms, parse_json};
+use super::parse::parse_json;
 use crate::backend::hashicorp::fetch_unnamed_snapshot;
 use crate::backend::snapshots::SnapshotSource;
 use crate::backend::usage::{AskedMember, FurtherSettings, ScanDepth, UsageSource};
@@ -13,6 +13,7 @@ use crate::facts::{CommonFacts, Trouble};
 use crate::format::consul::count_by_prefix;
 use crate::offline::consul::verify_archive;
 use crate::transport::Deadline;
+use crate::value::parse_go_duration_ms;
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::Value;
@@ -223,7 +224,7 @@ fn flatten_settings(name: &str, value: &Value, into: &mut BTreeMap<String, Strin
                 .for_each(|(field, value)| flatten_settings(&format!("{name}{dot}{field}"), value, into));
         }
         Value::Bool(_) | Value::Number(_) => drop(into.insert(name.to_owned(), value.to_string())),
-        Value::String(text) if parse_duration_ms(text).is_some() => {
+        Value::String(text) if parse_go_duration_ms(text).is_some() => {
             drop(into.insert(name.to_owned(), text.clone()))
         }
         Value::String(_) | Value::Array(_) | Value::Null => {}

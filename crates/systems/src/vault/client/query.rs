@@ -5,7 +5,7 @@ use super::connect::{REDIRECT, ServerApi, is_other_refusal, is_token_refusal, re
 use super::{Vault, parse_cluster_address};
 use crate::backend::connection::is_settled;
 use crate::backend::hashicorp::metrics::parse_metrics;
-use crate::backend::hashicorp::{parse_answer, parse_duration_ms, recognise_other_product};
+use crate::backend::hashicorp::{parse_answer, recognise_other_product};
 use crate::backend::membership::ListedMembers;
 use crate::backend::quorum_read::{self, record_other_refusal};
 use crate::backend::{ObserveOptions, clock};
@@ -16,6 +16,7 @@ use crate::transport::address::Address;
 use crate::transport::diagnose::ExpectedService;
 use crate::transport::http::HttpResponse;
 use crate::transport::limits::check_member_list;
+use crate::value::parse_go_duration_ms;
 use jiff::Timestamp;
 use serde::Deserialize;
 use std::cell::Cell;
@@ -440,7 +441,7 @@ async fn read_health(
     let describe = |server: Server| ServerHealth {
         healthy: server.healthy,
         voter: matches!(server.status.as_str(), "leader" | "voter"),
-        last_contact_ms: parse_duration_ms(&server.last_contact),
+        last_contact_ms: parse_go_duration_ms(&server.last_contact),
         last_term: server.last_term,
         last_index: server.last_index,
         stable_seconds: server
@@ -467,8 +468,8 @@ async fn read_autopilot(api: &ServerApi, deadline: Deadline) -> Result<Autopilot
         cleanup_dead_servers: page.cleanup_dead_servers,
         min_quorum: page.min_quorum,
         max_trailing_logs: page.max_trailing_logs,
-        last_contact_ms: parse_duration_ms(&page.last_contact_threshold),
-        stabilization_ms: parse_duration_ms(&page.server_stabilization_time),
+        last_contact_ms: parse_go_duration_ms(&page.last_contact_threshold),
+        stabilization_ms: parse_go_duration_ms(&page.server_stabilization_time),
         redundancy_zone_tag: String::new(),
     })
 }
