@@ -271,7 +271,7 @@ pub struct DrillReport {
 #[cfg(test)]
 impl DrillReport {
     /// A passed drill of three members.
-    pub(super) fn sample(id: &str) -> DrillReport {
+    pub(crate) fn sample(id: &str) -> DrillReport {
         DrillReport {
             schema: SCHEMA.into(),
             id: id.into(),

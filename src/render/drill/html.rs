@@ -1,13 +1,15 @@
-//! A drill as one page that needs nothing else: no script, no file, no network.
+//! A drill as one page that needs nothing else: no script, no file, no network. maud escapes markup, and `escape` control
+//! characters.
 
-use super::timeline::{draw_timeline, escape_html};
+use super::timeline::draw_timeline;
 use super::{describe_servers, format_duration, recovery_times};
 use crate::drill::evidence::DrillRecord;
 use crate::drill::readiness;
 use crate::drill::report::{DrillVerdict, Expectation, ExpectationResult};
 use crate::drill::scenarios::find_scenario;
-use crate::render::Page;
+use crate::render::{Page, escape};
 use crate::value::format_bytes;
+use maud::{DOCTYPE, Html, html};
 
 const STYLE: &str = "
 :root { --ink: #1b1f24; --soft: #5b6470; --line: #d8dde3; --paper: #ffffff; --good: #1a7f4b; --bad: #c0392b; \
@@ -33,74 +35,76 @@ svg .work { fill: var(--work); } svg .human { fill: var(--human); } svg .around 
 svg line.moment { stroke: var(--bad); stroke-width: 1; stroke-dasharray: 3 3; } svg text.moment { fill: var(--bad); }
 ";
 
+const LEGEND: [(&str, &str); 5] = [
+    ("good", "acknowledged writes per second"),
+    ("bad", "failed writes; dashed: an event"),
+    ("human", "finding the fault and planning"),
+    ("work", "the fault and the repair"),
+    ("around", "setting up and judging the drill"),
+];
+
 pub(super) fn write_html(record: &DrillRecord, page: &mut Page) {
     let report = &record.report;
-    let verdict = report.verdict.name();
-    writeln!(page, "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">");
-    writeln!(page, "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">");
-    writeln!(
-        page,
-        "<title>Drill {}: {verdict}</title>\n<style>{STYLE}</style>\n</head>\n<body>",
-        escape_html(&report.scenario)
-    );
-    writeln!(
-        page,
-        "<h1>{} <span class=\"{verdict}\">{}</span></h1>",
-        escape_html(&report.scenario),
-        verdict_text(report.verdict)
-    );
-    writeln!(
-        page,
-        "<div class=\"soft\">{} · began {} · {} · quorate {}</div>",
-        escape_html(&report.id),
-        escape_html(&report.began_at),
-        escape_html(&describe_servers(record)),
-        escape_html(&report.quorate)
-    );
-    if let Some(scenario) = find_scenario(&report.scenario) {
-        writeln!(page, "<p>{}</p>", escape_html(scenario.about));
-    }
-    let facts = super::list_audit_facts(record)
-        .into_iter()
-        .map(|(name, text)| format!("<b>{name}:</b> {}", escape_html(&text)));
-    writeln!(page, "<p style=\"overflow-wrap:anywhere\">{}</p>", facts.collect::<Vec<_>>().join("<br>"));
-    write_numbers(record, page);
-    if report.scenario != readiness::SCENARIO.slug {
-        writeln!(page, "<h2>Timeline</h2>\n<div class=\"scroll\">{}</div>", draw_timeline(report));
-        write_legend(record, page);
-    }
-    writeln!(page, "<h2>Expectations</h2>\n<table>");
-    for expectation in &report.expectations {
-        write_expectation(expectation, page);
-    }
-    writeln!(page, "</table>");
-    for note in &report.notes {
-        writeln!(page, "<p>{}</p>", escape_html(note));
-    }
-    write_wrong_keys(record, page);
-    write_recoveries(record, page);
-    write_evidence(record, page);
-    writeln!(page, "</body>\n</html>");
+    let document = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                title { "Drill " (escape(&report.scenario)) ": " (report.verdict.name()) }
+                style { (Html::from_already_escaped_const(STYLE)) }
+            }
+            body {
+                (draw_heading(record))
+                (draw_numbers(record))
+                @if report.scenario != readiness::SCENARIO.slug {
+                    h2 { "Timeline" }
+                    div.scroll { (draw_timeline(report)) }
+                    (draw_legend(record))
+                }
+                h2 { "Expectations" }
+                table { @for expectation in &report.expectations { (draw_expectation(expectation)) } }
+                @for note in &report.notes { p { (escape(note)) } }
+                (draw_wrong_keys(record))
+                (draw_recoveries(record))
+                (draw_evidence(record))
+            }
+        }
+    };
+    writeln!(page, "{}", document.into_string());
 }
 
-fn write_legend(record: &DrillRecord, page: &mut Page) {
-    writeln!(page, "<ul class=\"legend soft\">");
-    for (color, meaning) in [
-        ("good", "acknowledged writes per second"),
-        ("bad", "failed writes; dashed: an event"),
-        ("human", "finding the fault and planning"),
-        ("work", "the fault and the repair"),
-        ("around", "setting up and judging the drill"),
-    ] {
-        writeln!(page, "<li><i style=\"background: var(--{color})\"></i>{meaning}</li>");
+fn draw_heading(record: &DrillRecord) -> Html {
+    let report = &record.report;
+    html! {
+        h1 { (escape(&report.scenario)) " " span class=(report.verdict.name()) { (verdict_text(report.verdict)) } }
+        div.soft {
+            (escape(&report.id)) " · began " (escape(&report.began_at)) " · " (escape(&describe_servers(record)))
+            " · quorate " (escape(&report.quorate))
+        }
+        @if let Some(scenario) = find_scenario(&report.scenario) { p { (escape(scenario.about)) } }
+        p style="overflow-wrap:anywhere" {
+            @for (at, (name, text)) in super::list_audit_facts(record).iter().enumerate() {
+                @if at > 0 { br; }
+                b { (name) ":" } " " (escape(text))
+            }
+        }
     }
-    writeln!(page, "</ul>");
-    if record.report.writes.is_some() {
-        writeln!(
-            page,
-            "<p class=\"soft\">A client writes during the whole drill. <b>Lost</b>: acknowledged, and missing at the end. \
-             <b>Reappeared</b>: an old value is back. <b>Unclear</b>: the client got no answer, so both results are right.</p>"
-        );
+}
+
+fn draw_legend(record: &DrillRecord) -> Html {
+    html! {
+        ul.legend.soft {
+            @for (color, meaning) in LEGEND { li { i style={ "background: var(--" (color) ")" } {} (meaning) } }
+        }
+        @if record.report.writes.is_some() {
+            p.soft {
+                "A client writes during the whole drill. "
+                b { "Lost" } ": acknowledged, and missing at the end. "
+                b { "Reappeared" } ": an old value is back. "
+                b { "Unclear" } ": the client got no answer, so both results are right."
+            }
+        }
     }
 }
 
@@ -112,7 +116,7 @@ fn verdict_text(verdict: DrillVerdict) -> &'static str {
     }
 }
 
-fn write_numbers(record: &DrillRecord, page: &mut Page) {
+fn draw_numbers(record: &DrillRecord) -> Html {
     let report = &record.report;
     let mut pairs: Vec<(String, String)> =
         recovery_times(record).into_iter().map(|(name, time)| (name.to_owned(), time)).collect();
@@ -124,92 +128,67 @@ fn write_numbers(record: &DrillRecord, page: &mut Page) {
     }
     let measures = report.measures.iter().map(|m| (m.what.clone(), format!("{} {}", m.value, m.unit)));
     pairs.extend(measures);
-    writeln!(page, "<div class=\"numbers\">");
-    for (name, value) in pairs {
-        writeln!(
-            page,
-            "<div><b>{}</b><span class=\"soft\">{}</span></div>",
-            escape_html(&value),
-            escape_html(&name)
-        );
+    html! {
+        div.numbers { @for (name, value) in &pairs { div { b { (escape(value)) } span.soft { (escape(name)) } } } }
     }
-    writeln!(page, "</div>");
 }
 
-fn write_expectation(expectation: &Expectation, page: &mut Page) {
+fn draw_expectation(expectation: &Expectation) -> Html {
     let (class, word) = match expectation.held {
         ExpectationResult::Yes => ("pass", "holds"),
         ExpectationResult::No => ("fail", "failed"),
         ExpectationResult::Unseen => ("invalid", "not checked"),
     };
-    writeln!(
-        page,
-        "<tr><td class=\"{class}\">{word}</td><td>{}</td><td class=\"soft\">{}</td></tr>",
-        escape_html(&expectation.what),
-        escape_html(&super::describe_result(expectation))
-    )
-}
-
-fn write_wrong_keys(record: &DrillRecord, page: &mut Page) {
-    let sentences: Vec<&String> = record.report.writes.iter().flat_map(|writes| &writes.wrong).collect();
-    if sentences.is_empty() {
-        return;
-    }
-    writeln!(page, "<h2>Keys with wrong values</h2>\n<ul>");
-    for sentence in sentences {
-        writeln!(page, "<li>{}</li>", escape_html(sentence));
-    }
-    writeln!(page, "</ul>");
-}
-
-fn write_recoveries(record: &DrillRecord, page: &mut Page) {
-    for recovery in &record.report.recoveries {
-        writeln!(page, "<h2>Recovery {}</h2>\n<table>", escape_html(&recovery.run_id));
-        let steps = format!("{} of {} done", recovery.steps_done, recovery.steps);
-        let clusters =
-            format!("{} became {}", recovery.old_cluster, recovery.new_cluster.as_deref().unwrap_or("–"));
-        let stopped = recovery.stopped.as_deref().unwrap_or("–");
-        let rows = [
-            ("expected data loss", recovery.loss.as_str()),
-            ("data from", recovery.seed.as_str()),
-            ("steps", steps.as_str()),
-            ("cluster", clusters.as_str()),
-            ("stopped", stopped),
-        ];
-        for (name, value) in rows {
-            writeln!(page, "<tr><th>{name}</th><td>{}</td></tr>", escape_html(value));
+    html! {
+        tr {
+            td class=(class) { (word) }
+            td { (escape(&expectation.what)) }
+            td.soft { (escape(&super::describe_result(expectation))) }
         }
-        writeln!(page, "</table>");
     }
 }
 
-fn write_evidence(record: &DrillRecord, page: &mut Page) {
+fn draw_wrong_keys(record: &DrillRecord) -> Html {
+    let sentences: Vec<&String> = record.report.writes.iter().flat_map(|writes| &writes.wrong).collect();
+    html! {
+        @if !sentences.is_empty() {
+            h2 { "Keys with wrong values" }
+            ul { @for sentence in sentences { li { (escape(sentence)) } } }
+        }
+    }
+}
+
+fn draw_recoveries(record: &DrillRecord) -> Html {
+    html! {
+        @for recovery in &record.report.recoveries {
+            @let new_cluster = recovery.new_cluster.as_deref().unwrap_or("–");
+            h2 { "Recovery " (escape(&recovery.run_id)) }
+            table {
+                tr { th { "expected data loss" } td { (escape(&recovery.loss)) } }
+                tr { th { "data from" } td { (escape(&recovery.seed)) } }
+                tr { th { "steps" } td { (recovery.steps_done) " of " (recovery.steps) " done" } }
+                tr { th { "cluster" } td { (escape(&recovery.old_cluster)) " became " (escape(new_cluster)) } }
+                tr { th { "stopped" } td { (escape(recovery.stopped.as_deref().unwrap_or("–"))) } }
+            }
+        }
+    }
+}
+
+fn draw_evidence(record: &DrillRecord) -> Html {
     let machine = &record.report.machine;
-    writeln!(
-        page,
-        "<h2>Evidence</h2>\n<p class=\"soft\">{}: {}, {} processors, {}; the drill took {}.</p>",
-        escape_html(&machine.host),
-        escape_html(&machine.system),
-        machine.processors,
-        format_bytes(machine.memory_bytes),
-        format_duration(record.report.duration_ms)
-    );
-    if record.files.is_empty() {
-        return;
+    html! {
+        h2 { "Evidence" }
+        p.soft {
+            (escape(&machine.host)) ": " (escape(&machine.system)) ", " (machine.processors) " processors, "
+            (format_bytes(machine.memory_bytes)) "; the drill took " (format_duration(record.report.duration_ms)) "."
+        }
+        @if !record.files.is_empty() {
+            p.soft { "SHA-256 of the previous record: " (escape(&record.follows)) }
+            table {
+                @for file in &record.files {
+                    tr { td { (escape(&file.path)) } td { (format_bytes(file.bytes)) } td.hash { (escape(&file.sha256)) } }
+                }
+            }
+        }
     }
-    writeln!(
-        page,
-        "<p class=\"soft\">SHA-256 of the previous record: {}</p>\n<table>",
-        escape_html(&record.follows)
-    );
-    for file in &record.files {
-        writeln!(
-            page,
-            "<tr><td>{}</td><td>{}</td><td class=\"hash\">{}</td></tr>",
-            escape_html(&file.path),
-            format_bytes(file.bytes),
-            escape_html(&file.sha256)
-        );
-    }
-    writeln!(page, "</table>");
 }
