@@ -15,7 +15,7 @@
 
 pub use quorate_backups::{repository, snapshot};
 pub use quorate_checks::{baseline, causes, checks, explain, finding, guards, logs, runbook};
-pub use quorate_files::{files, format, input, offline, os, private, spool, trust};
+pub use quorate_files::{files, format, input, offline, os, private, procfs, spool, trust};
 pub use quorate_model::{
     acceptance, address, advice, consent, copies, error, facts, failure, hazard, membership, policy, profile,
     quorum, quote, start, stored, text, value,

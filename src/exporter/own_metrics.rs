@@ -1,6 +1,7 @@
 //! `/metrics`: the exporter itself.
 
 use super::Exporter;
+use crate::procfs::find_kibibytes;
 use crate::trust;
 use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, clock_gettime};
@@ -92,6 +93,5 @@ pub(super) fn draw_own_metrics(exporter: &Exporter, in_flight: usize, are_files_
 
 fn read_resident_bytes() -> Option<f64> {
     let status = trust::read_text("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    Some(line.trim_end_matches("kB").trim().parse::<f64>().ok()? * 1024.0)
+    Some(find_kibibytes(status.as_bytes(), "VmRSS:")? as f64)
 }

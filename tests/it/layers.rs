@@ -5,7 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules that take values and return values: no clock, no network, no files, no async.
-const PURE: [&str; 16] = [
+const PURE: [&str; 17] = [
+    "procfs",
     "copies",
     "explain",
     "logs",

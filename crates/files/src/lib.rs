@@ -3,6 +3,7 @@
 //! Internal to quorate: any release may change it. Each module uses only those declared before it.
 //!
 //! - `os`: the system calls that only Linux has
+//! - `procfs`: the text of the files in `/proc`, of this machine or another
 //! - `trust`, `private`, `input`: which files may be opened, those that quorate keeps, and the secrets that the user gives
 //! - `spool`: lists and maps that are too large for memory
 //! - `format`: bytes to values
@@ -16,6 +17,7 @@ use quorate_model::{
 };
 
 pub mod os;
+pub mod procfs;
 pub mod trust;
 pub mod private;
 pub mod input;

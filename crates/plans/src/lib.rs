@@ -10,7 +10,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 use quorate_backups::{repository, snapshot};
-use quorate_files::{files, format, offline, os, private, spool, trust};
+use quorate_files::{files, format, offline, os, private, procfs, spool, trust};
 use quorate_model::{
     acceptance, address, advice, consent, copies, error, facts, failure, hazard, membership, profile, quorum,
     quote, start, stored, value,

@@ -9,7 +9,7 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
-use quorate_files::{files, format, input, offline, os, private, trust};
+use quorate_files::{files, format, input, offline, os, private, procfs, trust};
 use quorate_model::{
     address, consent, copies, error, facts, failure, membership, policy, profile, quorum, quote, stored,
     value,

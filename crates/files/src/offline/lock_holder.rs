@@ -2,6 +2,7 @@
 
 use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::LockHolder;
+use crate::procfs::{Lock, list_held_locks};
 use crate::{os, trust};
 use std::fs::{self, TryLockError};
 use std::os::unix::fs::MetadataExt;
@@ -15,7 +16,7 @@ pub(super) fn find_lock_holder(files: &[&Path]) -> Result<Option<LockHolder>, Er
     }
     let table = trust::read_record(Path::new("/proc/locks"))
         .context("a server may be using the files: /proc/locks cannot be read")?;
-    let locks: Vec<Lock> = String::from_utf8_lossy(&table).lines().filter_map(Lock::parse).collect();
+    let locks: Vec<Lock> = list_held_locks(&table).collect();
     Ok(find_among_locks(&locks, files))
 }
 
@@ -38,50 +39,31 @@ fn try_locks(files: &[&Path]) -> Result<Option<LockHolder>, ErrorChain> {
 fn find_among_locks(locks: &[Lock], files: &[&Path]) -> Option<LockHolder> {
     files.iter().find_map(|file| {
         let about = file.metadata().ok()?;
-        let of_file = |lock: &&Lock| lock.inode == about.ino() && lock.may_be_on(about.dev());
-        let lock = locks.iter().find(|lock| of_file(lock) && lock.device == about.dev());
+        let is_anonymous = os::split_device(about.dev()).0 == 0;
+        let of_file =
+            |lock: &&Lock| lock.inode == about.ino() && (is_anonymous || find_device(lock) == about.dev());
+        let lock = locks.iter().find(|lock| of_file(lock) && find_device(lock) == about.dev());
         let lock = lock.or_else(|| locks.iter().find(|lock| of_file(lock)))?;
-        let opened = || {
-            find_process_with_open_file(file, &locks.iter().filter_map(|lock| lock.pid).collect::<Vec<_>>())
-        };
+        let opened =
+            || find_process_with_open_file(file, &locks.iter().filter_map(find_pid).collect::<Vec<_>>());
         // An overlay or btrfs shows another device: then the process must have this file open.
-        if lock.device != about.dev() {
+        if find_device(lock) != about.dev() {
             return opened().map(lock_holder_with_name);
         }
-        Some(match lock.pid.or_else(opened) {
+        Some(match find_pid(lock).or_else(opened) {
             Some(pid) => lock_holder_with_name(pid),
             None => LockHolder { pid: None, command: None },
         })
     })
 }
 
-/// A lock of `/proc/locks`.
-#[derive(Debug, PartialEq, Eq)]
-struct Lock {
-    /// `None` for a lock of an open file description, which has no process.
-    pid: Option<u32>,
-    device: u64,
-    inode: u64,
+fn find_device(lock: &Lock) -> u64 {
+    os::join_device(lock.devmaj, lock.devmin)
 }
 
-impl Lock {
-    /// `1: FLOCK  ADVISORY  WRITE 1234 fe:01:5678 0 EOF`; waiting locks have `->` behind the number.
-    fn parse(line: &str) -> Option<Lock> {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        if words.get(1) == Some(&"->") || !matches!(words.get(1), Some(&"FLOCK" | &"OFDLCK" | &"POSIX")) {
-            return None;
-        }
-        let pid = words.get(4)?.parse().ok();
-        let mut place = words.get(5)?.split(':');
-        let mut hex = || u32::from_str_radix(place.next()?, 16).ok();
-        let device = os::join_device(hex()?, hex()?);
-        let inode = place.next()?.parse().ok()?;
-        Some(Lock { pid, device, inode })
-    }
-
-    fn may_be_on(&self, device: u64) -> bool {
-        self.device == device || os::split_device(device).0 == 0
-    }
+/// The holder on another machine, as with NFS, has a negative number.
+fn find_pid(lock: &Lock) -> Option<u32> {
+    lock.pid?.try_into().ok()
 }
 
 /// A process that has this very file open: those in `first` are asked first, then all.
@@ -114,16 +96,6 @@ pub fn find_server_on(path: &Path) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn lock_lines_are_parsed() {
-        let parsed = Lock::parse("1: FLOCK  ADVISORY  WRITE 1234 fe:01:5678 0 EOF").expect("a lock");
-        assert_eq!((parsed.pid, parsed.inode), (Some(1234), 5678));
-        assert_eq!(parsed.device, rustix::fs::makedev(0xfe, 1));
-        assert_eq!(Lock::parse("3: OFDLCK ADVISORY  WRITE -1 08:02:9 0 EOF").expect("a lock").pid, None);
-        assert_eq!(Lock::parse("3: -> FLOCK  ADVISORY  WRITE 9 08:02:9 0 EOF"), None);
-        assert_eq!(Lock::parse("nonsense"), None);
-    }
 
     #[test]
     fn locks_are_detected() {

@@ -1,5 +1,5 @@
-//! The system calls that only Linux has. `tests/it/layers.rs` keeps them here. Files in `/proc` are read where they are needed:
-//! they can be missing on Linux too.
+//! The system calls that only Linux has. `tests/it/layers.rs` keeps them here. Files in `/proc` are read where they are needed,
+//! and parsed in `procfs`: they can be missing on Linux too.
 
 #[cfg(target_os = "linux")]
 mod linux;

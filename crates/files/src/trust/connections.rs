@@ -2,6 +2,7 @@
 
 use super::read_record;
 use crate::os;
+use crate::procfs::list_tcp_sockets;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
@@ -13,7 +14,7 @@ pub fn is_own_connection(from: SocketAddr, port: u16) -> bool {
     // The list of a busy machine takes tenths of a second to read, so it comes second.
     let user = os::find_connection_user(from.port(), port).unwrap_or_else(|_| {
         let connections = read_record(Path::new(CONNECTIONS)).ok()?;
-        find_connection_owner(&String::from_utf8_lossy(&connections), from.port(), port)
+        find_connection_owner(&connections, from.port(), port)
     });
     from.ip() == Ipv4Addr::LOCALHOST && user == Some(rustix::process::geteuid().as_raw())
 }
@@ -30,16 +31,11 @@ pub fn open_own_port() -> io::Result<TcpListener> {
     Ok(listener)
 }
 
-/// The user of the loopback connection between two ports. `/proc/net/tcp` has address:port in hexadecimal in its second
-/// and third column, the state in the fourth and the user in the eighth. A closed socket has the user 0, and the inode 0
-/// in the tenth.
-fn find_connection_owner(connections: &str, from: u16, to: u16) -> Option<u32> {
-    let ends = (format!("0100007F:{from:04X}"), format!("0100007F:{to:04X}"));
-    connections.lines().find_map(|line| {
-        let columns: Vec<&str> = line.split_whitespace().collect();
-        let is_it = columns.get(1) == Some(&ends.0.as_str()) && columns.get(2) == Some(&ends.1.as_str());
-        (is_it && columns.get(9) != Some(&"0")).then(|| columns.get(7)?.parse().ok()).flatten()
-    })
+/// The user of the loopback connection between two ports. A closed socket has the user 0, and the inode 0.
+fn find_connection_owner(connections: &[u8], from: u16, to: u16) -> Option<u32> {
+    let ends = [from, to].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    let mut open = list_tcp_sockets(connections).filter(|socket| socket.inode != 0);
+    open.find(|socket| [socket.local_address, socket.remote_address] == ends).map(|socket| socket.uid)
 }
 
 #[cfg(test)]
@@ -48,7 +44,7 @@ mod tests {
 
     #[test]
     fn finds_the_owner_of_a_connection() {
-        let listed = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
+        let listed = b"  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
             \x20  0: 0100007F:1F90 0100007F:C350 01 00000000:00000000 00:00000000 00000000     0        0 1 1\n\
             \x20  1: 0100007F:C350 0100007F:1F90 01 00000000:00000000 00:00000000 00000000  1000        0 2 1\n";
         assert_eq!(find_connection_owner(listed, 50000, 8080), Some(1000));
@@ -58,7 +54,7 @@ mod tests {
     /// Otherwise any user could send a request to a relay of root, and close the connection before it is accepted.
     #[test]
     fn a_closed_connection_is_not_that_of_root() {
-        let closed = "0: 0100007F:0001 0100007F:0002 05 00000000:00000000 03:00001770 00000000 0 0 0 3";
+        let closed = b"0: 0100007F:0001 0100007F:0002 05 00000000:00000000 03:00001770 00000000 0 0 0 3";
         assert_eq!(find_connection_owner(closed, 1, 2), None);
         let listener = open_own_port().expect("a port");
         let port = listener.local_addr().expect("bound").port();

@@ -3,6 +3,7 @@
 
 use super::{Host, HostError};
 use crate::deadline::Deadline;
+use crate::procfs::list_control_groups;
 use std::path::Path;
 
 /// Bytes of the file: a line for each of a dozen hierarchies.
@@ -23,7 +24,6 @@ pub enum ProcessOrigin {
     Other,
 }
 
-/// Reads it for a process of the host.
 pub async fn find_process_origin(
     host: &dyn Host,
     pid: u32,
@@ -36,8 +36,8 @@ pub async fn find_process_origin(
 
 /// `9:name=systemd:/system.slice/etcd.service` (v1) or `0::/system.slice/etcd.service` (v2).
 fn parse_origin(text: &str) -> ProcessOrigin {
-    let paths = || text.lines().filter_map(|line| line.splitn(3, ':').nth(2));
-    let parts = || paths().flat_map(|path| path.split('/'));
+    let groups: Vec<_> = list_control_groups(text).collect();
+    let parts = || groups.iter().flat_map(|group| group.pathname.split('/'));
     if parts().any(|part| part.contains("kubepods")) {
         return ProcessOrigin::Pod;
     }

@@ -1,5 +1,7 @@
 //! `/proc/locks`: finds the holder of a lock without taking the lock.
 
+use crate::procfs::{Lock, LockKind, list_held_locks};
+
 /// Whether any process holds an exclusive lock on the file with this device and inode.
 ///
 /// The kernel lists the device of the super block. On btrfs, overlayfs and NFS, `stat` can report another one. Both are
@@ -10,38 +12,16 @@ pub(super) fn is_exclusively_locked(locks: &str, dev: u64, ino: u64) -> bool {
 
 /// Processes that hold an exclusive lock on the file. For a lock of an open file description, the process is not listed.
 pub(super) fn exclusive_holders(locks: &str, dev: u64, ino: u64) -> Vec<u32> {
-    exclusive_locks(locks, dev, ino).filter_map(|lock| lock.pid).collect()
+    exclusive_locks(locks, dev, ino).filter_map(|lock| lock.pid?.try_into().ok()).collect()
 }
 
-fn exclusive_locks(locks: &str, dev: u64, ino: u64) -> impl Iterator<Item = FileLock> {
+fn exclusive_locks(locks: &str, dev: u64, ino: u64) -> impl Iterator<Item = Lock> {
     let (major, minor) = crate::os::split_device(dev);
-    locks.lines().filter_map(parse_lock).filter(move |lock| {
-        let device = (lock.major, lock.minor) == (major, minor) || (lock.major == 0 && major == 0);
-        lock.exclusive && lock.ino == ino && device
+    list_held_locks(locks.as_bytes()).filter(move |lock| {
+        let device =
+            (lock.devmaj.into(), lock.devmin.into()) == (major, minor) || (lock.devmaj == 0 && major == 0);
+        matches!(lock.kind, LockKind::Write) && lock.inode == ino && device
     })
-}
-
-struct FileLock {
-    pid: Option<u32>,
-    exclusive: bool,
-    major: u64,
-    minor: u64,
-    ino: u64,
-}
-
-/// `1: FLOCK ADVISORY WRITE PID MAJOR:MINOR:INODE START END`. A waiting lock has `->` after its number.
-fn parse_lock(line: &str) -> Option<FileLock> {
-    let fields: Vec<&str> = line.split_whitespace().collect();
-    let [_, kind, _, access, pid, file, ..] = fields.as_slice() else { return None };
-    if !matches!(*kind, "FLOCK" | "POSIX" | "OFDLCK") {
-        return None;
-    }
-    let mut parts = file.split(':');
-    let mut hex = || u64::from_str_radix(parts.next()?, 16).ok();
-    let major = hex()?;
-    let minor = hex()?;
-    let ino = parts.next()?.parse().ok()?;
-    Some(FileLock { pid: pid.parse().ok(), exclusive: *access == "WRITE", major, minor, ino })
 }
 
 #[cfg(test)]

@@ -32,9 +32,10 @@ pub mod trusted;
 mod takeover;
 pub mod volumes;
 
+pub use crate::procfs::ProcessStat;
 pub use error::{HostError, HostOperation, LACKS_ROOT};
 pub use pool::{HOST_TIMEOUT, Hosts};
-pub use process::{Process, ProcessId, ProcessStat, Signal};
+pub use process::{Process, ProcessId, Signal};
 
 use crate::consent::Consent;
 use crate::error::ErrorChain;

@@ -96,4 +96,23 @@ mod tests {
         assert_eq!(layers("lowerdir+=/a/2/fs,lowerdir+=/a\\040b/1/fs,upperdir=/a/3/fs"), expected);
         assert!(layers("lowerdir=2/fs:1/fs").is_empty() && find_root_layers(INFO).is_empty());
     }
+
+    #[test]
+    fn procfs_core_loses_paths_and_layers() {
+        use procfs_core::FromRead;
+        use procfs_core::process::{MountInfo, MountInfos};
+        let escaped = MountInfos::from_read(INFO).expect("valid");
+        assert_eq!(escaped.0[1].mount_point, Path::new("/var/lib/e\\040tcd"));
+
+        let latin1 = b"30 22 0:40 / /caf\xe9 rw - tmpfs tmpfs rw\n";
+        assert!(MountInfos::from_read(&latin1[..]).is_err());
+        assert_eq!(
+            find_mount_id(latin1, Path::new(&OsString::from_vec(b"/caf\xe9/etcd".to_vec()))),
+            Some(30)
+        );
+
+        let layered = MountInfo::from_line("1 0 0:1 / / rw - overlay overlay lowerdir+=/a,lowerdir+=/b")
+            .expect("valid");
+        assert_eq!(layered.super_options, [("lowerdir+".to_owned(), Some("/b".to_owned()))].into());
+    }
 }

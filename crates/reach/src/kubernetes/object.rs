@@ -122,6 +122,6 @@ mod tests {
     #[test]
     fn an_object_that_cannot_be_parsed_is_an_error_with_its_cause() {
         let trouble = parse_object::<Pod>(json!({ "spec": { "containers": 1 } })).expect_err("refused");
-        assert!(trouble.detail.contains("expected a sequence"), "{trouble}");
+        assert!(trouble.detail.as_str().contains("expected a sequence"), "{trouble}");
     }
 }

@@ -1,7 +1,7 @@
 //! The other programs of this machine that write to the device of a data directory.
 
 use crate::facts::DiskWriter;
-use crate::trust;
+use crate::{procfs, trust};
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -54,7 +54,7 @@ fn read_written_bytes() -> BTreeMap<u32, u64> {
     let read = |entry: std::fs::DirEntry| {
         let pid = entry.file_name().to_str()?.parse().ok()?;
         let counters = trust::read_text(entry.path().join("io")).ok()?;
-        Some((pid, counters.lines().find_map(|line| line.strip_prefix("write_bytes: "))?.parse().ok()?))
+        Some((pid, procfs::find_number(counters.as_bytes(), "write_bytes:")?))
     };
     std::fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(read).collect()
 }

@@ -8,6 +8,7 @@ use crate::facts::{
 use crate::host::local::{list_stats, read_process};
 use crate::host::{Host, Process, ProcessStat};
 use crate::port_probe::peer_files::read_pem_files;
+use crate::procfs::{TICKS_PER_SECOND, parse_kernel_stats};
 use crate::transport::Deadline;
 use crate::trust::{self, redact_arguments, redact_variables};
 use std::collections::BTreeMap;
@@ -20,9 +21,6 @@ const PREFIX: &str = "ETCD_";
 
 /// Of a member without `--name`.
 const DEFAULT_NAME: &str = "default";
-
-/// `USER_HZ`, in which the kernel reports the start of a process.
-const TICKS_PER_SECOND: f64 = 100.0;
 
 /// Start times are equal up to rounding.
 const TOLERANCE_SECONDS: f64 = 0.05;
@@ -56,7 +54,9 @@ impl LocalEnvironments {
         }
         let listing = std::thread::Builder::new().spawn(|| ProcessList {
             stats: list_stats(),
-            boot_seconds: trust::read_text("/proc/stat").ok().and_then(|text| parse_boot_time(&text)),
+            boot_seconds: trust::read_text("/proc/stat")
+                .ok()
+                .and_then(|text| Some(parse_kernel_stats(&text)?.btime as f64)),
         })?;
         Ok(LocalEnvironments { listing: Some(listing), ..LocalEnvironments::default() })
     }
@@ -120,18 +120,14 @@ fn read_peer_files(vars: &EtcdVars, process: &Process) -> Option<PeerFiles> {
     Some(read_pem_files(find("peer-cert-file")?, find("peer-key-file"), find("peer-trusted-ca-file")?))
 }
 
-/// `btime 1795600000`.
-fn parse_boot_time(text: &str) -> Option<f64> {
-    text.lines().find_map(|line| line.strip_prefix("btime "))?.trim().parse().ok()
-}
-
 fn member_start_ticks(member: &EtcdMember, boot_seconds: Option<f64>) -> Option<f64> {
     let started = member.metrics.known()?.process_start_seconds?;
-    Some((started - boot_seconds?) * TICKS_PER_SECOND)
+    Some((started - boot_seconds?) * TICKS_PER_SECOND as f64)
 }
 
 fn is_same_start(started: Option<f64>, ticks: u64) -> bool {
-    started.is_some_and(|started| (started - ticks as f64).abs() <= TOLERANCE_SECONDS * TICKS_PER_SECOND)
+    started
+        .is_some_and(|started| (started - ticks as f64).abs() <= TOLERANCE_SECONDS * TICKS_PER_SECOND as f64)
 }
 
 /// Arguments alone do not identify a process: on each machine, they may be the same.
@@ -266,6 +262,5 @@ mod tests {
                 .reason()
                 .is_some_and(|why| why.as_str().contains("root"))
         );
-        assert_eq!(parse_boot_time("cpu 1 2\nbtime 1795600000\n"), Some(1_795_600_000.0));
     }
 }

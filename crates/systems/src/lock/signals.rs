@@ -10,6 +10,7 @@
 //! TERM or INT again, after the command had time to react, kills the command and all that it started.
 
 use super::deadline::BootTime;
+use crate::procfs::find_signal_mask;
 use crate::trust;
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Signal, getpgrp};
@@ -133,12 +134,7 @@ pub fn signal_exit_code(signal: Signal) -> u8 {
 /// Signal n is bit n-1.
 fn read_ignored_signals() -> u64 {
     let status = trust::read_record(Path::new("/proc/self/status")).unwrap_or_default();
-    parse_ignored_signals(&String::from_utf8_lossy(&status))
-}
-
-fn parse_ignored_signals(status: &str) -> u64 {
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or_default()
+    find_signal_mask(&status, "SigIgn:").unwrap_or_default()
 }
 
 /// Whether a command in our process group has the signal already: a terminal sends Ctrl-C and Ctrl-\ to the whole group in its
@@ -191,12 +187,6 @@ impl EndRequests {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_ignored_signals_are_a_mask() {
-        let ignored = parse_ignored_signals("SigBlk:\t0000000000000000\nSigIgn:\t0000000000001001\n");
-        assert_eq!((ignored & 1, ignored >> 12 & 1, ignored >> 1 & 1), (1, 1, 0));
-    }
 
     #[test]
     fn the_second_request_to_end_kills() {

@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn without_a_snapshot() {
-        let run = |unread: Vec<String>| {
+        let run = |unread: Vec<crate::facts::Reason>| {
             let files = ConsulFiles { unread, ..ConsulFiles::default() };
             CHECK.run_on_file(&FileFacts::Consul(Box::new(files)), &Policy::default())
         };

@@ -9,10 +9,9 @@ pub use sockets::{Socket, SocketTable};
 pub use traffic::{SocketTraffic, measure_traffic};
 
 use crate::facts::activity::{CpuWait, MachineLoad, ProcessUse};
+use crate::procfs::{self, KernelStats, ProcessStat, TICKS_PER_SECOND};
 use std::collections::BTreeMap;
 
-/// `USER_HZ`.
-const TICKS_PER_SECOND: f64 = 100.0;
 /// A control group of version 1 without a limit reports nearly 2^63.
 const NO_LIMIT_BYTES: u64 = 1 << 60;
 
@@ -30,28 +29,20 @@ impl<'a> ProcessFiles<'a> {
         self.0.get(file).copied().unwrap_or_default()
     }
 
-    /// The first word after `name` at the beginning of a line.
     fn find_number(&self, file: &str, name: &str) -> Option<u64> {
-        let rest = self.text(file).lines().find_map(|line| line.strip_prefix(name))?;
-        rest.split_whitespace().next()?.parse().ok()
+        procfs::find_number(self.text(file).as_bytes(), name)
     }
 
     fn find_kibibytes(&self, file: &str, name: &str) -> Option<u64> {
-        self.find_number(file, name)?.checked_mul(1024)
+        procfs::find_kibibytes(self.text(file).as_bytes(), name)
     }
 
-    /// The fields of `stat` from the third on.
-    fn find_stat(&self, field: usize) -> Option<&'a str> {
-        self.text("stat").rsplit_once(')')?.1.split_whitespace().nth(field - 3)
-    }
-
-    fn count_cpu_seconds(&self) -> Option<f64> {
-        let ticks = |field| self.find_stat(field)?.parse::<f64>().ok();
-        Some((ticks(14)? + ticks(15)?) / TICKS_PER_SECOND)
+    fn read_stat(&self) -> Option<ProcessStat> {
+        ProcessStat::parse(self.text("stat").as_bytes())
     }
 
     fn read_uptime(&self) -> Option<f64> {
-        self.text("/proc/uptime").split_whitespace().next()?.parse().ok()
+        procfs::parse_uptime(self.text("/proc/uptime").as_bytes())
     }
 
     /// Of its control group and those above it, in version 2 or 1.
@@ -125,18 +116,12 @@ impl<'a> ProcessFiles<'a> {
         })
     }
 
-    fn list_cpu_ticks(&self) -> Vec<f64> {
-        let line =
-            self.text("/proc/stat").lines().find_map(|line| line.strip_prefix("cpu ")).unwrap_or_default();
-        // The fields after `steal` are included in the first ones.
-        line.split_whitespace().take(8).filter_map(|ticks| ticks.parse().ok()).collect()
-    }
-
     /// Levels are those of `self`, and rates those since `earlier`. `None` if the process was not found.
     pub fn describe_use(&self, earlier: &ProcessFiles<'_>) -> Option<ProcessUse> {
-        let started = self.find_stat(22)?;
+        let (stat, earlier_stat) = (self.read_stat()?, earlier.read_stat());
+        let is_same = earlier_stat.is_some_and(|earlier| earlier.start_ticks == stat.start_ticks);
         let seconds = self.read_uptime().zip(earlier.read_uptime()).map(|(now, then)| now - then);
-        let seconds = seconds.filter(|seconds| *seconds > 0.0 && earlier.find_stat(22) == Some(started));
+        let seconds = seconds.filter(|seconds| *seconds > 0.0 && is_same);
         let grown = |file: &str, name| {
             Some(self.find_number(file, name)?.checked_sub(earlier.find_number(file, name)?)? as f64)
         };
@@ -145,7 +130,13 @@ impl<'a> ProcessFiles<'a> {
             let file = format!("{}/cpu.stat", cpu_limit?.1);
             Some(grown(&file, "nr_throttled ")? / grown(&file, "nr_periods ")?.max(1.0) * 100.0)
         };
-        let cpu = || Some((self.count_cpu_seconds()? - earlier.count_cpu_seconds()?) / seconds?);
+        let cpu = || {
+            Some(
+                stat.cpu_ticks.checked_sub(earlier_stat?.cpu_ticks)? as f64
+                    / TICKS_PER_SECOND as f64
+                    / seconds?,
+            )
+        };
         let written = grown("io", "write_bytes:");
         // Other programs fill and free a shared disk in bursts.
         let filled = || {
@@ -168,7 +159,7 @@ impl<'a> ProcessFiles<'a> {
             disk_free_bytes: self.find_free_bytes(),
             disk_fill_bytes_per_second: filled(),
             files: disk_usage::group_files(self.text("du")),
-            is_suspended: [self.find_stat(3), earlier.find_stat(3)] == [Some("T"); 2],
+            is_suspended: stat.is_stopped() && earlier_stat.is_some_and(|earlier| earlier.is_stopped()),
             machine: self.describe_machine(earlier),
             cpu_wait: seconds.and_then(|_| self.measure_cpu_wait(earlier)),
             collections: seconds
@@ -183,22 +174,26 @@ impl<'a> ProcessFiles<'a> {
     }
 
     fn describe_machine(&self, earlier: &ProcessFiles<'_>) -> Option<MachineLoad> {
-        let grown: Vec<f64> = self
-            .list_cpu_ticks()
-            .iter()
-            .zip(earlier.list_cpu_ticks())
-            .map(|(now, then)| now - then)
-            .collect();
+        let now = procfs::parse_kernel_stats(self.text("/proc/stat"))?;
+        let then = procfs::parse_kernel_stats(earlier.text("/proc/stat"))?;
+        let ticks = list_cpu_ticks(&now)?.into_iter().zip(list_cpu_ticks(&then)?);
+        let grown: Vec<f64> = ticks.map(|(now, then)| now as f64 - then as f64).collect();
         let [_, _, _, idle, iowait, _, _, steal] = grown[..] else { return None };
         let all = Some(grown.iter().sum::<f64>()).filter(|all| *all > 0.0)?;
         let percent = |ticks: f64| (ticks / all * 100.0).round();
         Some(MachineLoad {
-            cores: self.text("/proc/stat").lines().filter(|line| line.starts_with("cpu")).count() as u64 - 1,
+            cores: now.cpu_time.len() as u64,
             busy_percent: percent(all - idle - iowait - steal),
             iowait_percent: percent(iowait),
             steal_percent: percent(steal),
         })
     }
+}
+
+/// The time of guests is part of `user` and `nice`.
+fn list_cpu_ticks(stats: &KernelStats) -> Option<[u64; 8]> {
+    let cpu = &stats.total;
+    Some([cpu.user, cpu.nice, cpu.system, cpu.idle, cpu.iowait?, cpu.irq?, cpu.softirq?, cpu.steal?])
 }
 
 /// Bytes, by an argument such as `-Xmx4g`.
@@ -221,7 +216,7 @@ mod tests {
              ==> status <==\nRssAnon:\t 2048 kB\nVmSwap:\t 0 kB\n\n\
              ==> limits <==\nMax open files            400                  800                  files\n\n\
              ==> /proc/uptime <==\n{uptime}.00 1.00\n\n==> /proc/meminfo <==\nMemTotal: 8388608 kB\n\n\
-             ==> /proc/stat <==\ncpu  {ticks} 0 0 {ticks} {ticks} 0 0 {ticks} 0 0\ncpu0 1\n\n\
+             ==> /proc/stat <==\ncpu  {ticks} 0 0 {ticks} {ticks} 0 0 {ticks} 0 0\ncpu0 1 0 0 0\nctxt 0\nbtime 0\nprocesses 0\n\n\
              ==> schedstat <==\ntask/7/schedstat:{uptime}000000 {}000000 {uptime}\ntask/{uptime}/schedstat:9 9 9\n\n\
              ==> heap <==\n-Xmx1000m\n-Xmx2G\n\n{group}",
             3 * uptime

@@ -1,19 +1,16 @@
 //! `/proc/PID/net/tcp` and `tcp6`: all sockets of the network in which a process lives.
 
 use super::ProcessFiles;
-use core::net::{IpAddr, Ipv6Addr, SocketAddr};
+use crate::procfs::{TcpState, list_tcp_sockets};
+use core::net::SocketAddr;
 use std::collections::BTreeSet;
-
-/// States, as in the kernel's `tcp_states.h`.
-const ESTABLISHED: u8 = 0x01;
-const CLOSE_WAIT: u8 = 0x08;
-const LISTEN: u8 = 0x0a;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Socket {
     pub local: SocketAddr,
     pub remote: SocketAddr,
-    state: u8,
+    is_listener: bool,
+    is_open: bool,
     /// 0 until the server accepts it, and after it is closed.
     pub inode: u64,
 }
@@ -21,7 +18,7 @@ pub struct Socket {
 impl Socket {
     /// Whether it takes a file descriptor of its owner, or will.
     pub fn is_open(&self) -> bool {
-        matches!(self.state, ESTABLISHED | CLOSE_WAIT)
+        self.is_open
     }
 }
 
@@ -34,17 +31,17 @@ pub struct SocketTable {
 
 impl SocketTable {
     pub fn parse(files: &ProcessFiles<'_>) -> SocketTable {
-        let rows = ["net/tcp", "net/tcp6"].into_iter().flat_map(|file| files.text(file).lines());
+        let tables = ["net/tcp", "net/tcp6"].map(|file| files.text(file));
         let inode = |line: &str| line.rsplit_once("socket:[")?.1.strip_suffix(']')?.parse().ok();
         SocketTable {
-            sockets: rows.filter_map(parse_row).collect(),
+            sockets: tables.into_iter().flat_map(list_sockets).collect(),
             own: files.text("fd").lines().filter_map(inode).collect(),
         }
     }
 
     /// Without knowing which process has them.
     pub fn from_rows(rows: &str) -> SocketTable {
-        SocketTable { sockets: rows.lines().filter_map(parse_row).collect(), own: BTreeSet::new() }
+        SocketTable { sockets: list_sockets(rows).collect(), own: BTreeSet::new() }
     }
 
     /// Where the process listens. `known_ports` count only if its files could not be listed.
@@ -55,7 +52,7 @@ impl SocketTable {
         };
         self.sockets
             .iter()
-            .filter(|socket| socket.state == LISTEN)
+            .filter(|socket| socket.is_listener)
             .filter(is_own)
             .map(|socket| socket.local)
             .collect()
@@ -69,7 +66,7 @@ impl SocketTable {
         };
         self.sockets
             .iter()
-            .filter(move |socket| socket.state != LISTEN && listeners.iter().any(|at| is_at(socket, at)))
+            .filter(move |socket| !socket.is_listener && listeners.iter().any(|at| is_at(socket, at)))
     }
 
     /// The other ends, for clients in the same network.
@@ -92,25 +89,14 @@ impl SocketTable {
     }
 }
 
-fn parse_row(row: &str) -> Option<Socket> {
-    let mut columns = row.split_whitespace().skip(1);
-    let (local, remote) = (parse_address(columns.next()?)?, parse_address(columns.next()?)?);
-    let state = u8::from_str_radix(columns.next()?, 16).ok()?;
-    Some(Socket { local, remote, state, inode: columns.nth(5)?.parse().ok()? })
-}
-
-/// The address is in words of 32 bits, as a little-endian machine has them.
-fn parse_address(text: &str) -> Option<SocketAddr> {
-    let (host, port) = text.split_once(':')?;
-    let word = |at: usize| Some(u32::from_str_radix(host.get(8 * at..8 * at + 8)?, 16).ok()?.to_le_bytes());
-    let ip = match host.len() {
-        8 => IpAddr::from(word(0)?),
-        _ => {
-            let bytes: [u8; 16] = [word(0)?, word(1)?, word(2)?, word(3)?].concat().try_into().ok()?;
-            Ipv6Addr::from(bytes).to_canonical()
-        }
-    };
-    Some(SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?))
+fn list_sockets(table: &str) -> impl Iterator<Item = Socket> {
+    list_tcp_sockets(table.as_bytes()).map(|row| Socket {
+        local: row.local_address,
+        remote: row.remote_address,
+        is_listener: row.state == TcpState::Listen,
+        is_open: matches!(row.state, TcpState::Established | TcpState::CloseWait),
+        inode: row.inode,
+    })
 }
 
 #[cfg(test)]

@@ -4,12 +4,10 @@
 use super::find_declared;
 use crate::address::Address;
 use crate::facts::{BackendKind, CommonFacts, Member, TroubleKind};
+use crate::procfs::{TcpNetEntry, TcpState, list_tcp_sockets};
 use crate::target::DeclaredMember;
 use crate::trust::read_record;
 use std::path::Path;
-
-/// In the kernel's tables of sockets.
-const ESTABLISHED: &str = "01";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Doubt {
@@ -74,15 +72,13 @@ fn list_peer_addresses(member: &Member) -> impl Iterator<Item = Address> {
 fn has_remote_callers(port: u16) -> bool {
     let mut tables =
         ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().flat_map(|path| read_record(Path::new(path)));
-    tables.any(|table| String::from_utf8_lossy(&table).lines().any(|row| is_remote_caller(row, port)))
+    tables.any(|table| list_tcp_sockets(&table).any(|socket| is_remote_caller(&socket, port)))
 }
 
 /// A connection from the same address is that of a local client, such as quorate.
-fn is_remote_caller(row: &str, port: u16) -> bool {
-    let mut columns = row.split_whitespace().skip(1);
-    let mut next_address = || columns.next()?.split_once(':');
-    let (Some((own, own_port)), Some((remote, _))) = (next_address(), next_address()) else { return false };
-    columns.next() == Some(ESTABLISHED) && u16::from_str_radix(own_port, 16) == Ok(port) && own != remote
+fn is_remote_caller(socket: &TcpNetEntry, port: u16) -> bool {
+    let own = socket.local_address;
+    socket.state == TcpState::Established && own.port() == port && own.ip() != socket.remote_address.ip()
 }
 
 #[cfg(test)]
@@ -99,7 +95,9 @@ mod tests {
             ("4: 0100000A:094C 00000000:0000 0A 0:0", false),
             ("sl local_address rem_address st", false),
         ] {
-            assert_eq!(is_remote_caller(row, 2380), is_caller, "{row}");
+            let row = format!("{row} 0:0 0 0 0 7");
+            let mut sockets = list_tcp_sockets(row.as_bytes());
+            assert_eq!(sockets.any(|socket| is_remote_caller(&socket, 2380)), is_caller, "{row}");
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Processes of this machine.
 
 use super::super::error::PathError;
-use super::super::process::{self, Process, ProcessId, ProcessStat, Signal};
+use super::super::process::{self, Process, ProcessId, Signal};
 use crate::os;
+use crate::procfs::{ProcessStat, find_effective_id};
 use rustix::io::Errno;
 use rustix::process::Pid;
 use std::collections::BTreeSet;
@@ -48,8 +49,8 @@ pub fn read_process(pid: u32, prefixes: &[&str]) -> Option<Process> {
         id: ProcessId { pid, start_ticks: before.start_ticks },
         argv: process::split_arguments(&read_proc_file(&dir, "cmdline")?),
         env: read_environment(&dir, prefixes),
-        uid: process::parse_effective_id(&status, "Uid:")?,
-        gid: process::parse_effective_id(&status, "Gid:")?,
+        uid: find_effective_id(&status, "Uid:")?,
+        gid: find_effective_id(&status, "Gid:")?,
         cwd: fs::read_link(dir.join("cwd")).ok(),
         exe: fs::read_link(dir.join("exe")).ok(),
     };

@@ -1,7 +1,8 @@
 //! Parses the output of the scripts. `None` means unexpected output.
 
-use super::super::process::{self, Process, ProcessId, ProcessStat};
+use super::super::process::{self, Process, ProcessId};
 use super::super::{FileKind, FileStat, locks, mounts};
+use crate::procfs::{ProcessStat, find_effective_id};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
@@ -121,8 +122,8 @@ fn build_process(pid: u32, record: &ProcessFiles, prefixes: &[&str]) -> Option<P
         } else {
             environ.map(|environ| process::filter_variables(environ, prefixes))
         },
-        uid: process::parse_effective_id(whole("status")?, "Uid:")?,
-        gid: process::parse_effective_id(whole("status")?, "Gid:")?,
+        uid: find_effective_id(whole("status")?, "Uid:")?,
+        gid: find_effective_id(whole("status")?, "Gid:")?,
         cwd,
         exe,
     })

@@ -75,4 +75,12 @@ mod tests {
                      0000000000000000: 00000003 00000000 00000000 0001 03 91204\n";
         assert_eq!(parse_socket_table(table.as_bytes()), ["/opt/vault agent.sock"]);
     }
+
+    #[test]
+    fn procfs_core_cuts_a_path_at_a_space() {
+        use procfs_core::FromRead;
+        let table = b"Num\n0: 00000002 00000000 00010000 0001 01 1201 /opt/vault agent.sock\n";
+        let sockets = procfs_core::net::UnixNetEntries::from_read(&table[..]).expect("valid");
+        assert_eq!(sockets.0[0].path.as_deref(), Some(Path::new("/opt/vault")));
+    }
 }

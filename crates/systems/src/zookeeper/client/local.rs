@@ -5,7 +5,7 @@ use super::admin_server::OTHER_PROPERTIES;
 use super::parse::{self, SERVER_CLASSES};
 use crate::backend::ObserveOptions;
 use crate::backend::exposure::is_world_readable;
-use crate::discovery::memory::read_memory;
+use crate::discovery::memory::{read_memory, read_status_bytes};
 use crate::error::ErrorChain;
 use crate::facts::{
     DataDir, Observed, PeerFiles, ZookeeperConfig, ZookeeperDirectory, ZookeeperFiles, ZookeeperKeyStore,
@@ -15,6 +15,7 @@ use crate::format::process::parse_heap_option;
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostSpec, Process};
 use crate::port_probe::{certificate, peer_files};
+use crate::procfs::{TcpState, list_tcp_sockets};
 use crate::target::DeclaredMember;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
@@ -142,19 +143,12 @@ impl ServerUsers {
 
 fn listening_users(port: u16) -> Vec<u32> {
     let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(|path| trust::read_record(Path::new(path)));
-    let tables = tables.into_iter().flatten().map(|table| String::from_utf8_lossy(&table).into_owned());
-    tables.flat_map(|table| parse_listening_users(&table, port)).collect()
+    tables.into_iter().flatten().flat_map(|table| parse_listening_users(&table, port)).collect()
 }
 
-/// `0: 0100007F:0885 00000000:0000 0A 00000000:00000000 00:00000000 00000000  1000 …`: state 0A listens, field 8 is the user.
-fn parse_listening_users(table: &str, port: u16) -> Vec<u32> {
-    let ending = format!(":{port:04X}");
-    let listener = |line: &str| {
-        let fields: Vec<&str> = line.split_whitespace().collect();
-        let listens = fields.get(1)?.ends_with(&ending) && *fields.get(3)? == "0A";
-        listens.then(|| fields.get(7)?.parse().ok()).flatten()
-    };
-    table.lines().filter_map(listener).collect()
+fn parse_listening_users(table: &[u8], port: u16) -> Vec<u32> {
+    let listeners = list_tcp_sockets(table).filter(|socket| socket.state == TcpState::Listen);
+    listeners.filter(|socket| socket.local_address.port() == port).map(|socket| socket.uid).collect()
 }
 
 struct ServerProcess {
@@ -219,7 +213,7 @@ impl ServerProcess {
                 start: offline::zookeeper::read_start_files(&self.path, &self.text),
                 directories: read_directories(&settings),
                 exposed: self.exposed_files(&settings),
-                swapped_bytes: read_swapped_bytes(self.pid),
+                swapped_bytes: read_status_bytes(self.pid, "VmSwap:"),
                 max_heap_bytes: self.max_heap_bytes,
                 memory: read_memory(self.pid),
                 snapshot: settings.get("dataDir").and_then(|dir| find_newest_snapshot(Path::new(dir), now)),
@@ -263,12 +257,6 @@ fn find_exposed_file(dir: &Path) -> Option<PathBuf> {
         name.starts_with(b"snapshot.") || name.starts_with(b"log.")
     });
     data.max_by_key(|path| (is_world_readable(path), path.clone()))
-}
-
-fn read_swapped_bytes(pid: u32) -> Option<u64> {
-    let status = trust::read_text(format!("/proc/{pid}/status")).ok()?;
-    let kib = status.lines().find_map(|line| line.strip_prefix("VmSwap:"))?;
-    Some(kib.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()?.saturating_mul(1024))
 }
 
 /// The snapshot that the server would start from: `snapshot.ZXID`, possibly compressed. Its content is not read.
@@ -376,7 +364,7 @@ mod tests {
 
     #[test]
     fn the_user_who_listens_is_read_from_the_table_of_sockets() {
-        let table = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
+        let table = b"  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
              0: 0100007F:0885 00000000:0000 0A 00000000:00000000 00:00000000 00000000  1000        0 5 1 0 100 0\n\
              1: 0100007F:0885 0100007F:1234 01 00000000:00000000 00:00000000 00000000  1001        0 6 1 0 100 0\n";
         assert_eq!(parse_listening_users(table, 2181), [1000]);

@@ -7,6 +7,7 @@ mod snapshots;
 use super::response::MemberStatus;
 use super::{Consul, parse_address};
 use crate::backend::ObserveOptions;
+use crate::discovery::memory::read_machine_memory;
 use crate::facts::{
     ConfiguredKey, ConsulConfigFiles, ConsulLocalFacts, ConsulWalDir, KeyringFile, Observed, RaftStats,
 };
@@ -157,14 +158,8 @@ fn read_keyring(path: &Path, process: &Observed<ServerProcess>, now: Timestamp) 
 }
 
 fn read_total_memory() -> Observed<u64> {
-    let total = trust::read_text("/proc/meminfo").ok().and_then(|text| parse_total_memory(&text));
+    let total = read_machine_memory();
     Observed::from_option(total, "/proc/meminfo does not show the total memory")
-}
-
-/// `MemTotal:       16384000 kB`, in bytes.
-fn parse_total_memory(text: &str) -> Option<u64> {
-    let line = text.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
-    line.split_whitespace().next()?.parse::<u64>().ok()?.checked_mul(1024)
 }
 
 impl ServerProcess {
@@ -210,11 +205,5 @@ mod tests {
             let peers = facts.disk.known().and_then(|disk| disk.peers.as_ref()).expect("is kept");
             assert_eq!(peers.problems.len(), problems, "{peers:?}");
         }
-    }
-
-    #[test]
-    fn reads_total_memory() {
-        assert_eq!(parse_total_memory("MemTotal:       16 kB\nMemFree: 1 kB\n"), Some(16_384));
-        assert_eq!(parse_total_memory("MemFree: 1 kB\n"), None);
     }
 }
