@@ -340,6 +340,7 @@ pub(super) fn judge_refusal(why: String, after_ms: f64) -> Observed<QuorumRead> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::ReasonKind;
 
     #[test]
     fn only_a_timeout_of_the_server_speaks_against_the_quorum() {
