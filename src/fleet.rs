@@ -152,15 +152,11 @@ fn receive_all<T>(
             }
             Err(_) => {
                 let limit = humantime::format_duration(limit);
-                return Err(Failure {
-                    kind: FailureKind::Undecided,
-                    message: format!("the answers of the servers could not be read within {limit}"),
-                    advice: Vec::new(),
-                    hazards: Vec::new(),
-                    hints: vec![
-                        "query fewer servers at once: give the endpoint of one that you trust".to_owned(),
-                    ],
-                });
+                return Err(Failure::new(
+                    FailureKind::Undecided,
+                    format!("the answers of the servers could not be read within {limit}"),
+                )
+                .hint("query fewer servers at once: give the endpoint of one that you trust"));
             }
         }
     }

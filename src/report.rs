@@ -24,7 +24,7 @@ use crate::checks::ClusterVerdict;
 use crate::config::Config;
 use crate::config::values::FailOn;
 use crate::facts::{Facts, Member, Observed, Reason, TroubleKind};
-use crate::finding::{Basis, Finding, Severity, Status};
+use crate::finding::{Basis, Finding, Fix, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
 pub use conclusion::{Caller, Conclusion};
@@ -322,6 +322,9 @@ pub struct FindingReport {
     /// The remedy before its commands get their target; `None` if it has none.
     #[serde(skip)]
     pub advice: Option<Advice>,
+    /// What the check has declared, unless other advice has taken its place.
+    #[serde(skip)]
+    pub fix: Option<Fix>,
     /// Why it is unknown; `summary` has the same words.
     #[serde(skip)]
     pub reason: Option<Reason>,

@@ -160,7 +160,7 @@ mod tests {
     fn what_quorate_has_not_saved_is_refused() {
         let refuse = |bytes: &[u8]| read_archive(bytes).expect_err("it is refused");
         assert!(matches!(refuse(b"text"), ArchiveError::Foreign));
-        assert!(matches!(refuse(&pack(r#"{"format": 3}"#)), ArchiveError::Newer(_)));
+        assert!(matches!(refuse(&pack(r#"{"format": 4}"#)), ArchiveError::Newer(_)));
         assert!(matches!(
             refuse(&pack(r#"{"format": 1, "quorate": "", "clusters": []}"#)),
             ArchiveError::Damaged(_)

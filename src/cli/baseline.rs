@@ -4,6 +4,7 @@ use super::files::{replace_file, write_failure};
 use super::observed::observe_options;
 use super::settings::{allow_endpoints_with_operand, hide_argument, load_config, load_settings};
 use super::{Context, OutputFormat, TargetArgs, block_on};
+use crate::advice::Advice;
 use crate::backend::ObserveOptions;
 use crate::baseline::{compare_members, compare_security, explain_unseen, format_baseline, record_baseline};
 use crate::config::values::{DEFAULT_TIMEOUT, duration};
@@ -144,7 +145,7 @@ struct Subject {
     facts: Facts,
     path: PathBuf,
     is_declared: bool,
-    check_hint: String,
+    check_hint: Advice,
 }
 
 fn observe_subject(args: &BaselineArgs, context: &Context) -> Result<Subject, Failure> {
@@ -227,7 +228,7 @@ fn save_baseline(args: &BaselineArgs, is_dry_run: bool, yes: bool, context: &Con
             ConsentRequest { what: &what, word: &facts.cluster, yes: yes || harmful == 0 },
             |prompt| context.prompt(prompt),
         )?;
-        let text = format_baseline(&baseline).map_err(|error| Failure::failed(error.to_string()))?;
+        let text = format_baseline(&baseline).map_err(Failure::failed)?;
         replace_file(&path, text.as_bytes(), context)
             .map_err(|error| write_failure("cannot write the baseline", &path, &error))?;
         report.written = true;

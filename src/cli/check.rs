@@ -314,17 +314,18 @@ pub(super) fn complete_remedies(
     context: &Context,
 ) {
     prefer_open_runs(report, facts);
-    for finding in &mut report.findings {
-        finding.remedy.iter_mut().for_each(|remedy| context.complete_advice(remedy, target));
-    }
     list_next_steps(report, Some(target), context);
 }
 
 /// Saved facts and files have no target to put into a command.
 fn list_next_steps(report: &mut ClusterReport, target: Option<&Target>, context: &Context) {
     for finding in &mut report.findings {
-        finding.next =
-            finding.advice.take().map(|advice| context.render_advice(&advice, target).1).unwrap_or_default();
+        let Some(advice) = finding.advice.as_mut().filter(|advice| advice.steps().next().is_some()) else {
+            continue;
+        };
+        context.complete_advice(advice, target);
+        let (remedy, next) = advice.render();
+        (finding.remedy, finding.next) = (Some(remedy), next);
     }
 }
 
@@ -338,7 +339,8 @@ fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
             runs.find_replacement(finding.check, cause.and_then(|(_, cause)| cause.as_str()))
         {
             *remedy = advice.to_string();
-            finding.advice = Some(advice.clone()).filter(|advice| advice.steps().next().is_some());
+            finding.advice = Some(advice.clone());
+            finding.fix = None;
         }
     }
 }
@@ -424,7 +426,10 @@ impl<'a> CheckRun<'a> {
         report.diagnosis =
             DiagnosisReport::new(&judged.facts, &report.findings, policy, self.symptom).map(Box::new);
         if let Some((diagnosis, target)) = report.diagnosis.as_mut().zip(target) {
-            diagnosis.answer.advice_mut().for_each(|advice| self.context.complete_advice(advice, target));
+            diagnosis
+                .answer
+                .advice_mut()
+                .for_each(|advice| self.context.complete_advice(advice, Some(target)));
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,

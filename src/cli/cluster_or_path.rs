@@ -3,10 +3,9 @@
 
 use super::Context;
 use super::suggest::group_arguments;
-use crate::advice::Advice;
+use crate::advice::{Advice, QuorateCommand};
 use crate::config::Config;
 use crate::failure::Failure;
-use crate::quote::shell_join;
 use std::path::Path;
 
 pub(super) const CLUSTER_PREFIX: &str = "cluster:";
@@ -29,13 +28,12 @@ pub(super) fn check_target_or_path(word: &str, config: &Config, context: &Contex
 pub(super) fn refuse_ambiguous_word(word: &str, operand: Operand, context: &Context) -> Failure {
     let kind = if Path::new(word).is_dir() { "directory" } else { "file" };
     let offer = |what: &str, prefix: &str| {
-        let line = shell_join(&add_prefix(&context.arguments, word, operand, prefix));
-        Advice::from(format!("for the {what}:"))
-            .and(Advice::from_template("`quorate {}`", |part| part.replace("{}", &line)))
+        let command = QuorateCommand::from_arguments(add_prefix(&context.arguments, word, operand, prefix));
+        Advice::offer(format!("for the {what}: "), command)
     };
     Failure::refused(format!("`{word}` is a cluster in the config file, and also a {kind} here"))
-        .advise(offer("cluster", CLUSTER_PREFIX))
-        .advise(offer(kind, "./"))
+        .hint(offer("cluster", CLUSTER_PREFIX))
+        .hint(offer(kind, "./"))
 }
 
 /// The command line with `prefix` before one operand, and without a password.

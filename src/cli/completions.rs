@@ -30,7 +30,7 @@ pub(super) fn run(args: &CompletionsArgs, context: &Context) -> Result<u8, Failu
         context.print(&generate_completions(shell))?;
     }
     if let Some(dir) = &args.all {
-        let wrong = |error| Failure::failed(format!("cannot write to {}: {error}", dir.display()));
+        let wrong = |error| Failure::failed(error).context(format!("cannot write to {}", dir.display()));
         files::check_destination(dir, context)?;
         std::fs::create_dir_all(dir).map_err(wrong)?;
         for shell in Shell::value_variants() {

@@ -2,7 +2,7 @@
 //! runs can be replayed and tests need no global state.
 
 use super::heartbeat::Writing;
-use super::suggest::complete_commands;
+
 use super::{ColorChoice, GlobalArgs, OutputFormat};
 use crate::address::redact_urls;
 use crate::failure::{Failure, FailureKind};
@@ -263,15 +263,10 @@ impl Context {
 
     /// For the heartbeat, which has the screen to itself.
     pub(super) fn write_message(&self, text: &str) {
-        let text = complete_commands(&redact_urls(text), None, self.options.config.as_deref());
+        let text = redact_urls(text);
         let width = self.stderr_terminal.then(|| Some(find_size(io::stderr())?.0)).flatten();
         let _ =
             writeln!(io::stderr().lock(), "{}", super::messages::wrap_message(&escape_lines(&text), width));
-    }
-
-    /// Advice about a cluster, with its commands as this user has to type them.
-    pub(super) fn complete_advice(&self, advice: &mut String, target: &Target) {
-        *advice = complete_commands(advice, Some(target), self.options.config.as_deref());
     }
 }
 

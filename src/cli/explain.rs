@@ -133,7 +133,7 @@ fn explain_check(check: &Check, policy: &Policy) -> CheckExplanation {
         concern: checks::find_concern(check).name(),
         question: check.question,
         why: check.why,
-        remedy: check.backends().first().map_or("", |backend| check.remedy(*backend)),
+        remedy: check.backends().first().map_or("", |backend| check.remedy(*backend).text),
         backends: check.backends().into_iter().map(|b| b.name()).collect(),
         by_backend: check.backends().into_iter().map(|backend| explain_backend(check, backend)).collect(),
         thresholds: check.thresholds.iter().map(|threshold| explain_threshold(threshold, policy)).collect(),
@@ -144,7 +144,7 @@ fn explain_check(check: &Check, policy: &Policy) -> CheckExplanation {
 fn explain_backend(check: &Check, backend: BackendKind) -> BackendExplanation {
     BackendExplanation {
         backend: backend.name(),
-        remedy: check.remedy(backend),
+        remedy: check.remedy(backend).text,
         runbook: check.runbook_page(backend).map(|page| page.name),
         sources: check
             .sources

@@ -32,13 +32,14 @@ pub(super) fn report_failure(failure: &Failure, context: &Context) -> u8 {
         return exit_code;
     }
     let subject = context.subject.get();
+    let (error, advice) = failure.split_advice();
     let (hints, next): (Vec<String>, Vec<Vec<SuggestedStep>>) =
-        failure.list_advice().map(|advice| context.render_advice(&advice, subject)).unzip();
-    context.notify(&format!("error: {}", escape(&failure.message)));
+        advice.iter().map(|advice| context.render_advice(advice, subject)).unzip();
+    context.notify(&format!("error: {}", escape(&error)));
     hints.iter().for_each(|hint| context.notify(&format!("hint: {}", escape(hint))));
     if subject.is_some() && asks_for_json(&context.arguments) && !context.has_printed.load(Ordering::Relaxed)
     {
-        let (error, next) = (failure.message.clone(), next.concat());
+        let next = next.concat();
         let hazards = failure.hazards.clone();
         let report = FailureReport { schema: "quorate.failure/v1", exit_code, error, hints, next, hazards };
         if let Ok(text) = serde_json::to_string_pretty(&report) {

@@ -6,6 +6,7 @@ mod zookeeper;
 
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::{Context, OutputFormat};
+use crate::advice::{Advice, QuorateCommand};
 use crate::discovery::data_dir::find_foreign_dir;
 use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason, ReasonKind};
@@ -261,12 +262,13 @@ pub(super) fn suggest_salvage(files: &FileFacts, log_dir: Option<&Path>, context
     if path.is_dir() {
         context.notify("hint: keep the server from starting again: each failed start can destroy more");
     }
-    let mut salvage =
-        command_line("quorate snapshot salvage", &[files.path(), name_salvaged_file(files.backend())]);
-    if let Some(dir) = log_dir {
-        salvage = format!("{salvage} {}", command_line("--wal-dir", &[&dir.display().to_string()]));
-    }
-    context.notify(&format!("hint: if no other member and no backup has a sound copy: `{salvage}`"));
+    let salvage = QuorateCommand::new("snapshot salvage")
+        .operand(files.path())
+        .operand(name_salvaged_file(files.backend()));
+    let salvage = log_dir
+        .into_iter()
+        .fold(salvage, |salvage, dir| salvage.with("--wal-dir", [dir.display().to_string()]));
+    context.advise(&Advice::offer("hint: if no other member and no backup has a sound copy: ", salvage));
 }
 
 fn print_hints(unread_reasons: &[&Reason], context: &Context) {
@@ -274,7 +276,7 @@ fn print_hints(unread_reasons: &[&Reason], context: &Context) {
         context.notify("hint: run it as root, or as the user that the server runs as");
     }
     if unread_reasons.iter().any(|why| why.is(ReasonKind::KeptChanging)) {
-        context.notify("hint: save a snapshot with `quorate snapshot save`, then inspect it");
+        context.advise(&"hint: save a snapshot with `quorate snapshot save`, then inspect it".into());
     }
 }
 
@@ -344,10 +346,9 @@ fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
             let copy = reader.open(path)?;
             copy.read_as_etcd().map_err(|error| match offline::detect_backend(copy.path()) {
                 Some(_) => Failure {
-                    advice: Vec::new(),
                     hints: vec![
                         "--survivors is for etcd. Inspect each copy alone, and compare where their logs end"
-                            .to_owned(),
+                            .into(),
                     ],
                     ..error.into()
                 },

@@ -3,12 +3,13 @@
 mod progress;
 
 use super::{Context, OutputFormat, block_on};
+use crate::advice::{QuorateCommand, advice};
 use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::lab::state::{Lab, MemberState};
 use crate::lab::{self, ActionOutcome, LabControl, LabEntry, LabError, LabHome, TlsRequest, UpRequest};
+use crate::render;
 use crate::render::lab::LabsReport;
-use crate::{quote, render};
 use clap::{Args, Subcommand};
 use progress::ProgressDisplay;
 use std::path::{Path, PathBuf};
@@ -456,7 +457,7 @@ fn missing_operand(entry: &LabEntry, wanted: Operand) -> Failure {
     let name = &entry.name;
     if wanted == Operand::Groups {
         return Failure::usage(format!("lab `{name}`: no groups given"))
-            .hint(format!("for example: `quorate lab partition {name} 'n1,n2|n3'`"));
+            .hint(advice!("for example: `quorate lab partition {name} 'n1,n2|n3'`", name));
     }
     let failure = Failure::usage(format!("lab `{name}`: no member given"));
     match Lab::read_current(entry) {
@@ -464,7 +465,7 @@ fn missing_operand(entry: &LabEntry, wanted: Operand) -> Failure {
             let members: Vec<&str> = lab.members.iter().map(|m| m.name.as_str()).collect();
             failure.hint(format!("members: {}", members.join(", ")))
         }
-        _ => failure.hint(format!("see `{}`", quote::command_line("quorate lab status", &[name]))),
+        _ => failure.hint(advice!("see {status}", status = QuorateCommand::new("lab status").operand(name))),
     }
 }
 

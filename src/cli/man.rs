@@ -28,7 +28,7 @@ pub(super) fn run(args: &ManArgs, context: &Context) -> Result<u8, Failure> {
     let mut tree = super::command_tree().disable_help_subcommand(true);
     tree.build();
     if let Some(dir) = &args.dir {
-        let wrong = |error| Failure::failed(format!("cannot write to {}: {error}", dir.display()));
+        let wrong = |error| Failure::failed(error).context(format!("cannot write to {}", dir.display()));
         files::check_destination(dir, context)?;
         std::fs::create_dir_all(dir).map_err(wrong)?;
         write_pages(&tree, dir, context).map_err(wrong)?;

@@ -231,7 +231,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     let _heartbeat = has_heartbeat.then(|| heartbeat::Heartbeat::start(context));
     match dispatch(&app.command, context) {
         Ok(code) => code,
-        Err(failure) if plugin => print_plugin_unknown(&failure.message, context),
+        Err(failure) if plugin => print_plugin_unknown(&failure.to_string(), context),
         Err(failure) => report_failure(&failure, context),
     }
 }

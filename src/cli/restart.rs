@@ -4,6 +4,8 @@ use super::observed::ObservedCluster;
 use super::runs::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 use super::settings::{hide_argument, load_config};
 use super::{Context, TargetArgs, block_on};
+use crate::advice::{QuorateCommand, advice};
+use crate::checks;
 use crate::config::values::duration;
 use crate::error::{ErrorChain, format_err};
 use crate::facts::Member;
@@ -19,7 +21,6 @@ use crate::site::gather::FileReading;
 use crate::suggest::suggest_command;
 use crate::transport::Deadline;
 use crate::value::format_count;
-use crate::{checks, quote};
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use std::time::Duration;
@@ -168,10 +169,14 @@ fn check_gate(
         Some(RestartObstacle::Skippable(why)) => (why, options.command.is_some()),
         Some(RestartObstacle::Binding(why)) => (why, false),
     };
-    let option = quote::shell_join(&[format!("--before-restart={member}")]);
-    let failure = Failure::refused(format!("{member} may not restart: {why}")).hint(format!(
-        "see what to do: `{}`",
-        suggest_command(&format!("check {option}"), &subject.target, &[])
+
+    let failure = Failure::refused(format!("{member} may not restart: {why}")).hint(advice!(
+        "see what to do: {check}",
+        check = suggest_command(
+            QuorateCommand::new("check").with("--before-restart", [member]),
+            &subject.target,
+            &[]
+        )
     ));
     Err(if is_skippable {
         failure.hint("if --command corrects this, name the check with --skip")

@@ -17,6 +17,7 @@ pub(super) use credentials::{read_secret, token_auth};
 use super::Context;
 use super::cluster_or_path::CLUSTER_PREFIX;
 use crate::address::redact_credentials;
+use crate::advice::{QuorateCommand, advice};
 use crate::backend::{self, Backend, OpenError};
 use crate::config::{self, ClusterConfig, Config, SaslSettings};
 use crate::containers::PlatformUrl;
@@ -26,7 +27,6 @@ use crate::kubernetes::ApiAccess;
 use crate::lock::{self, LockService};
 use crate::nearest::closest_match;
 use crate::offline::ClusterOrigin;
-use crate::quote;
 use crate::target::{Target, TlsFiles};
 use crate::transport::tls_files::{self, TlsFileError};
 use clap::builder::Resettable;
@@ -207,7 +207,7 @@ fn explain_open_error(config: &Config, error: OpenError, target: &Target) -> Fai
     };
     let failure = Failure::from(error);
     match place {
-        Some(place) => Failure { message: format!("{place}: {}", failure.message), ..failure },
+        Some(place) => failure.context(place.to_string()),
         None => failure,
     }
 }
@@ -263,7 +263,7 @@ pub(super) fn open_all_clusters(
             }
             Err(failure) if failure.kind == FailureKind::Failed => Err(failure),
             Err(failure) => match open(name, &TargetArgs::default()) {
-                Err(own) if own.message == failure.message => Err(own),
+                Err(own) if own.to_string() == failure.to_string() => Err(own),
                 Ok(_) | Err(Failure { .. }) => return Err(failure),
             },
         });
@@ -380,9 +380,9 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
         return Ok(vec![local::find_local_target(asked, args, context, search)?]);
     };
     Err(Failure::usage(format!("no target, and the config file has several clusters: {}", names.join(", ")))
-        .hint(format!(
-            "name one, such as `{}`, or all with --all",
-            quote::command_line("quorate check", &[first])
+        .hint(advice!(
+            "name one, such as {check}, or all with --all",
+            check = QuorateCommand::new("check").operand(*first)
         )))
 }
 

@@ -7,8 +7,8 @@ use super::check::diagnose::DiagnoseArgs;
 use super::command_tree;
 use super::member::MemberCommand;
 use crate::address::redact_user;
-use crate::advice::{Advice, QuorateCommand, Repeat, SuggestedStep};
-use crate::quote;
+use crate::advice::{Advice, NextStep, QuorateCommand, Repeat, SuggestedStep};
+use crate::render::escape;
 use crate::suggest::{name_target, suggest_command};
 use crate::target::Target;
 use clap::{Args, Command, Subcommand};
@@ -38,22 +38,24 @@ const LOGIN_OPTIONS: [&str; 18] = [
 ];
 
 impl Context {
-    /// The one place where advice becomes text and JSON.
+    /// The one place where the commands of advice get their cluster, their config file and their logins.
+    pub(super) fn complete_advice(&self, advice: &mut Advice, target: Option<&Target>) {
+        advice.complete_commands(|step| match step {
+            NextStep::Quorate(command) => Some(self.complete_command(command, target)),
+            NextStep::Repeat(repeat) => Some(self.complete_repeat(repeat, target)),
+            NextStep::OnHost(_) | NextStep::ByHand(_) => None,
+        });
+    }
+
+    /// The text of completed advice, and its steps for JSON.
     pub(super) fn render_advice(
         &self,
         advice: &Advice,
         target: Option<&Target>,
     ) -> (String, Vec<SuggestedStep>) {
-        let (text, steps) = advice.render(
-            |command| self.spell_command(command, target),
-            |repeat| self.spell_repeat(repeat, target),
-        );
-        if advice.steps().next().is_some() {
-            return (text, steps);
-        }
-        // Words alone can still name a command.
-        let text = complete_commands(&text, target, self.options.config.as_deref());
-        (text.clone(), vec![SuggestedStep::Person { text }])
+        let mut advice = advice.clone();
+        self.complete_advice(&mut advice, target);
+        advice.render()
     }
 
     /// Only its text.
@@ -61,27 +63,35 @@ impl Context {
         self.render_advice(advice, Some(target)).0
     }
 
-    fn spell_command(&self, command: &QuorateCommand, target: Option<&Target>) -> String {
-        let mut line = command.to_line();
-        if command.options().iter().any(|option| option.name == "--run")
-            && let Some(target) = target.filter(|_| command.operands().is_empty())
+    /// Writes a message with commands to stderr.
+    pub(super) fn advise(&self, advice: &Advice) {
+        self.notify(&escape(&self.render_advice(advice, self.subject.get()).0));
+    }
+
+    pub(super) fn complete_command(
+        &self,
+        command: &QuorateCommand,
+        target: Option<&Target>,
+    ) -> QuorateCommand {
+        let is_on_run = command.options().iter().any(|option| option.name == "--run");
+        let arguments = match target.filter(|_| is_on_run && command.operands().is_empty()) {
+            Some(target) => suggest_command(command.clone(), target, &[]).to_arguments(),
+            None => command.to_arguments(),
+        };
+        let mut arguments = complete_arguments(arguments, target, self.options.config.as_deref());
+        if let [first, verb, ..] = &arguments[..]
+            && first == "recover"
         {
-            line = suggest_command(&line["quorate ".len()..], target, &[]);
+            let is_given = |name: &str| arguments.iter().any(|word| word.split('=').next() == Some(name));
+            let logins = self.list_logins([first.as_str(), verb]).filter(|(name, _)| !is_given(name));
+            let logins: Vec<String> = logins.map(|(_, option)| option).collect();
+            arguments.splice(2..2, logins);
         }
-        let line = complete_command(&line, target, self.options.config.as_deref());
-        if !command.verb().starts_with("recover ") {
-            return line;
-        }
-        let verb = format!("quorate {}", command.verb());
-        let is_named =
-            |name: &str| line.contains(&format!("{name}=")) || line.split(' ').any(|word| word == name);
-        let logins = self.list_logins(command.verb()).filter(|(name, _)| !is_named(name));
-        let logins: String = logins.map(|(_, option)| format!(" {}", quote::shell_join(&[option]))).collect();
-        line.replacen(&verb, &format!("{verb}{logins}"), 1)
+        QuorateCommand::from_arguments(arguments)
     }
 
     /// Those of this command line that the verb takes.
-    fn list_logins(&self, verb: &str) -> impl Iterator<Item = (&'static str, String)> {
+    fn list_logins(&self, next: [&str; 2]) -> impl Iterator<Item = (&'static str, String)> {
         let (verbs, mut given) = group_arguments(&self.arguments);
         // There, `--key` selects a key of the cluster, unless it names the file of a private key.
         if verbs == ["snapshot", "restore"] {
@@ -92,7 +102,7 @@ impl Context {
             given.retain(|words| name_option(words) != Some("--key") || has_certificate && is_file(words));
             given.iter_mut().for_each(|words| words[0] = words[0].replacen("--client-key", "--key", 1));
         }
-        let next = find_command(verb.split(' ')).0;
+        let next = find_command(next.into_iter()).0;
         let is_taken =
             move |name: &&str| next.get_arguments().any(|argument| argument.get_long() == Some(&name[2..]));
         LOGIN_OPTIONS.into_iter().filter(is_taken).filter_map(move |name| {
@@ -100,7 +110,7 @@ impl Context {
         })
     }
 
-    fn spell_repeat(&self, repeat: &Repeat, target: Option<&Target>) -> String {
+    fn complete_repeat(&self, repeat: &Repeat, target: Option<&Target>) -> QuorateCommand {
         let is_own = match group_arguments(&self.arguments).0[..] {
             ["recover", "plan" | "run"] => true,
             // Its run has ended, and the hazard is one of the new plan.
@@ -108,11 +118,15 @@ impl Context {
             _ => repeat.accepts_hazards() || repeat.changes_list_only(),
         };
         if !is_own {
-            return self.spell_command(&repeat.to_command(), target);
+            return self.complete_command(&repeat.to_command(), target);
         }
-        let line = format!("quorate {}", quote::shell_join(&change_arguments(&self.arguments, repeat)));
         // The options of kubectl are not among the arguments.
-        complete_command(&line, target.filter(|_| self.kubectl.is_some()), None)
+        let target = target.filter(|_| self.kubectl.is_some());
+        QuorateCommand::from_arguments(complete_arguments(
+            change_arguments(&self.arguments, repeat),
+            target,
+            None,
+        ))
     }
 }
 
@@ -166,47 +180,34 @@ pub(super) fn group_arguments(arguments: &[String]) -> (Vec<&str>, Vec<Vec<Strin
 
 static ALL_COMMANDS: LazyLock<Command> = LazyLock::new(command_tree);
 
-/// The text with every command between backticks completed: the cluster where a command takes one and names none, and the
-/// config file that was given.
-pub(super) fn complete_commands(text: &str, target: Option<&Target>, config: Option<&Path>) -> String {
-    if !text.contains("quorate ") || (target.is_none() && config.is_none()) {
-        return text.to_owned();
+/// Adds the cluster where a command takes one and names none, and the config file that was given.
+fn complete_arguments(
+    mut arguments: Vec<String>,
+    target: Option<&Target>,
+    config: Option<&Path>,
+) -> Vec<String> {
+    if target.is_none() && config.is_none() {
+        return arguments;
     }
-    let parts = text.split('`').enumerate().map(|(at, part)| match at % 2 {
-        1 if part.starts_with("quorate ") => complete_command(part, target, config),
-        _ => part.to_owned(),
-    });
-    parts.collect::<Vec<_>>().join("`")
-}
-
-fn complete_command(line: &str, target: Option<&Target>, config: Option<&Path>) -> String {
-    let Some((verb, rest, operands)) = split_verb(line) else { return line.to_owned() };
-    // An example in which something is left out.
-    if rest.contains('…') {
-        return line.to_owned();
+    let Some((verbs, operands)) = count_verbs(&arguments) else { return arguments };
+    if let Some((options, name)) = target.map(name_target) {
+        let name =
+            name.map(|name| QuorateCommand::default().operand(name).to_arguments()).unwrap_or_default();
+        if let Some(at) = arguments.iter().position(|word| word == "TARGET") {
+            arguments.splice(at..=at, options.into_iter().chain(name));
+        } else if !operands.has_target() {
+            let missing = operands.missing().map(str::to_owned);
+            arguments.splice(verbs..verbs, options.into_iter().chain(name).chain(missing));
+        }
     }
-    let rest = match target.map(name_target) {
-        Some((_, name)) if rest.contains(" TARGET") => {
-            let name = name.map_or_else(String::new, |name| quote::command_line("", &[&name]));
-            rest.replacen(" TARGET", &name, 1)
-        }
-        Some((options, name)) if !operands.has_target() => {
-            let options: String = options.iter().map(|option| format!(" {option}")).collect();
-            let missing = operands.missing().map_or_else(String::new, |operand| format!(" {operand}"));
-            let name = name.map_or_else(String::new, |name| quote::command_line("", &[&name]));
-            format!("{options}{name}{missing}{rest}")
-        }
-        _ => rest.to_owned(),
-    };
     // The config file says nothing about a cluster that is named by its URL. Peer URLs begin with `http`.
-    let is_target = |word: &str| word.contains("://") && !word.starts_with('-') && !word.starts_with("http");
-    let config = config.filter(|_| !rest.split_whitespace().any(is_target) && !rest.contains("--config"));
-    let Some(path) = config else { return format!("{verb}{rest}") };
-    let option = quote::shell_join(&["--config".to_owned(), path.display().to_string()]);
-    // What follows belongs to another command, or cannot be an option.
-    let end = [" -- ", " && ", " | "].iter().filter_map(|mark| rest.find(mark)).min().unwrap_or(rest.len());
-    let (own, others) = rest.split_at(end);
-    format!("{verb}{own} {option}{others}")
+    let is_url = |word: &String| word.contains("://") && !word.starts_with('-') && !word.starts_with("http");
+    let has_config = arguments.iter().any(|word| word.split('=').next() == Some("--config"));
+    if let Some(path) = config.filter(|_| !arguments.iter().any(is_url) && !has_config) {
+        let end = arguments.iter().position(|word| word == "--").unwrap_or(arguments.len());
+        arguments.splice(end..end, ["--config".to_owned(), path.display().to_string()]);
+    }
+    arguments
 }
 
 /// The operands of a command that takes a cluster.
@@ -231,20 +232,17 @@ impl Operands<'_> {
     }
 }
 
-/// Splits a command line behind its verb; `None` if the verb does not take a cluster.
-fn split_verb(line: &str) -> Option<(&str, &str, Operands<'static>)> {
-    let mut command = choose_tree(line.split_whitespace().nth(1)?)?;
-    let mut end = "quorate".len();
-    while let Some(word) = line[end..].split_whitespace().next()
-        && let Some(verb) = command.find_subcommand(word)
-    {
+/// How many of the arguments are verbs, and the operands after them; `None` if the command does not take a cluster.
+fn count_verbs(arguments: &[String]) -> Option<(usize, Operands<'static>)> {
+    let mut command = choose_tree(arguments.first()?)?;
+    let mut verbs = 0;
+    while let Some(verb) = arguments.get(verbs).and_then(|word| command.find_subcommand(word)) {
         command = verb;
-        end += 1 + word.len();
+        verbs += 1;
     }
     let words = command.get_positionals().find(|argument| argument.get_id() == "targets")?;
     let shape = words.get_value_names()?.first()?.as_str();
-    let (verb, rest) = line.split_at(end);
-    Some((verb, rest, Operands { shape, given: count_operands(command, rest) }))
+    Some((verbs, Operands { shape, given: count_operands(command, &arguments[verbs..]) }))
 }
 
 /// A tree that has this verb; `None` for some that take no cluster. Building all commands takes a seventh of the CPU time of a
@@ -266,12 +264,13 @@ fn choose_tree(verb: &str) -> Option<&'static Command> {
     }
 }
 
-fn count_operands(command: &Command, rest: &str) -> usize {
-    let mut words = rest.split_whitespace().take_while(|word| *word != "&&" && *word != "|");
+fn count_operands(command: &Command, arguments: &[String]) -> usize {
+    let mut words = arguments.iter();
     let mut count = 0;
     while let Some(word) = words.next() {
         match word.strip_prefix("--") {
-            Some(option) if takes_value(command, option) => drop(words.next()),
+            Some("") => return count + words.len(),
+            Some(option) if option == "config" || takes_value(command, option) => drop(words.next()),
             Some(_) => {}
             None if word == "-v" => {}
             None => count += 1,
@@ -301,6 +300,16 @@ mod tests {
     fn render(line: &str, advice: &Advice) -> String {
         let arguments = line.split(' ').map(str::to_owned).collect();
         Context { arguments, ..Context::from_process() }.phrase_advice(advice, &make_target("prod"))
+    }
+
+    fn complete_commands(template: &'static str, target: Option<&Target>, config: Option<&Path>) -> String {
+        let mut context = Context { arguments: Vec::new(), ..Context::from_process() };
+        context.options.config = config.map(Path::to_owned);
+        let mut advice = Advice::from(template);
+        context.complete_advice(&mut advice, target);
+        let again = context.render_advice(&advice, target).0;
+        assert_eq!(again, advice.to_string(), "a second completion adds nothing");
+        again
     }
 
     #[test]
@@ -362,8 +371,8 @@ mod tests {
                 "`quorate member lead prod OTHER --config 'my conf.toml'`",
             ),
             (
-                "`quorate check prod --before-restart n2 && systemctl restart etcd`",
-                "`quorate check prod --before-restart n2 --config 'my conf.toml' && systemctl restart etcd`",
+                "`quorate check prod --before-restart n2` && systemctl restart etcd",
+                "`quorate check prod --before-restart n2 --config 'my conf.toml'` && systemctl restart etcd",
             ),
             ("`quorate check … --save-facts FILE`", "`quorate check … --save-facts FILE`"),
             ("`quorate snapshot save`", "`quorate snapshot save prod --config 'my conf.toml'`"),

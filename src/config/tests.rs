@@ -10,8 +10,8 @@ fn parse_text(text: &str) -> Result<Config, Failure> {
 fn assert_refused(text: &str, place: &str, hint: &str) {
     let failure = parse_text(text).expect_err("must be refused");
     assert_eq!(failure.kind.exit_code(), 64);
-    assert!(failure.message.contains(place), "{}", failure.message);
-    assert!(failure.hints.iter().any(|h| h.contains(hint)), "{:?}", failure.hints);
+    assert!(failure.to_string().contains(place), "{}", failure.to_string());
+    assert!(failure.hints.iter().any(|h| h.to_string().contains(hint)), "{:?}", failure.hints);
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn examples_in_texts_load() {
     for (name, text) in pages.chain([readme]) {
         for block in text.split("```toml\n").skip(1) {
             let example = block.split("```").next().unwrap_or_default();
-            let refusal = parse_text(example).err().map(|failure| failure.message);
+            let refusal = parse_text(example).err().map(|failure| failure.to_string());
             assert_eq!(refusal, None, "{name}");
             examples += 1;
         }

@@ -162,7 +162,11 @@ mod tests {
         assert!(check_threshold_order(&policy).is_ok(), "only critical ones are wanted");
         policy.set("db_quota_warn", Limit::Percent(86.0), "q.toml:1");
         let failure = check_threshold_order(&policy).expect_err("refused");
-        assert!(failure.message.contains("q.toml:1: policy.db_quota_warn: 86"), "{}", failure.message);
-        assert!(failure.message.contains("its default"), "{}", failure.message);
+        assert!(
+            failure.to_string().contains("q.toml:1: policy.db_quota_warn: 86"),
+            "{}",
+            failure.to_string()
+        );
+        assert!(failure.to_string().contains("its default"), "{}", failure.to_string());
     }
 }

@@ -16,7 +16,7 @@ pub fn describe_backup(
     path: &Path,
     rebuilt: Option<&RebuiltMoment>,
 ) -> Result<RestoredBackup, Failure> {
-    let manifest = read_manifest(path).map_err(|error| Failure::failed(error.to_string()))?;
+    let manifest = read_manifest(path).map_err(Failure::failed)?;
     let sha256 = match &manifest {
         Some(manifest) => Some(manifest.content.sha256.clone()),
         None => path.is_file().then(|| hash_file(path)).transpose()?,

@@ -1,5 +1,6 @@
 //! Which of a cluster's backups a drill takes.
 
+use crate::advice::{QuorateCommand, advice};
 use crate::config::Config;
 use crate::facts::{Backups, Facts, Observed, OtherBackup};
 use crate::failure::Failure;
@@ -33,14 +34,14 @@ pub fn check_backup_place(target: &Target) -> Result<(), Obstacle> {
     let Some(place) = &target.snapshots else {
         return Err(Obstacle {
             why: "the config file names no place for its backups".to_owned(),
-            fix: "Create a directory or a bucket, and name it in `snapshots` of the cluster.".to_owned(),
+            fix: "Create a directory or a bucket, and name it in `snapshots` of the cluster.".into(),
         });
     };
     if !is_bucket(place) && !place.exists() {
         let create = quote::command_line("mkdir -p -m 700", &[&place.display().to_string()]);
         return Err(Obstacle {
             why: format!("{} does not exist", place.display()),
-            fix: format!("Mount its disk, or create it: `{create}`."),
+            fix: format!("Mount its disk, or create it: `{create}`.").into(),
         });
     }
     Ok(())
@@ -96,9 +97,9 @@ impl BackupSearch<'_> {
                 (other.file, Some(line))
             }
             (None, None) => {
-                let list = quote::command_line("quorate snapshot list", &[&backups.dir]);
+                let list = QuorateCommand::new("snapshot list").operand(&backups.dir);
                 return Err(Failure::failed(format!("there is no snapshot of {name} in {}", backups.dir))
-                    .hint(format!("`{list}` names the files that are skipped")));
+                    .hint(advice!("{list} names the files that are skipped", list)));
             }
         };
 

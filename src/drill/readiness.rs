@@ -6,6 +6,7 @@ use super::report::{
 };
 use super::scenarios::{Requirement, Scenario};
 use super::timeline::Timeline;
+use crate::advice::advice;
 use crate::checks;
 use crate::facts::Facts;
 use crate::policy::Policy;
@@ -112,7 +113,11 @@ fn list_expectations(common: &[Precondition], recoveries: &[Precondition]) -> Ve
         for obstacle in obstacles {
             if !is_recovery || !listed.contains(&obstacle) {
                 listed.push(obstacle);
-                expectations.push(expect(ExpectationResult::No, &obstacle.why, Some(&obstacle.fix)));
+                expectations.push(expect(
+                    ExpectationResult::No,
+                    &obstacle.why,
+                    Some(&obstacle.fix.to_string()),
+                ));
             }
         }
         if expectations.len() == before {
@@ -150,7 +155,7 @@ pub fn check_prohibitions(facts: &Facts, policy: &Policy) -> Option<Precondition
             .chain([found.problem.sentence()])
             .collect::<Vec<_>>()
             .join(": "),
-        fix: format!("`quorate check --only {}` says what to do.", found.check.slug),
+        fix: advice!("`quorate check --only {slug}` says what to do.", slug = found.check.slug),
     };
     let obstacles: Vec<Obstacle> = prohibitions.against_new_start().map(describe).collect();
     let what = "the servers would work after a start".to_owned();

@@ -188,7 +188,7 @@ impl Server {
                         .environment
                         .notify(&format!("error: {failure}; the earlier files stay in force"));
                 }
-                self.file_error.replace(error.map(|failure| failure.message));
+                self.file_error.replace(error.map(|failure| failure.to_string()));
             }
             self.exporter.reload_config(is_forced).await;
         }

@@ -165,7 +165,7 @@ impl Exporter {
             Err(failure) => {
                 self.environment.notify(&format!("error: {failure}; the earlier config stays in force"));
                 failure.hints.iter().for_each(|hint| self.environment.notify(&format!("hint: {hint}")));
-                fleet.reload_error = Some(failure.message);
+                fleet.reload_error = Some(failure.to_string());
             }
         }
     }

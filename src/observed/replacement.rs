@@ -1,6 +1,7 @@
 //! Which member `member replace` may replace, and what its replacement is called.
 
 use super::ObservedCluster;
+use crate::advice::advice;
 use crate::facts::{Member, Role};
 use crate::failure::Failure;
 use crate::host::trusted::ServerData;
@@ -88,7 +89,7 @@ fn advise_to_add(failure: Failure, name: &str, subject: &ObservedCluster) -> Fai
         return failure;
     }
     let add = suggest_command("member add", &subject.target, &[name]);
-    failure.hint(format!("if it has been removed from the cluster, add it again: `{add}`"))
+    failure.hint(advice!("if it has been removed from the cluster, add it again: {add}", add))
 }
 
 pub fn own_addresses(member: &Member, subject: &ObservedCluster) -> Vec<String> {
@@ -107,11 +108,11 @@ fn live_member_failure(member: &Member, subject: &ObservedCluster) -> Failure {
             .hint("if its data cannot be unsealed, give --even-if-alive");
     }
     Failure::refused(format!("{label} still answers"))
-        .hint(format!(
-            "keep it until its successor votes: `{}`, start that one, `{}`, then `{}`",
-            suggest_command("member add --peer-urls URL", target, &["NAME"]),
-            suggest_command("member promote", target, &["NAME"]),
-            suggest_command("member remove", target, &[&label])
+        .hint(advice!(
+            "keep it until its successor votes: {add}, start that one, {promote}, then {remove}",
+            add = suggest_command("member add --peer-urls URL", target, &["NAME"]),
+            promote = suggest_command("member promote", target, &["NAME"]),
+            remove = suggest_command("member remove", target, &[&label])
         ))
         .hint("where the new one must take its place at the same address, give --even-if-alive")
 }

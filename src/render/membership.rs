@@ -62,7 +62,7 @@ pub fn write_change_plan(report: &ChangeReport, page: &mut Page) {
             ChangeVerdict::Nothing { why } => writeln!(page, "nothing to do: {}", escape(why)),
             ChangeVerdict::Refused { why, instead } => {
                 page.item("REFUSED  ", &escape(why));
-                page.item("instead  ", &escape(instead));
+                page.item("instead  ", &escape(&instead.to_string()));
             }
         }
     }

@@ -49,7 +49,7 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     }
     for (members, command) in list_commands_to_add(plan) {
         write_line(page, "", &format!("To add {members} after the recovery:"));
-        writeln!(page, "  $ {}", escape(command));
+        writeln!(page, "  $ {}", escape(&command));
     }
     if let Some(sentence) = &plan.rollback_limit {
         write_line(page, "", sentence);
@@ -219,9 +219,11 @@ fn format_code(text: &str) -> String {
 }
 
 /// Members that are left out, each with the command that adds it later. One command may be for several.
-pub fn list_commands_to_add(plan: &Plan) -> Vec<(String, &str)> {
-    let mut found: Vec<(String, &str)> = Vec::new();
-    for (name, command) in plan.members.iter().filter_map(|one| Some((&one.name, one.add.as_deref()?))) {
+pub fn list_commands_to_add(plan: &Plan) -> Vec<(String, String)> {
+    let mut found: Vec<(String, String)> = Vec::new();
+    for (name, command) in
+        plan.members.iter().filter_map(|one| Some((&one.name, one.add.as_ref()?.to_string())))
+    {
         match found.iter_mut().find(|(_, known)| *known == command) {
             Some((names, _)) => *names = format!("{names}, {name}"),
             None => found.push((name.clone(), command)),
@@ -231,7 +233,7 @@ pub fn list_commands_to_add(plan: &Plan) -> Vec<(String, &str)> {
 }
 
 /// In Markdown.
-fn write_commands_to_add(commands: &[(String, &str)], page: &mut Page) {
+fn write_commands_to_add(commands: &[(String, String)], page: &mut Page) {
     for (members, command) in commands {
         writeln!(page, "\nTo add {} after the recovery:", escape_markdown(members));
         write_code_block(&[(*command).to_owned()], page);

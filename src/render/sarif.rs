@@ -92,13 +92,13 @@ fn help_text(check: &Check, backends: &[BackendKind]) -> String {
     let mut remedies: Vec<(&BackendKind, &str)> = Vec::new();
     for backend in backends {
         // A check that is not available there has no remedy: then the reason why it matters is the help.
-        let remedy = Some(check.remedy(*backend)).filter(|text| !text.is_empty()).unwrap_or(check.why);
+        let remedy = Some(check.remedy(*backend).text).filter(|text| !text.is_empty()).unwrap_or(check.why);
         if remedies.iter().all(|(_, said)| *said != remedy) {
             remedies.push((backend, remedy));
         }
     }
     match remedies.as_slice() {
-        [] => check.remedy(BackendKind::DEFAULT).to_owned(),
+        [] => check.remedy(BackendKind::DEFAULT).text.to_owned(),
         [(_, remedy)] => (*remedy).to_owned(),
         several => {
             let each = several.iter().map(|(backend, remedy)| format!("{}: {remedy}", backend.name()));
@@ -226,9 +226,9 @@ mod tests {
         assert!(alone(BackendKind::Consul).contains("ports.https"), "{}", alone(BackendKind::Consul));
         assert!(alone(BackendKind::Zookeeper).contains("secureClientPort"));
         let both = help_text(check, &[BackendKind::Consul, BackendKind::Zookeeper]);
-        let own = |backend: BackendKind| format!("{}: {}", backend.name(), check.remedy(backend));
+        let own = |backend: BackendKind| format!("{}: {}", backend.name(), check.remedy(backend).text);
         assert_eq!(both, [own(BackendKind::Consul), own(BackendKind::Zookeeper)].join(" "));
         let same = checks::find_check("snapshot-age").expect("a check");
-        assert_eq!(help_text(same, &BackendKind::ALL), same.remedy(BackendKind::Etcd));
+        assert_eq!(help_text(same, &BackendKind::ALL), same.remedy(BackendKind::Etcd).text);
     }
 }

@@ -57,6 +57,7 @@ fn describe_failure(finding: &FindingReport) -> Option<FailedCheck> {
             .filter(|what| finding.summary.starts_with(what))
             .unwrap_or(&finding.summary)
             .to_owned(),
-        remedy: finding.remedy.clone(),
+        remedy: finding.advice.clone(),
+        refers_to: finding.fix.and_then(|fix| fix.refers_to),
     })
 }

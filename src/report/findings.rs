@@ -4,7 +4,7 @@ use super::{FindingReport, WaiverReport};
 use crate::advice::Advice;
 use crate::checks;
 use crate::facts::{BackendKind, CommonFacts};
-use crate::finding::{self, Finding, Severity, Status};
+use crate::finding::{Finding, Fix, Severity, Status};
 
 /// Findings from `warning` on name a runbook.
 fn runbook_name(finding: &Finding, backend: BackendKind) -> Option<&'static str> {
@@ -31,14 +31,15 @@ pub(super) fn serialize_evidence<S: serde::Serializer>(
 }
 
 pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingReport {
-    let is_symptom = |remedy| {
+    let is_symptom = |remedy: Fix| {
         facts.activity.is_none()
             && checks::is_explained_by_diagnosis(finding.check.slug)
-            && checks::comes_after(remedy).is_none()
+            && remedy.comes_after().is_none()
     };
     let advice = finding.remedy.map(|remedy| {
-        Advice::from_template(remedy, |part| finding::fill_template(part, &finding.evidence))
-            .and(checks::name_chart_value(finding, facts).map(|value| value.to_string()).unwrap_or_default())
+        remedy
+            .to_advice(&finding.evidence)
+            .and(checks::name_chart_value(finding, facts).unwrap_or_default())
             .and(if is_symptom(remedy) { "`quorate diagnose` looks for the cause." } else { "" })
     });
     FindingReport {
@@ -53,7 +54,8 @@ pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingR
         evidence: sort_evidence(finding),
         remedy: advice.as_ref().map(Advice::to_string),
         next: Vec::new(),
-        advice: advice.filter(|advice| advice.steps().next().is_some()),
+        advice,
+        fix: finding.remedy,
         runbook: runbook_name(finding, facts.backend),
         waiver: finding
             .waiver

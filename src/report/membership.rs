@@ -3,6 +3,7 @@
 
 use super::QuorumReport;
 use super::upkeep::RunProgress;
+use crate::advice::Advice;
 use crate::facts::{Facts, Member, MembershipSource};
 use crate::membership::{ChangeForecast, ChangeOutcome, ChangeVerdict, MembershipChange, PlannedChange};
 use jiff::Timestamp;
@@ -178,14 +179,14 @@ impl ChangeReport {
     }
 
     /// Everything that the guard advises.
-    pub fn advice_mut(&mut self) -> impl Iterator<Item = &mut String> {
+    pub fn advice_mut(&mut self) -> impl Iterator<Item = &mut Advice> {
         self.steps.iter_mut().flat_map(|step| step.forecast.verdict.advice_mut())
     }
 
     /// The first refusal: why, and what to do instead.
-    pub fn first_refusal(&self) -> Option<(&str, &str)> {
+    pub fn first_refusal(&self) -> Option<(&str, &Advice)> {
         self.steps.iter().find_map(|step| match &step.forecast.verdict {
-            ChangeVerdict::Refused { why, instead } => Some((why.as_str(), instead.as_str())),
+            ChangeVerdict::Refused { why, instead } => Some((why.as_str(), instead)),
             _ => None,
         })
     }

@@ -154,6 +154,9 @@ fn judge_again(mut cluster: ClusterReport, fail_on: Option<FailOn>) -> ClusterRe
         let words = finding.summary.strip_prefix(UNKNOWN_PREFIX).unwrap_or(&finding.summary);
         finding.reason = Some(Reason::from_stored_text(words));
     }
+    for finding in &mut cluster.findings {
+        finding.fix = finding.remedy.as_deref().and_then(crate::checks::find_waiting_fix);
+    }
     let unasked = Some(cluster.verdicts).filter(|verdicts| *verdicts == Verdicts::unknown());
     let judged = cluster.judge(fail_on);
     ClusterReport { verdicts: unasked.unwrap_or(judged.verdicts), ..judged }

@@ -130,6 +130,6 @@ fn describe_cause(server: &LoggedServer, logged: &LoggedCause) -> Option<CauseRe
         effect: cause.effect,
         summary: advice.summary,
         line: logged.line.clone(),
-        fix: format!("{} {last_step}", advice.fix).trim().to_owned(),
+        fix: advice.fix.and(last_step).to_string(),
     })
 }

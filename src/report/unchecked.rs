@@ -1,6 +1,7 @@
 //! The report of a cluster that was not asked, such as one whose connection needs a file that cannot be used.
 
 use super::{ClusterReport, ConfigLocation, FindingReport, QuorumReport, Verdicts};
+use crate::advice::Advice;
 use crate::checks::{ClusterVerdict, Concern};
 use crate::config::Config;
 use crate::config::values::FailOn;
@@ -14,8 +15,11 @@ impl ClusterReport {
     /// For a cluster of the config file.
     pub fn from_failure(name: &str, config: &Config, fail_on: FailOn, failure: &Failure) -> ClusterReport {
         let backend = config.clusters.get(name).map_or(NO_BACKEND, |cluster| cluster.backend.name());
-        let remedy = failure.hints.first().map_or("correct that file, or the config file", String::as_str);
-        let report = ClusterReport::unchecked(name, fail_on, &failure.message, remedy);
+        let remedy = failure
+            .hints
+            .first()
+            .map_or_else(|| "correct that file, or the config file".to_owned(), Advice::to_string);
+        let report = ClusterReport::unchecked(name, fail_on, &failure.to_string(), &remedy);
         ClusterReport { backend, declared_at: ConfigLocation::find(config, name), ..report }
     }
 
@@ -33,6 +37,7 @@ impl ClusterReport {
             remedy: Some(remedy.to_owned()),
             next: Vec::new(),
             advice: None,
+            fix: None,
             reason: Some(why.into()),
             runbook: None,
             waiver: None,

@@ -1,6 +1,7 @@
 //! An undamaged snapshot of any system whose keys can be compared.
 
 use super::ComparedData;
+use crate::advice::{QuorateCommand, advice};
 use crate::facts::{
     BackendKind, ConsulFiles, ConsulFilesKind, EtcdDatabase, EtcdFiles, FileFacts, FilesVerdict,
     ZookeeperFiles,
@@ -8,7 +9,6 @@ use crate::facts::{
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::offline::{ReadOptions, SnapshotContent};
-use crate::quote;
 use crate::repository::{FetchedBackup, RebuiltMoment};
 use crate::snapshot::{ConsulKeys, EtcdKeys, KeySource, OpenedBackup, ZookeeperNodes};
 use jiff::Timestamp;
@@ -66,9 +66,9 @@ impl ComparedFile {
             FileFacts::Zookeeper(files) => read_zookeeper(backup.path(), &files),
         };
         let (position, keys, content) = compared.ok_or_else(|| {
-            let details = quote::command_line("quorate snapshot verify", &[&name]);
+            let details = QuorateCommand::new("snapshot verify").operand(&name);
             Failure::failed(format!("{name} is damaged or incomplete"))
-                .hint(format!("see details with `{details}`"))
+                .hint(advice!("see details with {details}", details))
         })?;
         Ok(ComparedFile { path: name, position, keys, content, rebuilt, backup })
     }

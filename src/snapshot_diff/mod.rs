@@ -183,7 +183,7 @@ pub fn compare_with_cluster(
     };
     let observe = || {
         let facts = block_on(backend.observe(&query))?;
-        let there = rank_candidates(&facts).map_err(|error| Failure::failed(error.to_string()))?;
+        let there = rank_candidates(&facts).map_err(Failure::failed)?;
         Ok::<_, Failure>((facts, there))
     };
     let Some(api) = backend.store_hashes() else {

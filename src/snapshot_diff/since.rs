@@ -68,7 +68,7 @@ impl SinceReport {
     }
 
     pub(super) fn from_failure(failure: Failure) -> SinceReport {
-        SinceReport { unknown: Some(failure.message), ..SinceReport::default() }
+        SinceReport { unknown: Some(failure.to_string()), ..SinceReport::default() }
     }
 
     pub(super) fn judge(&self) -> DiffVerdict {

@@ -47,7 +47,7 @@ pub async fn compare_root_keys(target: &Target, facts: &mut Facts, timeout: Dura
         Some(saved) => Some(match fetch_seal(target, &active.endpoint, timeout).await {
             Ok(present) if present.root_key_sha256.is_none() => Observed::unknown("Vault stores no root key"),
             Ok(present) => Observed::Known(saved.compare_keys(&present) == KeyMatch::Other),
-            Err(failure) => Observed::unknown(failure.message),
+            Err(failure) => Observed::unknown(failure.to_string()),
         }),
     };
 }

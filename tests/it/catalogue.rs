@@ -66,7 +66,7 @@ fn every_check_says_what_why_and_what_to_do() {
         assert!(!check.rules.is_empty(), "{}: no rule", check.slug);
         assert!(!check.sources.is_empty(), "{}: where does it come from?", check.slug);
         let remedies = check.backends().into_iter().map(|backend| check.remedy(backend));
-        for words in remedies.chain([check.question, check.why]) {
+        for words in remedies.map(|fix| fix.text).chain([check.question, check.why]) {
             assert!(words.len() > 20, "{}: `{words}` is too short", check.slug);
             assert!(!words.contains("  "), "{}: two spaces in `{words}`", check.slug);
         }

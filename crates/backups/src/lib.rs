@@ -8,7 +8,9 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 use quorate_files::{files, format, input, offline, private, trust};
-use quorate_model::{address, consent, copies, error, facts, failure, profile, quorum, quote, stored, value};
+use quorate_model::{
+    address, advice, consent, copies, error, facts, failure, profile, quorum, quote, stored, value,
+};
 use quorate_reach::{diagnostic, host, interrupt, suggest, target, transport};
 use quorate_systems::{backend, lab, lock};
 

@@ -1,6 +1,7 @@
 //! Checks and their results. The checks contain the messages; values stay typed until a renderer turns them into text.
 
 mod check;
+mod fix;
 mod prohibition;
 mod singular;
 mod tally;
@@ -8,6 +9,7 @@ mod tally;
 use crate::facts::{Reason, ReasonKind};
 pub use crate::value::{Value, format_bytes, format_millis};
 pub use check::{Check, Remedy, Rule};
+pub use fix::Fix;
 pub use prohibition::Prohibition;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
@@ -119,7 +121,7 @@ pub struct Problem {
     /// The values. All are evidence; those named in `message` also appear in the sentence.
     pub values: Vec<(&'static str, Value)>,
     /// Instead of the check's own remedy, where this problem needs another. It can name values too.
-    pub remedy: Option<&'static str>,
+    pub remedy: Option<Fix>,
     /// Instead of what the source of the member list implies.
     pub basis: Option<Basis>,
     /// What must not be done while it lasts.
@@ -163,7 +165,7 @@ impl Problem {
 
     /// Replaces the check's remedy.
     #[must_use]
-    pub fn with_remedy(mut self, remedy: &'static str) -> Self {
+    pub fn with_remedy(mut self, remedy: Fix) -> Self {
         self.remedy = Some(remedy);
         self
     }
@@ -238,7 +240,7 @@ pub struct Gap {
     /// Whether a healthy cluster never shows the datum to this machine.
     pub is_out_of_sight: bool,
     /// The next step, where the missing datum is itself the emergency.
-    pub remedy: Option<&'static str>,
+    pub remedy: Option<Fix>,
 }
 
 impl Gap {
@@ -312,7 +314,7 @@ impl Outcome {
     }
 
     /// Gives this remedy to the problems that have none of their own.
-    pub fn with_remedy(mut self, remedy: &'static str) -> Outcome {
+    pub fn with_remedy(mut self, remedy: Fix) -> Outcome {
         if let Outcome::Judged { problems, .. } = &mut self {
             problems.iter_mut().for_each(|problem| _ = problem.remedy.get_or_insert(remedy));
         }
@@ -377,7 +379,7 @@ pub struct Finding {
     pub member: Option<String>,
     pub evidence: Vec<(&'static str, Value)>,
     /// What to do; `None` for `Pass`.
-    pub remedy: Option<&'static str>,
+    pub remedy: Option<Fix>,
     /// The waiver that silences it.
     pub waiver: Option<Waiver>,
     /// Whether it is unknown only because it cannot be seen from here, or not yet. Then it decides no verdict.

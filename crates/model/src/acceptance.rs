@@ -26,11 +26,11 @@ fn refuse(open: &[&Hazard], accepted: &[HazardName]) -> Failure {
     for hazard in open {
         failure.hazards.push(hazard.record.clone());
         let label = if open.len() > 1 { format!("{}:", hazard.name()) } else { String::new() };
-        failure = failure.advise(Advice::from(label).and(hazard.safe_way.clone()));
+        failure = failure.hint(Advice::from(label).and(hazard.safe_way.clone()));
     }
     let names = open.iter().map(|hazard| hazard.name()).chain(accepted.iter().copied());
     let which = if open.len() > 1 { "these hazards" } else { "this hazard" };
-    failure.advise(Advice::offer(format!("Or accept {which}: "), accept_by_options(names)))
+    failure.hint(Advice::offer(format!("Or accept {which}: "), accept_by_options(names)))
 }
 
 #[cfg(test)]
@@ -49,11 +49,11 @@ mod tests {
             settle_hazards(&list_hazards(), &[RunningApplication], |_| Ok(false)).expect_err("two are open");
         assert_eq!(failure.kind.exit_code(), 4);
         assert_eq!(
-            failure.message,
+            failure.to_string(),
             "hazard open-access: it hurts, because it was seen; hazard repeated-tokens: it hurts, because it was seen"
         );
         assert_eq!(
-            failure.hints,
+            failure.hints.iter().map(Advice::to_string).collect::<Vec<_>>(),
             [
                 "open-access: Avoid open-access.",
                 "repeated-tokens: Avoid repeated-tokens.",

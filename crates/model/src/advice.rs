@@ -4,15 +4,20 @@
 //! `Advice::offer("Confirm it: ", Repeat::with("--assume-dead", ["n2"]))` is printed as
 //! ``Confirm it: `quorate recover run prod --snapshot f --assume-dead=n2` ``, and that command is in the JSON as well.
 
-use crate::quote::{command_line, shell_join};
+mod command;
+mod template;
+
+pub use crate::advice_from_template as advice;
+pub use command::QuorateCommand;
+pub use template::{TemplateValue, fill_values};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-const TICK: char = '`';
-
-/// Sentences, and the steps in them.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+/// Sentences, and the steps in them. JSON has only its text.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
 pub struct Advice {
     parts: Vec<Part>,
 }
@@ -30,15 +35,6 @@ pub enum NextStep {
     OnHost(HostCommand),
     /// What a person has to do, as a sentence.
     ByHand(String),
-}
-
-/// A command of quorate about the cluster in question, without its TARGET.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct QuorateCommand {
-    /// Such as `recover resume`. It is our own text, and is not quoted.
-    verb: String,
-    options: Vec<CommandOption>,
-    operands: Vec<String>,
 }
 
 /// The recovery that was refused, with other options. With `--accept` or `--list-only`, whichever command was refused.
@@ -101,20 +97,6 @@ impl Advice {
         Advice::default().then(NextStep::ByHand(sentence.into()))
     }
 
-    /// Our own text, in which a command of quorate stands between backticks. `fill` puts values into each part afterwards, so
-    /// text from a server cannot become a step.
-    pub fn from_template(template: &'static str, fill: impl Fn(&str) -> String) -> Advice {
-        let (mut advice, mut rest) = (Advice::default(), template);
-        let start = format!("{TICK}quorate ");
-        while let Some((before, (command, after))) =
-            rest.split_once(&start).and_then(|(before, from)| Some((before, from.split_once(TICK)?)))
-        {
-            let command = QuorateCommand { verb: fill(command), options: Vec::new(), operands: Vec::new() };
-            (advice, rest) = (advice.say(fill(before)).then(command), after);
-        }
-        advice.say(fill(rest))
-    }
-
     #[must_use]
     pub fn say(mut self, words: impl Into<String>) -> Advice {
         self.parts.extend(Some(words.into()).filter(|words| !words.is_empty()).map(Part::Words));
@@ -127,13 +109,64 @@ impl Advice {
         self
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.parts.is_empty()
+    }
+
+    /// Continues without a space.
+    #[must_use]
+    fn append(mut self, more: Advice) -> Advice {
+        self.parts.extend(more.parts);
+        self
+    }
+
+    /// A hint, which is a lower-case phrase, as a sentence among others.
+    #[must_use]
+    pub fn into_sentence(mut self) -> Advice {
+        if let Some(Part::Words(words)) = self.parts.first_mut()
+            && let Some(first) = words.get_mut(..1)
+        {
+            first.make_ascii_uppercase();
+        }
+        if self.to_string().ends_with('.') { self } else { self.say(".") }
+    }
+
+    /// Replaces each command of quorate by the one that the user has to type.
+    pub fn complete_commands(&mut self, complete: impl Fn(&NextStep) -> Option<QuorateCommand>) {
+        for part in &mut self.parts {
+            if let Part::Step(step) = part
+                && let Some(command) = complete(step)
+            {
+                *step = command.into();
+            }
+        }
+    }
+
+    /// The same advice for files that were read under another path.
+    pub fn replace_path(&mut self, read: &str, shown: &str) {
+        for part in &mut self.parts {
+            match part {
+                Part::Words(text) | Part::Step(NextStep::ByHand(text)) => *text = text.replace(read, shown),
+                Part::Step(NextStep::Quorate(command)) => command.replace_path(read, shown),
+                Part::Step(NextStep::Repeat(_) | NextStep::OnHost(_)) => {}
+            }
+        }
+    }
+
+    /// Whether one of its commands gives this option, or leaves it out.
+    pub fn concerns_option(&self, name: &str) -> bool {
+        self.steps().any(|step| match step {
+            NextStep::Quorate(command) => command.has_option(name),
+            NextStep::Repeat(repeat) => repeat.unset.contains(&name) || repeat.to_command().has_option(name),
+            NextStep::OnHost(_) | NextStep::ByHand(_) => false,
+        })
+    }
+
     /// Adds further sentences.
     #[must_use]
     pub fn and(self, more: impl Into<Advice>) -> Advice {
         let more = more.into();
-        let mut joined = if self.parts.is_empty() || more.parts.is_empty() { self } else { self.say(" ") };
-        joined.parts.extend(more.parts);
-        joined
+        if self.is_empty() || more.is_empty() { self.append(more) } else { self.say(" ").append(more) }
     }
 
     pub fn steps(&self) -> impl Iterator<Item = &NextStep> {
@@ -161,11 +194,7 @@ impl Advice {
     }
 
     /// The text, and its steps. Advice without a step is itself something for a person to do.
-    pub fn render(
-        &self,
-        complete: impl Fn(&QuorateCommand) -> String,
-        repeat: impl Fn(&Repeat) -> String,
-    ) -> (String, Vec<SuggestedStep>) {
+    pub fn render(&self) -> (String, Vec<SuggestedStep>) {
         let (mut text, mut steps) = (String::new(), Vec::new());
         for part in &self.parts {
             let step = match part {
@@ -173,8 +202,10 @@ impl Advice {
                     text.push_str(words);
                     continue;
                 }
-                Part::Step(NextStep::Quorate(own)) => SuggestedStep::Quorate { command: complete(own) },
-                Part::Step(NextStep::Repeat(own)) => SuggestedStep::Quorate { command: repeat(own) },
+                Part::Step(NextStep::Quorate(own)) => SuggestedStep::Quorate { command: own.to_string() },
+                Part::Step(NextStep::Repeat(own)) => {
+                    SuggestedStep::Quorate { command: own.to_command().to_string() }
+                }
                 Part::Step(NextStep::OnHost(HostCommand { host, as_root, line })) => {
                     SuggestedStep::Host { host: host.clone(), as_root: *as_root, command: line.clone() }
                 }
@@ -190,9 +221,10 @@ impl Advice {
     }
 }
 
+/// Only our own text lives as long as the program, so it is a template.
 impl From<&'static str> for Advice {
     fn from(template: &'static str) -> Advice {
-        Advice::from_template(template, str::to_owned)
+        Advice::from_template(template, |text| text.to_owned().into())
     }
 }
 
@@ -203,10 +235,30 @@ impl From<String> for Advice {
     }
 }
 
+impl From<Advice> for String {
+    fn from(advice: Advice) -> String {
+        advice.to_string()
+    }
+}
+
+impl JsonSchema for Advice {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        String::schema_name()
+    }
+
+    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        String::json_schema(generator)
+    }
+}
+
 /// Without a target, and without the options that the user has given.
 impl fmt::Display for Advice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.render(QuorateCommand::to_line, |repeat| repeat.to_command().to_line()).0)
+        f.write_str(&self.render().0)
     }
 }
 
@@ -220,48 +272,6 @@ impl fmt::Display for SuggestedStep {
             }
             SuggestedStep::Person { text } => f.write_str(text),
         }
-    }
-}
-
-impl QuorateCommand {
-    pub fn new(verb: &'static str) -> QuorateCommand {
-        QuorateCommand { verb: verb.to_owned(), options: Vec::new(), operands: Vec::new() }
-    }
-
-    /// `resume`, `rollback` or `abandon`, for one run.
-    pub fn on_run(verb: &'static str, run: &str) -> QuorateCommand {
-        QuorateCommand { verb: format!("recover {verb}"), ..QuorateCommand::new("") }.with("--run", [run])
-    }
-
-    #[must_use]
-    pub fn with(mut self, name: &'static str, values: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.options.push(CommandOption::new(name, values));
-        self
-    }
-
-    #[must_use]
-    pub fn operand(mut self, operand: impl Into<String>) -> Self {
-        self.operands.push(operand.into());
-        self
-    }
-
-    pub fn verb(&self) -> &str {
-        &self.verb
-    }
-
-    pub fn operands(&self) -> &[String] {
-        &self.operands
-    }
-
-    pub fn options(&self) -> &[CommandOption] {
-        &self.options
-    }
-
-    pub fn to_line(&self) -> String {
-        let options: String =
-            self.options.iter().map(|one| format!(" {}", shell_join(&[one.to_word()]))).collect();
-        let operands: Vec<&str> = self.operands.iter().map(String::as_str).collect();
-        command_line(&format!("quorate {}{options}", self.verb), &operands)
     }
 }
 
@@ -305,7 +315,7 @@ impl Repeat {
 
     /// For a command that is no recovery itself, such as a drill.
     pub fn to_command(&self) -> QuorateCommand {
-        QuorateCommand { options: self.set.clone(), ..QuorateCommand::new("recover run") }
+        QuorateCommand::new("recover run").with_options(&self.set)
     }
 
     fn merge(&mut self, other: &Repeat) {
@@ -370,24 +380,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_template_gives_its_commands_as_steps_and_keeps_its_text() {
-        let template = "Set `host`. Then run `quorate member replace`, or `quorate check --deep`.";
-        let advice = Advice::from(template);
-        assert_eq!(advice.to_string(), template);
-        assert_eq!(advice.steps().count(), 2);
-    }
-
-    #[test]
-    fn text_from_a_server_becomes_no_step() {
-        let name = "x `quorate recover run --yes` y";
-        let filled = Advice::from_template("Start `{}`.", |text| text.replace("{}", name));
-        assert_eq!(filled.steps().count(), 0);
-        assert_eq!(Advice::from(format!("Start `{name}`.")).steps().count(), 0);
-        let command = QuorateCommand::new("member replace").with("--name", ["a b"]).operand("-x");
-        assert_eq!(command.to_line(), "quorate member replace '--name=a b' -- -x");
-    }
-
-    #[test]
     fn a_repeated_command_gets_the_options_of_other_obstacles() {
         let mut advice = Advice::default().then(Repeat::with(ASSUME_DEAD, ["n2"]).and_without("--alone"));
         advice.add_to_repeats(
@@ -398,7 +390,7 @@ mod tests {
 
     #[test]
     fn advice_without_a_command_is_for_a_person() {
-        let (text, steps) = Advice::from("Free disk space.").render(|_| String::new(), |_| String::new());
+        let (text, steps) = Advice::from("Free disk space.").render();
         assert_eq!(steps, [SuggestedStep::Person { text }]);
     }
 }

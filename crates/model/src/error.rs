@@ -67,9 +67,7 @@ impl ErrorChain {
     }
 
     pub fn find_advice(&self) -> Option<&Advice> {
-        self.find::<Advised>()
-            .map(|advised| &advised.advice)
-            .or_else(|| self.find::<crate::facts::Reason>()?.advice())
+        self.find::<Advised>().map(|advised| &advised.advice)
     }
 
     /// The outermost context and what it is about, if the error begins with one.

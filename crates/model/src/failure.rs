@@ -1,6 +1,7 @@
 //! How a command fails: a kind (which is the exit code), what happened, why, and what to type next.
 
 use crate::advice::Advice;
+use crate::error::ErrorChain;
 use crate::hazard::HazardRecord;
 use std::{fmt, io};
 
@@ -38,78 +39,94 @@ impl FailureKind {
 #[derive(Debug)]
 pub struct Failure {
     pub kind: FailureKind,
-    /// What happened and why, lower-case, one line.
-    pub message: String,
+    /// What happened and why. It is shown in lower case, on one line.
+    pub error: ErrorChain,
     /// What to do or type next, one sentence each.
-    pub hints: Vec<String>,
-    /// The values from which some of the hints were made. The command line completes those hints.
-    pub advice: Vec<Advice>,
+    pub hints: Vec<Advice>,
     /// The hazards for which the command is refused.
     pub hazards: Vec<HazardRecord>,
 }
 
+/// What a failure is made from: an error, or the words for a fault that has no source.
+///
+/// `Kind` only keeps the implementation for all errors apart from the others. The compiler infers it.
+pub trait FailureCause<Kind> {
+    fn into_error(self) -> ErrorChain;
+}
+
+pub enum AnError {}
+pub enum Words {}
+
+impl<E: Into<ErrorChain>> FailureCause<AnError> for E {
+    fn into_error(self) -> ErrorChain {
+        self.into()
+    }
+}
+
+impl<T: AsRef<str>> FailureCause<Words> for T {
+    fn into_error(self) -> ErrorChain {
+        ErrorChain::msg(self.as_ref())
+    }
+}
+
 impl Failure {
-    pub fn new(kind: FailureKind, message: impl fmt::Display) -> Self {
-        Failure {
-            kind,
-            message: message.to_string(),
-            hints: Vec::new(),
-            advice: Vec::new(),
-            hazards: Vec::new(),
-        }
+    pub fn new<K>(kind: FailureKind, cause: impl FailureCause<K>) -> Self {
+        Failure { kind, error: cause.into_error(), hints: Vec::new(), hazards: Vec::new() }
     }
 
-    /// Wrong arguments or configuration.
-    pub fn usage(message: impl fmt::Display) -> Self {
-        Failure::new(FailureKind::Usage, message)
+    pub fn usage<K>(cause: impl FailureCause<K>) -> Self {
+        Failure::new(FailureKind::Usage, cause)
     }
 
-    /// The operation failed.
-    pub fn failed(message: impl fmt::Display) -> Self {
-        Failure::new(FailureKind::Failed, message)
+    pub fn failed<K>(cause: impl FailureCause<K>) -> Self {
+        Failure::new(FailureKind::Failed, cause)
     }
 
-    /// A guard said no.
-    pub fn refused(message: impl fmt::Display) -> Self {
-        Failure::new(FailureKind::Refused, message)
+    pub fn refused<K>(cause: impl FailureCause<K>) -> Self {
+        Failure::new(FailureKind::Refused, cause)
     }
 
-    /// Adds what to do next.
+    /// Puts what was being done before the error.
     #[must_use]
-    pub fn hint(mut self, hint: impl Into<String>) -> Self {
+    pub fn context(self, context: impl Into<String>) -> Self {
+        Failure { error: self.error.context(context), ..self }
+    }
+
+    /// Other words for the same failure, whose kind and hints stay.
+    #[must_use]
+    pub fn with_error<K>(self, cause: impl FailureCause<K>) -> Self {
+        Failure { error: cause.into_error(), ..self }
+    }
+
+    #[must_use]
+    pub fn hint(mut self, hint: impl Into<Advice>) -> Self {
         self.hints.push(hint.into());
         self
     }
 
-    /// The same with typed steps.
-    #[must_use]
-    pub fn advise(mut self, advice: impl Into<Advice>) -> Self {
-        let advice = advice.into();
-        self.hints.push(advice.to_string());
-        self.advice.push(advice);
-        self
-    }
-
-    /// Each hint as a value.
-    pub fn list_advice(&self) -> impl Iterator<Item = Advice> {
-        self.hints.iter().map(|hint| {
-            let typed = self.advice.iter().find(|advice| advice.to_string() == *hint);
-            typed.cloned().unwrap_or_else(|| hint.clone().into())
-        })
+    /// What happened, and all advice: first that which came with the error, then the hints.
+    pub fn split_advice(&self) -> (String, Vec<Advice>) {
+        let (message, advice) = self.error.split_advice();
+        (message, advice.into_iter().chain(self.hints.iter().cloned()).collect())
     }
 }
 
+/// Without the hints.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
+        self.error.fmt(f)
     }
 }
 
-impl std::error::Error for Failure {}
+impl std::error::Error for Failure {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        Some(&*self.error)
+    }
+}
 
 impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
-        Failure::failed(error.to_string())
+        Failure::failed(error)
     }
 }
 

@@ -11,7 +11,7 @@ pub use sealed::is_list_withheld;
 pub use vouching::{fails_read_alone, mark_stopped_member, mark_vouched_members};
 
 use crate::facts::{
-    BackendKind, CommonFacts, Member, MembershipSource, Observed, QuorumRead, TroubleKind, VoteRule,
+    BackendKind, CommonFacts, Member, MembershipSource, Observed, QuorumRead, Reason, TroubleKind, VoteRule,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,6 +81,17 @@ pub struct Quorum {
     pub leader: Option<String>,
     /// Why the state is what it is, as a sentence fragment.
     pub why: String,
+}
+
+impl Quorum {
+    /// `why` as the reason of a check that is unknown. Without voters, it is the reason why the member list is missing.
+    pub fn explain_unknown(&self, facts: &CommonFacts) -> Reason {
+        facts
+            .membership
+            .reason()
+            .filter(|_| self.voters == 0)
+            .map_or_else(|| (&self.why).into(), Reason::clone)
+    }
 }
 
 /// Judges quorum from what was seen.

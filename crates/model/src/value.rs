@@ -1,5 +1,6 @@
 //! Typed values in findings: renderers decide how they look. The table prints `1.9 GiB`, JSON prints a number.
 
+use crate::advice::Advice;
 use jiff::Timestamp;
 
 #[derive(Debug, Clone, PartialEq)]
@@ -17,6 +18,14 @@ pub enum Value {
     /// Text, possibly supplied by a server: escaped by every renderer.
     Text(String),
     List(Vec<String>),
+    /// A fix that a check has composed for one problem.
+    Advice(Advice),
+}
+
+impl From<Advice> for Value {
+    fn from(advice: Advice) -> Self {
+        Value::Advice(advice)
+    }
 }
 
 impl From<&str> for Value {
@@ -59,6 +68,7 @@ impl Value {
             Value::Time(t) => t.strftime("%Y-%m-%d").to_string(),
             Value::Text(s) => s.clone(),
             Value::List(items) => items.join(", "),
+            Value::Advice(advice) => advice.to_string(),
         }
     }
 
@@ -67,6 +77,7 @@ impl Value {
         match self {
             Value::Count(n) | Value::Bytes(n) => (*n).into(),
             Value::Days(n) => (*n).into(),
+            Value::Advice(advice) => advice.to_string().into(),
             Value::Number(n) | Value::Millis(n) | Value::Seconds(n) | Value::Percent(n) => {
                 serde_json::Number::from_f64(*n).map_or(serde_json::Value::Null, Into::into)
             }

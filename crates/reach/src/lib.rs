@@ -11,7 +11,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 use quorate_files::{format, input, offline, os, procfs, trust};
-use quorate_model::{address, consent, error, facts, failure, quote, text, value};
+use quorate_model::{address, advice, consent, error, facts, failure, quote, text, value};
 
 pub mod interrupt;
 pub mod deadline;

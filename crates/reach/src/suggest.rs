@@ -1,32 +1,33 @@
 //! Commands about a cluster, as its user has to type them.
 
 use crate::address::redact_user;
+use crate::advice::{Advice, QuorateCommand};
 use crate::facts::BackendKind;
-use crate::quote;
 use crate::target::{Auth, KerberosLogin, Target};
 
 /// A command to suggest about a cluster, as the user can type it: with its name in the config file, else with its URL and
 /// the connection options that were given.
-pub fn suggest_command(verb: &str, target: &Target, operands: &[&str]) -> String {
+pub fn suggest_command(
+    command: impl Into<QuorateCommand>,
+    target: &Target,
+    operands: &[&str],
+) -> QuorateCommand {
     let (options, name) = name_target(target);
-    let start = std::iter::once(format!("quorate {verb}")).chain(options).collect::<Vec<_>>().join(" ");
-    let name = name.iter().map(String::as_str);
-    quote::command_line(&start, &name.chain(operands.iter().copied()).collect::<Vec<_>>())
+    operands.iter().copied().fold(command.into(), QuorateCommand::operand).on_cluster(options, name)
 }
 
-/// The options, quoted, and the TARGET by which the user can name a cluster; none for that of this machine.
+/// The options and the TARGET by which the user can name a cluster; none for that of this machine.
 pub fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
     if target.found_here {
         return (Vec::new(), None);
     }
     if let Some(containers) = &target.containers {
-        let options = containers.options.iter().map(|option| quote::shell_join(std::slice::from_ref(option)));
-        return (options.collect(), Some(target.name.clone()));
+        return (containers.options.clone(), Some(target.name.clone()));
     }
     if target.name != ad_hoc_name(&target.endpoints) {
         return (Vec::new(), Some(target.name.clone()));
     }
-    let options = connection_options(target).into_iter().map(|option| quote::shell_join(&[option])).collect();
+    let options = connection_options(target);
     let chroot = target.lock_scope.chroot.as_deref().unwrap_or_default();
     (options, Some(target_url(target.backend, &target.endpoints) + chroot))
 }
@@ -93,6 +94,6 @@ pub fn ad_hoc_name(endpoints: &[String]) -> String {
 }
 
 /// What to type to see the state of a cluster.
-pub fn check_hint(target: &Target) -> String {
-    format!("find the problem: `{}`", suggest_command("check", target, &[]))
+pub fn check_hint(target: &Target) -> Advice {
+    Advice::offer("find the problem: ", suggest_command("check", target, &[]))
 }

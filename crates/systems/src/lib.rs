@@ -11,8 +11,8 @@
 
 use quorate_files::{files, format, input, offline, os, private, procfs, trust};
 use quorate_model::{
-    address, consent, copies, error, facts, failure, membership, policy, profile, quorum, quote, stored,
-    value,
+    address, advice, consent, copies, error, facts, failure, membership, policy, profile, quorum, quote,
+    stored, value,
 };
 use quorate_reach::{
     deadline, diagnostic, dialer, host, interrupt, kubernetes, port_probe, service, target, transport,

@@ -11,13 +11,15 @@ use std::path::Path;
 const FILE_FORMAT: StoredFormat = StoredFormat::with_number("the facts file", FACTS_FORMAT);
 
 pub(super) fn read_facts(path: &Path) -> Result<Vec<Facts>, Failure> {
-    let bytes = trust::read_given(path, trust::RECORD_LIMIT)
-        .map_err(|error| Failure::usage(format!("cannot read the facts file {}: {error}", path.display())))?;
+    let bytes = trust::read_given(path, trust::RECORD_LIMIT).map_err(|error| {
+        Failure::usage(error).context(format!("cannot read the facts file {}", path.display()))
+    })?;
     FILE_FORMAT
         .check_version(&bytes)
         .map_err(|newer| Failure::usage(format!("{}: {newer}", path.display())))?;
     let facts: Vec<Facts> = serde_json::from_slice(&bytes).map_err(|error| {
-        Failure::usage(format!("{} is not a facts file of this version: {error}", path.display()))
+        Failure::usage(error)
+            .context(format!("{} is not a facts file of this version", path.display()))
             .hint("make one with `quorate check … --save-facts FILE`")
     })?;
     if facts.is_empty() {

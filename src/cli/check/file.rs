@@ -1,11 +1,11 @@
 //! `quorate check --snapshot`: the checks that a snapshot or a data directory can answer.
 
+use crate::advice::{QuorateCommand, advice};
 use crate::checks::{self, Selection};
 use crate::cli::inspect::read_all_files;
 use crate::config::Config;
 use crate::facts::{Facts, FileFacts, FilesVerdict};
 use crate::failure::Failure;
-use crate::quote;
 use crate::report::JudgedCluster;
 use crate::report::waivers::note_expired_waivers;
 use crate::snapshot::OpenedBackup;
@@ -26,9 +26,9 @@ pub(super) fn check_file(
     };
     if !usable {
         let name = backup.name();
-        let details = quote::command_line("quorate inspect", &[&name]);
+        let details = QuorateCommand::new("inspect").operand(&name);
         return Err(Failure::failed(format!("{name} is damaged or incomplete, and cannot be checked"))
-            .hint(format!("see details with `{details}`")));
+            .hint(advice!("see details with {details}", details)));
     }
     let facts = Facts::from_files(&files, now);
     let mut findings =

@@ -107,9 +107,7 @@ fn print_report(
     context: &Context,
 ) -> Result<(), Failure> {
     let bytes = Page::draw(context.style(), |page| (format.write)(report, page))?;
-    context
-        .print(&bytes)
-        .map_err(|error| Failure::failed(format!("cannot write the result to stdout: {error}")))
+    context.print(&bytes).map_err(|error| Failure::failed(error).context("cannot write the result to stdout"))
 }
 
 /// Whether a command line asks to behave as a monitoring plugin: then whatever fails before there is a result must

@@ -123,7 +123,7 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
     // Everybody may read it: there is no secret in it.
     let file = OpenOptions::new().write(true).create_new(true).mode(0o644).open(&args.to);
     let written = file.and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()));
-    written.map_err(|error| Failure::failed(format!("cannot write {}: {error}", args.to.display())))?;
+    written.map_err(|error| Failure::failed(error).context(format!("cannot write {}", args.to.display())))?;
     context.print(describe_result(&args.to, &facts, &machines).as_bytes())?;
     Ok(0)
 }

@@ -94,9 +94,8 @@ pub(super) fn show_config(args: &ShowArgs, context: &Context) -> Result<u8, Fail
 
 /// Every value of the file with its line.
 fn read_settings(path: &Path, context: &Context) -> Result<Vec<SettingReport>, Failure> {
-    let text =
-        trust::read_config(path, context.sudo_uid()).map_err(|error| Failure::usage(error.to_string()))?;
-    let table = DeTable::parse(&text).map_err(|error| Failure::usage(error.to_string()))?;
+    let text = trust::read_config(path, context.sudo_uid()).map_err(Failure::usage)?;
+    let table = DeTable::parse(&text).map_err(Failure::usage)?;
     let mut settings = Vec::new();
     let source = FileSource { text: &text, path };
     source.flatten_table("", table.get_ref(), &mut settings);

@@ -23,8 +23,7 @@ pub(super) fn object_to_fall(what: &str) -> Obstacle {
     Obstacle {
         why: format!("the backup is from after a loss of data: {what}"),
         fix: "Restore the data; `quorate snapshot list` shows the last moment before the loss. If the loss was intended, accept it: \
-              `quorate backup --accept-data-loss`."
-            .to_owned(),
+              `quorate backup --accept-data-loss`.".into(),
     }
 }
 
@@ -32,12 +31,12 @@ pub(super) fn object_to_fall(what: &str) -> Obstacle {
 pub(super) fn object_to_newest(backups: &Backups, is_serving: bool) -> Option<Obstacle> {
     if let Some(other) = backups.foreign.as_ref().filter(|_| is_serving && backups.newest.is_none()) {
         let why = format!("{} is of {}: {}", other.file, other.cluster, other.why);
-        return backups.doubtful.is_none().then(|| Obstacle { why, fix: SAVE_OWN.to_owned() });
+        return backups.doubtful.is_none().then(|| Obstacle { why, fix: SAVE_OWN.into() });
     }
     if backups.is_of_other_history {
         let why =
             "the newest backup is from after a recovery, and the cluster no longer has that data".to_owned();
-        return Some(Obstacle { why, fix: SAVE_OWN.to_owned() });
+        return Some(Obstacle { why, fix: SAVE_OWN.into() });
     }
     // The newest backup of another program is no moment of the repository.
     let point =
@@ -56,7 +55,7 @@ pub(super) fn object_to_given(
     match serving.judge_backup(&OpenedBackup::open(path).ok()?, &origin, context.now()) {
         OriginMatch::Different(why) => Some(Obstacle {
             why: format!("the backup is of another cluster than {}: {why}", target.name),
-            fix: "To test the backup by itself, name no cluster.".to_owned(),
+            fix: "To test the backup by itself, name no cluster.".into(),
         }),
         OriginMatch::Same | OriginMatch::Unknown(_) => None,
     }

@@ -135,10 +135,10 @@ fn complete_words(
     for precondition in readiness.common.iter_mut().chain(&mut readiness.recoveries) {
         let Standing::Blocked(obstacles) = &mut precondition.standing else { continue };
         for obstacle in obstacles {
-            context.complete_advice(&mut obstacle.fix, target);
+            context.complete_advice(&mut obstacle.fix, Some(target));
             if let Some(fetched) = fetched {
                 obstacle.why = fetched.backup.relabel_text(&obstacle.why);
-                obstacle.fix = fetched.backup.relabel_text(&obstacle.fix);
+                fetched.backup.relabel_advice(&mut obstacle.fix);
             }
         }
     }

@@ -255,7 +255,7 @@ pub(super) fn prepare_drill(
         keep: args.keep,
         verify_with: args.verify_with.clone(),
         unseal_with: args.unseal_with.clone(),
-        seal_service: seal_service.transpose().map_err(|error| Failure::usage(error.to_string()))?,
+        seal_service: seal_service.transpose().map_err(Failure::usage)?,
         max_outage: args.max_outage.unwrap_or(if args.by_hand { MAX_OUTAGE_BY_HAND } else { MAX_OUTAGE }),
         quorate: std::env::current_exe()?,
     })

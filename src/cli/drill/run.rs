@@ -184,8 +184,9 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     context.print_page(|page| (format.write)(&record, page))?;
     for (format, path) in &reports {
         let bytes = Page::draw(Style::FILE, |page| (format.write)(&record, page))?;
-        files::replace_file(path, &bytes, context)
-            .map_err(|error| Failure::usage(format!("--report: cannot write {}: {error}", path.display())))?;
+        files::replace_file(path, &bytes, context).map_err(|error| {
+            Failure::usage(error).context(format!("--report: cannot write {}", path.display()))
+        })?;
     }
     context.notify(&format!("evidence: {}", evidence.dir().display()));
     if let Some(lab) = &outcome.lab {

@@ -206,6 +206,5 @@ impl Candidate<'_> {
 }
 
 fn encode(record: &RunRecord) -> Result<String, Failure> {
-    serde_json::to_string(&RECORD_FORMAT.add_version(record))
-        .map_err(|error| Failure::failed(error.to_string()))
+    serde_json::to_string(&RECORD_FORMAT.add_version(record)).map_err(Failure::failed)
 }

@@ -70,8 +70,8 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
             "the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
         ),
         _ if suggests_lost_quorum(&trouble) => {
-            let message = format!("{}: has the cluster lost its quorum?", failure.message);
-            cluster.add_check_hint(Failure { message, ..failure })
+            let message = format!("{}: has the cluster lost its quorum?", failure.to_string());
+            cluster.add_check_hint(failure.with_error(message))
         }
         _ => cluster.add_check_hint(failure),
     }

@@ -3,6 +3,7 @@
 use super::errors::diagnose_error;
 use super::session::{LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals};
 use super::{LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
+use crate::advice::Advice;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs, report_failure};
 use crate::config::values::duration;
@@ -111,7 +112,7 @@ async fn run_when_free(
 async fn report_holder(cluster: &LockCluster, request: &LockRequest, context: &Context) {
     let queue = cluster.locks.list_queue(&request.name, Deadline::after(HOLDER_TIMEOUT)).await;
     let name = &request.name;
-    let show = format!("see who: `{}`", cluster.suggest_show(name));
+    let show = Advice::offer("see who: ", cluster.suggest_show(name));
     let has_lock_delay = match cluster.backend() {
         Some(BackendKind::Consul) => true,
         Some(BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault) | None => false,

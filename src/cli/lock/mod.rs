@@ -10,11 +10,11 @@ pub(super) use show::{ClientReport, LockShowReport};
 
 use super::settings::{load_settings, open_api_server};
 use super::{Context, TargetArgs};
+use crate::advice::QuorateCommand;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::lock::kubernetes::KubernetesLocks;
 use crate::lock::{LockName, LockService};
-use crate::quote;
 use crate::suggest::{check_hint, suggest_command};
 use crate::target::Target;
 use clap::builder::Resettable;
@@ -91,10 +91,10 @@ impl LockCluster {
         }
     }
 
-    fn suggest_show(&self, name: &LockName) -> String {
+    fn suggest_show(&self, name: &LockName) -> QuorateCommand {
         match &self.target {
             Some(target) => suggest_command("lock show", target, &[name.as_str()]),
-            None => quote::command_line("quorate lock show", &[&self.name, name.as_str()]),
+            None => QuorateCommand::new("lock show").operand(&self.name).operand(name.as_str()),
         }
     }
 }

@@ -212,7 +212,10 @@ fn a_change_without_an_answer_is_what_the_cluster_says() {
     let failure = done.expect_err("in doubt");
     assert_eq!((outcomes, asked), (vec![ChangeOutcome::InDoubt], 1), "a change is never asked for twice");
     assert_eq!(failure.kind, FailureKind::Failed);
-    assert!(failure.message.contains("in doubt") && failure.hints[0].contains("member list"), "{failure:?}");
+    assert!(
+        failure.to_string().contains("in doubt") && failure.hints[0].to_string().contains("member list"),
+        "{failure:?}"
+    );
 }
 
 #[test]
@@ -236,7 +239,7 @@ fn a_server_that_is_not_ready_is_asked_again_until_the_time_is_up() {
         run_changes(&etcd_cluster(3), &[removal("3")], answers, select_members(&["1", "2", "3"]));
     let failure = done.expect_err("not ready");
     assert_eq!((outcomes, failure.kind), (vec![ChangeOutcome::Refused], FailureKind::Refused));
-    assert!(asked > 1 && failure.message.contains("nothing was changed"), "{asked} {failure:?}");
+    assert!(asked > 1 && failure.to_string().contains("nothing was changed"), "{asked} {failure:?}");
 }
 
 #[test]
@@ -253,7 +256,7 @@ fn no_change_is_requested_after_an_interrupt() {
     let (outcomes, asked, done) =
         run_changes(&etcd_cluster(3), &[removal("3")], vec![not_ready()], select_members(&["1", "2", "3"]));
     assert_eq!((outcomes, asked), (vec![ChangeOutcome::Failed], 1));
-    assert_eq!(done.expect_err("interrupted").message, "interrupted; nothing was changed");
+    assert_eq!(done.expect_err("interrupted").to_string(), "interrupted; nothing was changed");
 }
 
 #[test]
@@ -263,5 +266,5 @@ fn a_finding_that_appears_after_the_plan_stops_the_change() {
     let (outcomes, asked, done) =
         run_changes(&sample, &[removal("3")], vec![Ok(())], select_members(&["1", "2"]));
     assert_eq!((outcomes, asked), (vec![ChangeOutcome::Refused], 0));
-    assert!(done.is_err_and(|failure| failure.message.contains("membership-drift")));
+    assert!(done.is_err_and(|failure| failure.to_string().contains("membership-drift")));
 }

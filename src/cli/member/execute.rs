@@ -3,6 +3,7 @@
 use super::ObservedCluster;
 use super::change::ChangeOptions;
 use super::observe_options;
+use crate::advice::{Advice, QuorateCommand};
 use crate::backend::membership::{JoinSettings, ListedMembers, Membership};
 use crate::cli::runs::{
     RunMode, RunSession, journal_failure, name_consent, open_driver, update_config_file,
@@ -22,7 +23,6 @@ use crate::plan::member_change::ChangeResult;
 use crate::plan::open_runs::begin_journal;
 use crate::plan::runs::RunDirs;
 use crate::plan::{Plan, new_run_id};
-use crate::quote;
 use crate::render::{self, Page, Style};
 use crate::report::membership::{ChangeReport, ChangeStepReport, StartReport};
 use crate::report::upkeep::RunProgress;
@@ -64,7 +64,7 @@ pub(super) fn forecast_changes(
     let options = || observe_options(&subject.target, context);
     let planned = block_on(plan_changes(subject, asks_servers.then_some(api), order.changes, &options))?;
     let mut report = ChangeReport::new(facts.taken_at, facts, &planned, order.how.dry_run);
-    report.advice_mut().for_each(|advice| context.complete_advice(advice, &subject.target));
+    report.advice_mut().for_each(|advice| context.complete_advice(advice, Some(&subject.target)));
     if report.first_refusal().is_some() {
         return Ok(report);
     }
@@ -123,7 +123,7 @@ pub(super) fn change_list_and_stop(
         })?;
     }
     let done = match report.first_refusal() {
-        Some((why, instead)) => Err(Failure::refused(why).hint(instead)),
+        Some((why, instead)) => Err(Failure::refused(why).hint(instead.clone())),
         None if list_requests(&report).is_empty() => Ok(()),
         None => plan_requests(subject, order, &report, stop, context).and_then(|plan| {
             if order.how.dry_run {
@@ -142,10 +142,10 @@ pub(super) fn change_list_and_stop(
         for step in report.steps.iter().filter(|step| step.outcome == ChangeOutcome::Done) {
             if let MembershipChange::Add { learner: true, .. } = step.change {
                 let member = step.id.as_deref().unwrap_or(&step.member);
-                let mut promote =
-                    format!("`{}`", suggest_command("member promote --wait", &subject.target, &[member]));
-                context.complete_advice(&mut promote, &subject.target);
-                writeln!(page, "Then give it a vote: {}", render::escape(&promote));
+                let promote = suggest_command("member promote --wait", &subject.target, &[member]);
+                let advice =
+                    context.phrase_advice(&Advice::offer("Then give it a vote: ", promote), &subject.target);
+                writeln!(page, "{}", render::escape(&advice));
             }
         }
     })?;
@@ -225,12 +225,12 @@ fn run_list_changes(
     }
     if let Some(server) = server.filter(|_| list_requests(report).is_empty() && failure.is_none()) {
         let message =
-            format!("the member list is changed, but the removed server may still run: {}", stop.message);
+            format!("the member list is changed, but the removed server may still run: {}", stop.to_string());
         return Err(Failure::failed(message).hint(server.advise_to_stop()));
     }
     let failure = failure.unwrap_or_else(|| match stop.kind {
         FailureKind::Refused => stop,
-        _ => Failure::failed(stop.message),
+        _ => Failure::failed(stop.to_string()),
     });
     Err(explain_incomplete_replacement(target, report, failure))
 }
@@ -273,7 +273,7 @@ pub(super) fn record_results(
             }
             Err(stop) => {
                 step.outcome = stop.outcome;
-                step.why = Some(stop.failure.message.clone());
+                step.why = Some(stop.failure.to_string().clone());
                 failure = Some(stop.failure);
             }
         }
@@ -289,10 +289,10 @@ fn explain_incomplete_replacement(target: &Target, report: &ChangeReport, failur
     else {
         return failure;
     };
-    let urls = quote::shell_join(&[format!("--peer-urls={}", peer_urls.join(","))]);
-    let add = suggest_command(&format!("member add {urls}"), target, &[name]);
-    let message = format!("removed, but its replacement is not added: {}", failure.message);
-    Failure { kind: FailureKind::Resumable, message, ..failure }.hint(format!("continue with `{add}`"))
+    let add =
+        suggest_command(QuorateCommand::new("member add").with("--peer-urls", peer_urls), target, &[name]);
+    let failure = failure.context("removed, but its replacement is not added");
+    Failure { kind: FailureKind::Resumable, ..failure }.hint(Advice::offer("continue with ", add))
 }
 
 fn is_addition(step: &ChangeStepReport) -> bool {
@@ -342,7 +342,9 @@ mod tests {
         let failure = explain(&report);
         assert_eq!(failure.kind, FailureKind::Resumable);
         assert!(
-            failure.hints[0].contains("quorate member add --peer-urls=https://10.0.0.9:2380 sample n9"),
+            failure.hints[0]
+                .to_string()
+                .contains("quorate member add --peer-urls=https://10.0.0.9:2380 sample n9"),
             "{failure:?}"
         );
     }

@@ -42,7 +42,7 @@ pub(super) struct MachineOptions {
 impl MachineOptions {
     fn refuse(&self, refusal: Refusal) -> Failure {
         let words = "Or change only the member list, and start the server yourself: ";
-        Failure::from(refusal).advise(Advice::offer(words, Repeat::with_switch(LIST_ONLY)))
+        Failure::from(refusal).hint(Advice::offer(words, Repeat::with_switch(LIST_ONLY)))
     }
 }
 
@@ -196,7 +196,7 @@ fn advise_to_empty_by_hand(
                 "{name} can keep its line. While the other voters serve, stop it, rename version-2 in its dataDir and \
                  dataLogDir, keep its myid, and start it: it copies the data from the leader. With `host`, `data_dir` and \
                  `service` of {name} in the config file, this command does that."
-            );
+            ).into();
         });
     }
     Ok(())

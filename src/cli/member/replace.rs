@@ -4,6 +4,7 @@
 use super::change::ChangeOptions;
 use super::machine::{MachineOptions, change_with_machine, declare_containers};
 use super::{ObservedCluster, member_operand, split_member};
+use crate::advice::advice;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, TargetArgs};
 use crate::failure::Failure;
@@ -60,9 +61,9 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     let member = find_replaced_member(&subject, &word, args.even_if_alive)?;
     let own_name = name_replacement(member, &subject);
     let Some(name) = args.name.clone().or_else(|| Some(own_name).filter(|n| !n.is_empty())) else {
-        return Err(Failure::usage(format!("{} has no name", member.label())).hint(format!(
-            "say what its replacement will call itself: `{}`",
-            suggest_command("member replace --name NAME", &subject.target, &[&member.id])
+        return Err(Failure::usage(format!("{} has no name", member.label())).hint(advice!(
+            "say what its replacement will call itself: {replace}",
+            replace = suggest_command("member replace --name NAME", &subject.target, &[&member.id])
         )));
     };
     let peer_urls =

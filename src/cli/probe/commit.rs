@@ -109,13 +109,11 @@ fn choose_member<'f>(
             .hint(check_hint(target)));
         }
         QuorumState::Unknown => {
-            return Err(Failure {
-                kind: FailureKind::Undecided,
-                message: format!("the quorum state is unknown: {}", quorum.why),
-                advice: Vec::new(),
-                hazards: Vec::new(),
-                hints: vec![check_hint(target)],
-            });
+            return Err(Failure::new(
+                FailureKind::Undecided,
+                format!("the quorum state is unknown: {}", quorum.why),
+            )
+            .hint(check_hint(target)));
         }
         QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => {}
     }

@@ -157,8 +157,7 @@ async fn measure_disk(plan: &DiskPlan, context: &Context) -> Result<DiskMeasurem
         .hint("check the kernel log for I/O errors"));
     };
     bar.finish_and_clear();
-    done.map_err(|error| Failure::failed(format!("the measuring thread failed: {error}")))?
-        .map_err(Into::into)
+    done.map_err(|error| Failure::failed(error).context("the measuring thread failed"))?.map_err(Into::into)
 }
 
 /// A bar on a terminal, one line elsewhere.

@@ -20,9 +20,9 @@ use crate::plan::runs::RunDirs;
 use crate::plan::{Purpose, journal, list_held_members};
 use crate::recover::narrowed_run::NarrowedRun;
 use crate::recover::shared_runs::{SharedRuns, declare_volumes};
+use crate::render;
 use crate::suggest::suggest_command;
 use crate::target::Target;
-use crate::{quote, render};
 
 pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, Failure> {
     let mut target = resolve_target(&args.target, context)?;
@@ -45,9 +45,9 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         return Err(Failure::refused(format!(
             "run {run} is a recovery: it would leave the cluster half changed"
         ))
-        .advise(offer_on_run("continue it: ", "resume", run))
-        .advise(offer_on_run("or roll it back: ", "rollback", run))
-        .advise(Advice::offer("if the host of a member is lost: ", without)));
+        .hint(offer_on_run("continue it: ", "resume", run))
+        .hint(offer_on_run("or roll it back: ", "rollback", run))
+        .hint(Advice::offer("if the host of a member is lost: ", without)));
     }
     let takeover = found.announce_takeover(args.yes, context);
     let hazards = Vec::from_iter(find_unfinished_keys(plan, found.lines()));
@@ -72,19 +72,19 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     if !accepted.is_empty() {
         text.push_str("The keys that it has written may lack their owners or ACLs.\n");
     }
+    let suggest = |command: QuorateCommand, operands: &[&str]| {
+        context.complete_command(&suggest_command(command, &target, operands), Some(&target))
+    };
     for name in list_held_members(plan, journal.lines()) {
         text.push_str(&format!("{name} stays stopped, unless something else has started it.\n"));
         if plan.purpose == Purpose::Restart {
-            let restart = format!("restart {}", quote::shell_join(&[format!("--members={name}")]));
-            text.push_str(&format!("To start it: `{}`\n", suggest_command(&restart, &target, &[])));
-            text.push_str(&format!(
-                "Without a quorum, `{}` says how.\n",
-                suggest_command("check", &target, &[])
-            ));
+            let restart = suggest(QuorateCommand::new("restart").with("--members", [name]), &[]);
+            text.push_str(&format!("To start it: `{restart}`\n"));
+            text.push_str(&format!("Without a quorum, `{}` says how.\n", suggest("check".into(), &[])));
         }
     }
     if plan.purpose == Purpose::Members {
-        let command = |verb: &str, operands: &[&str]| suggest_command(verb, &target, operands);
+        let command = |verb: &'static str, operands: &[&str]| suggest(verb.into(), operands);
         text.push_str(&format!(
             "The member list may be changed in part: `{}`\nTo begin again with a member that has never started: `{}`\n\
              If the member is not in the list: `{}`\n",
@@ -93,7 +93,7 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
             command("member add --peer-urls=URL", &["NAME"])
         ));
     }
-    context.complete_advice(&mut text, &target);
+
     context.print(render::escape_lines(&text).as_bytes())?;
     Ok(0)
 }

@@ -70,8 +70,8 @@ pub(super) fn clean_run(args: &CleanArgs, context: &Context) -> Result<u8, Failu
     let (mut journal, plan) = open_run(&run_dirs, Some(&run), &target, journal::CLEAN)?;
     if !journal::is_over(journal.lines()) {
         return Err(Failure::refused(format!("run {run} is not finished, and may need its old data"))
-            .advise(offer_on_run("continue it: ", "resume", &run))
-            .advise(offer_on_run("or roll it back: ", "rollback", &run)));
+            .hint(offer_on_run("continue it: ", "resume", &run))
+            .hint(offer_on_run("or roll it back: ", "rollback", &run)));
     }
     declare_volumes(&mut target)?;
     let copies = SharedRuns::at_a_glance(&target);
@@ -99,10 +99,10 @@ pub(super) fn clean_run(args: &CleanArgs, context: &Context) -> Result<u8, Failu
     context.answer(args.answer.output, &report, |page| render::clean::write_result(&report, page))?;
     let repeat = |words| offer_on_run(words, journal::CLEAN, &run);
     ended.map_err(|stop| {
-        Failure::new(FailureKind::Resumable, stop.to_string()).advise(repeat("to continue: "))
+        Failure::new(FailureKind::Resumable, stop.to_string()).hint(repeat("to continue: "))
     })?;
     match describe_unseen(&found) {
-        Some(why) => Err(Failure::new(FailureKind::Resumable, why).advise(repeat("after the repair: "))),
+        Some(why) => Err(Failure::new(FailureKind::Resumable, why).hint(repeat("after the repair: "))),
         None => Ok(0),
     }
 }
@@ -183,7 +183,7 @@ fn find_run_with_old_data(run_dirs: &RunDirs, target: &Target) -> Result<Option<
     }
     let offer = |run: &String| Advice::offer("", QuorateCommand::on_run(journal::CLEAN, run));
     let failure = Failure::usage(format!("{} runs have left old data: choose one with --run", runs.len()));
-    Err(runs.iter().map(offer).fold(failure, Failure::advise))
+    Err(runs.iter().map(offer).fold(failure, Failure::hint))
 }
 
 /// With the first reason of each host.

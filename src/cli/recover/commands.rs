@@ -1,17 +1,17 @@
 //! Commands in a plan, completed so that they work for this operator as they are printed.
 
 use crate::cli::Context;
-use crate::cli::suggest::complete_commands;
-use crate::plan::Plan;
+
+use crate::plan::{LaterCommand, Plan};
 use crate::target::{Auth, Target};
 use std::path::PathBuf;
 
 /// Names the cluster and the config file in the commands that add members later.
 pub(super) fn complete_commands_to_add(mut plan: Plan, target: &Target, context: &Context) -> Plan {
     for command in plan.members.iter_mut().filter_map(|member| member.add.as_mut()) {
-        let line =
-            complete_commands(&format!("`{command}`"), Some(target), context.options.config.as_deref());
-        *command = line.trim_matches('`').to_owned();
+        if let LaterCommand::Quorate(own) = command {
+            *own = context.complete_command(own, Some(target));
+        }
     }
     plan.with_hash()
 }

@@ -126,15 +126,14 @@ async fn describe_end(session: &RunSession<'_>) -> String {
 }
 
 fn list_next_steps(session: &RunSession<'_>, context: &Context) -> String {
-    let suggest = |verb: &str| {
-        let mut command = format!("`{}`", suggest_command(verb, session.target, &[]));
-        context.complete_advice(&mut command, session.target);
-        command
+    let suggest = |command| {
+        context
+            .phrase_advice(&Advice::offer("", suggest_command(command, session.target, &[])), session.target)
     };
     if session.way != RunMode::Rollback && session.plan.can_undo_keys() {
         return format!(
             "To take it back: {}\n",
-            suggest(&format!("recover rollback --run={}", session.plan.run_id))
+            suggest(QuorateCommand::on_run("rollback", &session.plan.run_id))
         );
     }
     if session.way == RunMode::Rollback && session.plan.keeps_gate() {
@@ -143,7 +142,10 @@ fn list_next_steps(session: &RunSession<'_>, context: &Context) -> String {
             .to_owned();
     }
     if session.way == RunMode::Rollback || !session.plan.purpose.is_recovery() {
-        return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
+        return format!(
+            "Next: see the state of the cluster with {}.\n",
+            suggest(QuorateCommand::new("check"))
+        );
     }
     let has_lost_members = session.plan.statements.iter().any(|statement| statement.member.is_some())
         || session.plan.members.iter().any(|member| member.becomes == MemberOutcome::LeftOut);
@@ -153,14 +155,16 @@ fn list_next_steps(session: &RunSession<'_>, context: &Context) -> String {
         None if session.plan.replaces_data() || !has_lost_members => "Check that your clients connect again.",
         None => "Keep the lost machines off until their old data is gone.",
     };
-    let mut steps = vec![format!("Check the cluster: {}", suggest("check"))];
+    let mut steps = vec![format!("Check the cluster: {}", suggest(QuorateCommand::new("check")))];
     let chart =
         session.target.containers.as_ref().and_then(|containers| containers.platform.describe().find_chart());
     if chart == Some(crate::facts::KnownChart::HashicorpConsul) {
         steps.push("With ACLs, a server on a new volume has no agent token.\n     `helm upgrade` runs the chart's job that sets it.".to_owned());
     }
     // Before an operator is resumed, which would start the application.
-    steps.extend(session.plan.list_advice_after().map(|advice| advice.replace(": `", ":\n     `")));
+    steps.extend(
+        session.plan.list_advice_after().map(|(words, runbook)| format!("{words}:\n     `{runbook}`")),
+    );
     steps.push(old.to_owned());
     steps.push("Restart clients that cache:\n     `quorate runbook show after-recovery`".to_owned());
     let lines: Vec<String> =

@@ -118,7 +118,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     };
     if way == RunMode::Resume {
         crate::cli::runs::recheck_key_restore(plan, &target, context).map_err(|failure| {
-            failure.advise(
+            failure.hint(
                 offer_on_run("to make a new plan, end this run with ", "abandon", &plan.run_id)
                     .say(", and restore again"),
             )
@@ -216,8 +216,8 @@ fn check_inputs(
             return Err(Failure::refused(format!(
                 "run {run} was begun with --command, and a command is never taken from another machine"
             ))
-            .advise(offer_on_run("give it again: ", "resume --command=COMMAND", run))
-            .advise(roll_back("or ")));
+            .hint(offer_on_run("give it again: ", "resume --command=COMMAND", run))
+            .hint(roll_back("or ")));
         }
         (false, Some(_)) => return Err(Failure::usage(format!("--command: run {run} lacks no command"))),
         _ => {}
@@ -233,8 +233,8 @@ fn check_inputs(
     ));
     Err(match is_missing_file(&path) {
         true => {
-            failure.hint(format!("copy it to {}, and resume again", path.display())).advise(roll_back("or "))
+            failure.hint(format!("copy it to {}, and resume again", path.display())).hint(roll_back("or "))
         }
-        false => failure.advise(roll_back("")),
+        false => failure.hint(roll_back("")),
     })
 }

@@ -1,6 +1,7 @@
 //! A backup from a repository, or an encrypted one. A run needs its plain copy until it has ended, also when it is resumed.
 
 use super::PlanningArgs;
+use crate::advice::{QuorateCommand, advice};
 use crate::cli::Context;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster};
 use crate::drill::newest_backup::BackupSearch;
@@ -9,11 +10,11 @@ use crate::hazard::HazardName;
 use crate::offline::ClusterOrigin;
 use crate::plan::open_runs::refuse_unfinished_recovery;
 use crate::plan::runs::RunDirs;
+use crate::private;
 use crate::recover::request::PlanPurpose;
 use crate::repository::{FetchedBackup, Tolerance, needs_fetching};
 use crate::snapshot::{remove_abandoned_files, sanitise_name};
 use crate::target::Target;
-use crate::{private, quote};
 use std::path::{Path, PathBuf};
 
 pub(super) fn find_copies_dir(target: &Target, context: &Context) -> Option<PathBuf> {
@@ -38,9 +39,9 @@ pub(super) fn fetch_backup(
     };
     if purpose == PlanPurpose::Scripts {
         let rebuild =
-            quote::command_line("quorate snapshot rebuild", &[&given.display().to_string(), "FILE"]);
+            QuorateCommand::new("snapshot rebuild").operand(given.display().to_string()).operand("FILE");
         return Err(Failure::usage("scripts need a plain snapshot")
-            .hint(format!("write one, and give that: `{rebuild}`")));
+            .hint(advice!("write one, and give that: {rebuild}", rebuild)));
     }
     // That of an unfinished run would count as abandoned there.
     let dir = find_copies_dir(target, context).filter(|_| !has_unfinished_run(target, context));

@@ -64,7 +64,7 @@ fn plan_successor(
     let command = PlanningArgs::augment_args(clap::Command::new("run").no_binary_name(true));
     let parsed =
         command.try_get_matches_from(words).and_then(|matches| PlanningArgs::from_arg_matches(&matches));
-    let planning = parsed.map_err(|error| Failure::failed(error.to_string()))?;
+    let planning = parsed.map_err(Failure::failed)?;
     let planning =
         PlanningArgs { hosts: args.hosts.clone(), backup_login: args.backup_login.clone(), ..planning };
     let made = make_plan(target.clone(), &planning, PlanPurpose::Unattended, context)?;

@@ -1,6 +1,7 @@
 //! A plan as scripts: one on standard output, or all of them in a directory of their own.
 
 use super::planning::PlannedRecovery;
+use crate::advice::advice;
 use crate::cli::Context;
 use crate::cli::runs::describe_planned_edit;
 use crate::error::ErrorChain;
@@ -78,10 +79,7 @@ fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {
             let seed = made.plan.members.iter().find(|member| member.becomes == MemberOutcome::Seed);
             let on = seed.map_or_else(String::new, |seed| format!(" on the host of {}", seed.name));
             Failure::refused(format!("this plan cannot be written as scripts: {why}"))
-            .hint(format!(
-                "carry it out with `{}`{on}: quorate is one file without dependencies",
-                suggest_command("recover run", &made.target, &[])
-            ))
+            .hint(advice!("carry it out with {run}{on}: quorate is one file without dependencies", on, run = suggest_command("recover run", &made.target, &[])))
             .hint(format!(
                 "if quorate may not be copied there, recover by hand: quorate runbook show {}-stuck-quorum",
                 made.plan.backend

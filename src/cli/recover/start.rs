@@ -2,6 +2,7 @@
 
 use super::planning::{self, PlannedRecovery};
 use super::{PlanArgs, PlanFormat, RunArgs, execute, scripts};
+use crate::advice::advice;
 use crate::cli::runs::{HelperGuard, open_driver, warn_about_open_upkeep};
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::failure::Failure;
@@ -95,8 +96,8 @@ fn warn_about_damaged_run(
     let unfinished = run_dirs.find_unfinished()?;
     if let Some(unreadable) = unfinished.find_unreadable(&made.target.name, Some(&made.plan.cluster_id)) {
         let refusal = unreadable.to_failure();
-        context.notify(&format!("warning: {}", refusal.message));
-        refusal.hints.iter().for_each(|hint| context.notify(&format!("  hint: {hint}")));
+        context.notify(&format!("warning: {}", refusal.to_string()));
+        refusal.hints.iter().for_each(|hint| context.advise(&advice!("  hint: {hint}", hint)));
     }
     Ok(())
 }

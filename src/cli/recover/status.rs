@@ -1,9 +1,10 @@
 //! Runs that were begun, and how far they came.
 
 use super::{StatusArgs, StatusFormat, planning};
+use crate::advice::{Advice, QuorateCommand};
 use crate::cli::runs::warn_about_sudo;
 use crate::cli::runs::{HelperGuard, offer_on_run};
-use crate::cli::suggest::complete_commands;
+
 use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::failure::Failure;
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress, recorded_plan};
@@ -11,7 +12,6 @@ use crate::plan::open_runs::is_held_elsewhere;
 use crate::plan::runs::{RunDirs, UnreadableRun};
 use crate::plan::shared::StoredRun;
 use crate::plan::{MemberOutcome, Plan, Purpose};
-use crate::quote;
 use crate::recover::old_members::{self, OldMember, OldMemberState};
 use crate::recover::shared_runs::{SharedRuns, declare_volumes};
 use crate::render::{self, Page, escape};
@@ -135,7 +135,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
                         page,
                         "  To add {}, if not done yet:\n    {}",
                         escape(&members),
-                        escape(command)
+                        escape(&command)
                     );
                 }
             }
@@ -149,8 +149,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
         match args.output {
             StatusFormat::Json => report.runs.push(shown),
             StatusFormat::Table | StatusFormat::Markdown => {
-                let mut text = format_table(&shown, false) + &describe_holder(stored, copies.target, context);
-                context.complete_advice(&mut text, copies.target);
+                let text = format_table(&shown, false) + &describe_holder(stored, copies.target, context);
                 write!(page, "{}", render::escape_lines(&text));
             }
         }
@@ -228,12 +227,11 @@ fn describe_holder(stored: &StoredRun, target: &Target, context: &Context) -> St
 
 fn describe_way_on(run_dirs: &RunDirs, plan: &Plan, lines: &[JournalLine], context: &Context) -> String {
     if let Some(busy) = run_dirs.find_busy_process(&plan.run_id, plan, &plan.cluster) {
-        return format!("Running: {}.", busy.message);
+        return format!("Running: {}.", busy.to_string());
     }
     let verb = if journal::is_rolled_back(lines) { "rollback" } else { "resume" };
-    let option = quote::shell_join(&[format!("--run={}", plan.run_id)]);
-    let command = quote::command_line(&format!("quorate recover {verb} {option}"), &[&plan.cluster]);
-    complete_commands(&format!("To continue it: `{command}`"), None, context.options.config.as_deref())
+    let command = QuorateCommand::on_run(verb, &plan.run_id).operand(&plan.cluster);
+    context.render_advice(&Advice::offer("To continue it: ", command), None).0
 }
 
 fn report_unreadable_run(
@@ -284,7 +282,7 @@ fn query_old_members(plan: &Plan, context: &Context) -> Vec<OldMember> {
     found.unwrap_or_else(|failure| {
         let members = plan.members.iter().filter(|member| member.becomes != MemberOutcome::Alone);
         members
-            .map(|member| OldMember::new(member, OldMemberState::Unseen, Some(failure.message.clone())))
+            .map(|member| OldMember::new(member, OldMemberState::Unseen, Some(failure.to_string().clone())))
             .collect()
     })
 }

@@ -59,7 +59,7 @@ pub(in crate::cli) fn update_config_file(
         },
         Err(failure) => unchanged(format!(
             "The config file is not updated: {}. `quorate config check` shows what to change.\n",
-            failure.message
+            failure.to_string()
         )),
     }
 }
@@ -75,7 +75,7 @@ pub(in crate::cli) fn describe_planned_edit(
     let change = match edit_config((&text, &path), &target.name, &MemberChanges::from_plan(plan, target)) {
         Ok(edit) => format!("make this change:\n{}", format_patch(&name, &text, &edit?.text)),
         Err(failure) => {
-            format!("correct its members and endpoints. It cannot be edited: {}\n", failure.message)
+            format!("correct its members and endpoints. It cannot be edited: {}\n", failure.to_string())
         }
     };
     Some(format!("The scripts do not update {name}. When they have finished, {change}"))

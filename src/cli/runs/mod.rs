@@ -15,6 +15,7 @@ pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
 use super::observed::observe_options;
 use super::{Context, block_on};
+use crate::advice::Advice;
 use crate::consent::Consent;
 use crate::failure::{Failure, FailureKind};
 use crate::maintain::keys::{LiveCluster, list_deleted_again, recheck_objects};
@@ -55,6 +56,10 @@ impl Operator for Context {
         self.notify(&render::escape(line));
     }
 
+    fn advise(&self, line: &Advice) {
+        Context::advise(self, line);
+    }
+
     fn open_display<'a>(&'a self, plan: &'a Plan) -> Box<dyn StepDisplay + 'a> {
         progress::open_display(plan, self)
     }
@@ -92,8 +97,7 @@ pub(super) fn open_driver(
         look = observe_options(target, context);
         look.for_checks = plan.purpose == Purpose::Restart;
     }
-    let driver =
-        LiveDriver::new(plan, target, look, limits).map_err(|error| Failure::failed(error.to_string()))?;
+    let driver = LiveDriver::new(plan, target, look, limits).map_err(Failure::failed)?;
     let terminal = context.clone();
     let driver = driver.with_notifier(move |line| terminal.tell(line));
     Ok(if is_recovery {

@@ -4,7 +4,7 @@ use super::supervisor::Checks;
 use super::{
     RunMode, RunSession, journal_failure, name_consent, open_driver, warn_about_open_upkeep, write_run_report,
 };
-use crate::advice::Advice;
+use crate::advice::{Advice, advice};
 use crate::cli::accept::{AcceptArgs, Acceptance};
 use crate::cli::observed::{ObservedCluster, observe_options};
 use crate::cli::recover::build_etcdctl_call;
@@ -130,7 +130,7 @@ impl<'a> UpkeepRun<'a> {
         }
         if purpose.uses_machines() && crate::maintain::defrag::has_nospace_alarm(facts) {
             let defrag = crate::suggest::suggest_command("defrag", target, &[]);
-            context.notify(&format!("warning: the alarm NOSPACE is raised: clients cannot write, also after this run, until `{defrag}`"));
+            context.advise(&advice!("warning: the alarm NOSPACE is raised: clients cannot write, also after this run, until {defrag}", defrag));
         }
         let run_id = new_run_id(context.now())?;
         let upkeep = Upkeep { target, facts, run_dir: run_dirs.run_dir(&run_id), run_id };
@@ -178,7 +178,7 @@ impl<'a> UpkeepRun<'a> {
             let Some(message) = step.describe_obstacle() else { continue };
             let hint = step.find_obstacle(plan).and_then(&advise);
             return Err(Failure::refused(message)
-                .advise(hint.map_or("find the problem: `quorate check`".into(), Advice::from)));
+                .hint(hint.map_or("find the problem: `quorate check`".into(), Advice::from)));
         }
         Ok(())
     }

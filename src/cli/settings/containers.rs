@@ -184,7 +184,7 @@ impl<'a> ContainerSearch<'a> {
                 if let Err(failure) = &found
                     && deadline.remaining().is_zero()
                 {
-                    self.servers.insert(access.clone(), Err(ErrorChain::msg(failure.message.clone())));
+                    self.servers.insert(access.clone(), Err(ErrorChain::msg(failure.to_string().clone())));
                 }
                 found
             }
@@ -210,7 +210,7 @@ impl<'a> ContainerSearch<'a> {
         let opened = open_api_server(access, self.context);
         self.servers.insert(
             access.clone(),
-            opened.as_ref().cloned().map_err(|failure| ErrorChain::msg(&failure.message)),
+            opened.as_ref().cloned().map_err(|failure| ErrorChain::msg(&failure.to_string())),
         );
         opened
     }

@@ -139,7 +139,7 @@ pub(super) fn declared_auth(
     context: &Context,
 ) -> Result<Option<Auth>, Failure> {
     let blame = |place: Option<&str>, failure: Failure| match place.and_then(|key| cluster.places.get(key)) {
-        Some(place) => Failure { message: format!("{place}: {}", failure.message), ..failure },
+        Some(place) => failure.context(place.to_string()),
         None => failure,
     };
     let (given, declared) = (args.list_sasl_settings(), &cluster.sasl);
@@ -291,7 +291,7 @@ pub(in crate::cli) fn read_secret(path: &Path, purpose: InputPurpose) -> Result<
         false => format!("the {purpose} file {}", path.display()),
     };
     let bytes = input::read_input(path, purpose)
-        .map_err(|error| Failure::usage(format!("cannot read {source}: {error}")))?;
+        .map_err(|error| Failure::usage(error).context(format!("cannot read {source}")))?;
     let text = crate::text::decode_text(&bytes)
         .ok_or_else(|| Failure::usage(format!("cannot read {source}: it is not valid UTF-8")))?;
     if text.trim().is_empty() {

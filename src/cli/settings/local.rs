@@ -2,6 +2,7 @@
 
 use super::containers::ContainerSearch;
 use super::{TargetArgs, credentials, no_target_hint, vault};
+use crate::advice::advice;
 use crate::cli::context::LocalNeed;
 use crate::cli::{Context, block_on};
 use crate::discovery::{self, InstalledServer, Inventory};
@@ -32,7 +33,7 @@ pub(super) fn find_local_target(
     if context.local_need == LocalNeed::AllSettingsWithSudo
         && (!found.denied.is_empty() || found.forbidden.is_some())
     {
-        let root = SshHost::local_root().map_err(|error| Failure::failed(error.to_string()))?;
+        let root = SshHost::local_root().map_err(Failure::failed)?;
         found = search_machine(&root, asked, context.local_need)
             .map_err(|failure| failure.hint(suggest_sudo(context)))?;
     }
@@ -73,7 +74,11 @@ pub(super) fn find_local_target(
                 several.len()
             ));
             let hint = |target: &Target| {
-                format!("for {}: `{}`", target.backend.name(), suggest_command("check", target, &[]))
+                advice!(
+                    "for {name}: {check}",
+                    name = target.backend.name(),
+                    check = suggest_command("check", target, &[])
+                )
             };
             return Err(several.iter().map(hint).fold(failure, Failure::hint));
         }
@@ -105,7 +110,11 @@ pub(super) fn find_local_target(
                 several.len()
             ));
             let hint = |(target, servers): &(Target, Vec<InstalledServer>)| {
-                format!("for {}: `{}`", list_servers(servers), suggest_command("check", target, &[]))
+                advice!(
+                    "for {servers}: {check}",
+                    servers = list_servers(servers),
+                    check = suggest_command("check", target, &[])
+                )
             };
             Err(several.iter().map(hint).fold(failure, Failure::hint))
         }

@@ -64,8 +64,9 @@ fn read_jaas_file(file: &Path, defaults: KerberosLogin) -> Result<Auth, Failure>
     let example = "write Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"NAME\" \
                    password=\"…\"; };";
     let refuse = |why: &str| Failure::usage(format!("the JAAS file {} {why}", file.display())).hint(example);
-    let bytes = input::read_input(file, InputPurpose::Jaas)
-        .map_err(|error| Failure::usage(format!("cannot read the JAAS file {}: {error}", file.display())))?;
+    let bytes = input::read_input(file, InputPurpose::Jaas).map_err(|error| {
+        Failure::usage(error).context(format!("cannot read the JAAS file {}", file.display()))
+    })?;
     let modules = decode_text(&bytes).and_then(|text| parse_jaas(&text));
     let modules =
         modules.ok_or_else(|| refuse("is not valid: a quote, a brace or a semicolon is missing"))?;

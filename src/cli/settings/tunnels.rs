@@ -27,7 +27,7 @@ pub(super) fn open_tunnels(members: &BTreeMap<String, DeclaredMember>) -> Result
                 .hint("write the name or address of each member's machine: its tunnel also finds a server on loopback"));
         }
         dialer = add_tunnels(dialer, destination, &addresses)
-            .map_err(|error| Failure::failed(format!("cannot open a tunnel to {name}: {error}")))?;
+            .map_err(|error| Failure::failed(error).context(format!("cannot open a tunnel to {name}")))?;
     }
     Ok(dialer)
 }

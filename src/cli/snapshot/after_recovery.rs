@@ -37,13 +37,13 @@ pub(in crate::cli) fn settle_backup(
     let rollback = find_end(lines).filter(|end| end.record == JournalRecord::RolledBack);
     let line = match rollback.map(|end| UndoneRecovery { stem: &stem, period: plan.made_at..=end.time, has_lost_members: !list_lost_members(lines).is_empty() }) {
         Some(undone) => set_backups_aside(place, &undone, &access, consent, context).unwrap_or_else(|failure| {
-            let (place, why) = (place.display(), failure.message);
+            let (place, why) = (place.display(), failure.to_string());
             Some(format!(
                 "Move {stem}-* out of {place}: it is a backup of the cluster that was rolled back ({why})."
             ))
         }),
         None => Some(save_backup(place, &stem, target, context).unwrap_or_else(|failure| {
-            let words = format!("The recovered cluster has no backup yet: {}. ", failure.message);
+            let words = format!("The recovered cluster has no backup yet: {}. ", failure.to_string());
             let advice = match is_bucket(place) || place.exists() {
                 true => Advice::offer(words + "Save one: ", QuorateCommand::new("backup")),
                 false => Advice::offer(words + "Mount it, or create it: ", create_directory(place, context))

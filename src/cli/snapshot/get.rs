@@ -1,6 +1,7 @@
 //! `quorate snapshot get`: keys and values of a backup, and their changes.
 
 use super::key_args::KeyArgs;
+use crate::advice::advice;
 use crate::cli::backup_source::{BackupReader, NamedPlace};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::Failure;
@@ -97,9 +98,9 @@ fn show_keys(
         selected.deletions.iter().for_each(|line| context.notify(line));
         let read = backup
             .read(&KeyQuery { with_values, ..KeyQuery::new(selected.selectors.clone()) }, selected.moment)?;
-        if let Err(Failure { message, hints, .. }) = selected.require_keys(&read.table, &read.backup.name()) {
-            context.notify(&format!("error: {message}"));
-            hints.iter().for_each(|hint| context.notify(&format!("  hint: {hint}")));
+        if let Err(Failure { error, hints, .. }) = selected.require_keys(&read.table, &read.backup.name()) {
+            context.notify(&format!("error: {error}"));
+            hints.iter().for_each(|hint| context.advise(&advice!("  hint: {hint}", hint)));
             code = NOT_FOUND;
         }
         moments.push(KeyMoment::new(&read, selected.deletions));

@@ -76,8 +76,9 @@ impl SaveWatcher for SaveDisplay<'_> {
             }
             SaveEvent::Fell(fall) => {
                 context.notify(&escape(&format!("warning: the cluster may have lost data: {fall}")));
-                context.notify(
-                    "hint: keep the earlier snapshot; `quorate runbook show take-snapshots` says what to do",
+                context.advise(
+                    &"hint: keep the earlier snapshot;`quorate runbook show take-snapshots` says what todo"
+                        .into(),
                 );
             }
         }

@@ -1,5 +1,6 @@
 //! `quorate snapshot rebuild`: one moment of a repository as an ordinary snapshot.
 
+use crate::advice::{QuorateCommand, advice};
 use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs, NamedPlace};
 use crate::cli::{Context, OutputFormat, files};
 use crate::failure::Failure;
@@ -79,12 +80,12 @@ pub(super) fn run_rebuild(args: &RebuildArgs, context: &Context) -> Result<u8, F
     reader.scratch = Some(place.directory());
     let repository = &named.path;
     if !crate::repository::needs_fetching(repository, context.now()) {
-        let list = crate::quote::command_line("quorate snapshot list", &[&repository.display().to_string()]);
+        let list = QuorateCommand::new("snapshot list").operand(repository.display().to_string());
         return Err(Failure::usage(format!(
             "{} is no repository: it has no snapshot that quorate has saved",
             repository.display()
         ))
-        .hint(format!("see `{list}`")));
+        .hint(advice!("see {list}", list)));
     }
     let fetched = reader.fetch(repository, args.moment.to_moment(context)?)?;
     let manifest = crate::snapshot::place_fetched(&fetched.backup, &args.file, context.now())?;

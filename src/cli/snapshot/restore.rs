@@ -1,7 +1,7 @@
 //! `quorate snapshot restore`: chosen keys of a backup go back into a cluster that serves.
 
 use super::key_args::KeyArgs;
-use crate::advice::{Advice, QuorateCommand};
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::cli::accept::Acceptance;
 use crate::cli::backup_source::{BackupReader, DeclaredCluster, NamedPlace};
 use crate::cli::observed::ObservedCluster;
@@ -26,7 +26,7 @@ use crate::report::keys::{KeyMoment, RestoreReport};
 use crate::repository::{ClusterFilter, ClusterKeys, KeyBackup, Tolerance};
 use crate::target::Target;
 use crate::value::format_count;
-use crate::{quote, render, trust};
+use crate::{render, trust};
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use std::ffi::OsString;
@@ -201,10 +201,10 @@ fn list_selectors(args: &RestoreArgs, keys: &[OsString]) -> Result<Vec<Selector>
     let selectors = args.keys.list_selectors(keys)?;
     if selectors.is_empty() {
         let recover =
-            quote::command_line("quorate recover run --snapshot", &[&args.backup.display().to_string()]);
+            QuorateCommand::new("recover run --snapshot").operand(args.backup.display().to_string());
         return Err(Failure::usage("no key is selected, and nothing was changed")
             .hint("select keys with --prefix, --key or --kubernetes-namespace")
-            .hint(format!("to restore the whole cluster instead, use `{recover}`")));
+            .hint(advice!("to restore the whole cluster instead, use {recover}", recover)));
     }
     // A variable of a script may be unset.
     if selectors.contains(&Selector::Prefix(Vec::new())) && !args.keys.all_keys {
@@ -280,7 +280,7 @@ fn confirm_and_run(
     let consent = run
         .confirm(&format!("This writes {} into {}.", format_count(count, "key"), plan.cluster), &args.how)?;
     store_recipients(run_dir, public_keys).and_then(|()| file.store(run_dir)).map_err(|error| {
-        Failure::failed(format!("cannot write {}: {error}", run_dir.join(KEY_FILE).display()))
+        Failure::failed(error).context(format!("cannot write {}", run_dir.join(KEY_FILE).display()))
     })?;
     // The run reads it again.
     drop(file);
@@ -296,7 +296,7 @@ fn confirm_and_run(
         && is_untouched
     {
         journal.append(JournalRecord::RolledBack, context.now()).map_err(journal_failure)?;
-        *failure = Failure::refused(format!("{}; nothing was changed", failure.message))
+        *failure = Failure::refused(format!("{}; nothing was changed", failure.to_string()))
             .hint("if a right is missing, use a login that may write these keys");
     }
     report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default());

@@ -86,5 +86,5 @@ fn ask_for_rule(owner: Option<&str>, context: &Context) -> Failure {
     if let Some(file) = &context.options.config {
         command = command.with("--config", [file.display().to_string()]);
     }
-    failure.advise(Advice::offer("or apply `keep` of the config file: ", command))
+    failure.hint(Advice::offer("or apply `keep` of the config file: ", command))
 }

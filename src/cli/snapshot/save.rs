@@ -5,6 +5,7 @@ use super::progress::SaveDisplay;
 use super::remember::{find_lost_backup, remember_saved};
 use super::sealed::SealedOutput;
 use super::split::choose_side;
+use crate::advice::advice;
 use crate::backend::{self, ObserveOptions};
 use crate::cli::backup_source::explain_missing_place;
 use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
@@ -200,11 +201,8 @@ pub(super) fn run_save(SaveArgs { to, shared: args }: &SaveArgs, context: &Conte
     let (target, place) = parse_target_and_output(&args.target, to.as_deref(), &config)?;
     let target = load_one_target(&target, context)?;
     if let (None, Some(watched)) = (&place, &target.snapshots) {
-        let line = format!(
-            "warning: saving to the current directory; `check` looks in {}, where `quorate backup` saves",
-            watched.display()
-        );
-        context.notify(&render::escape(&line));
+        let watched = watched.display().to_string();
+        context.advise(&advice!("warning: saving to the current directory; `check` looks in {watched}, where `quorate backup` saves", watched));
     }
     let place = place.unwrap_or_else(|| PathBuf::from("."));
     save_and_report(&target, &place, &args.to_request(&target), args.output, context)

@@ -91,7 +91,7 @@ impl SealedOutput {
             let Some((repository, name)) = &self.repository else {
                 return self
                     .write_to_stdout(&plain)
-                    .map_err(|error| Failure::failed(format!("cannot write to standard output: {error}")));
+                    .map_err(|error| Failure::failed(error).context("cannot write to standard output"));
             };
             let options = StoreOptions { recipients: &self.recipients, name: name.as_deref() };
             if !is_quiet {

@@ -29,7 +29,7 @@ pub(super) fn choose_side(
             context.notify(
                 "warning: the members have different data, so a prune keeps the last snapshot from before. Save each member with --member.",
             );
-            context.notify(&escape(&format!("hint: {}", check_hint(target))));
+            context.advise(&Advice::from("hint:").and(check_hint(target)));
         }
         return Ok(None);
     };
@@ -53,7 +53,7 @@ pub(super) fn choose_side(
         let refusal = Failure::refused(format!("{what}; nothing was saved"));
         let sides = list_side_addresses(common);
         let advice = sides.iter().map(save).chain(advise_on_retired(common, target, context));
-        return Err(advice.fold(refusal, Failure::advise).hint(check_hint(target)));
+        return Err(advice.fold(refusal, Failure::hint).hint(check_hint(target)));
     }
     context.notify(&escape(&format!("warning: the snapshot has only one side of a {what}")));
     address.map(|url| narrow_target(target, url, common, context)).transpose()

@@ -1,5 +1,6 @@
 //! `quorate snapshot verify` and `inspect`: files of any system, read completely.
 
+use crate::advice::{QuorateCommand, advice};
 use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs, NamedPlace};
 use crate::cli::inspect::{print_files, read_all_files, suggest_salvage, verdict_exit_code};
 use crate::cli::{Context, OutputFormat};
@@ -116,8 +117,12 @@ fn warn_about_defects(place: &NamedPlace, context: &Context) -> Result<(), Failu
         repository.read_coverage(&repository.read_snapshots(context.now())?, place.to_filter())?.defects;
     defects.iter().take(MOST_NAMED).for_each(|defect| context.notify(&format!("warning: {defect}")));
     if defects.len() > MOST_NAMED {
-        let list = crate::quote::command_line("quorate snapshot list", &[repository.place()]);
-        context.notify(&format!("hint: `{list}` shows {} more", defects.len() - MOST_NAMED));
+        let list = QuorateCommand::new("snapshot list").operand(repository.place());
+        context.advise(&advice!(
+            "hint: {list} shows {more} more",
+            list,
+            more = (defects.len() - MOST_NAMED).to_string()
+        ));
     }
     Ok(())
 }

@@ -138,7 +138,7 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
 }
 
 fn end_drill(failure: Failure) -> ErrorChain {
-    ErrorChain::msg(failure.message)
+    ErrorChain::msg(failure.to_string())
 }
 
 /// Another version is no fault of the backup.

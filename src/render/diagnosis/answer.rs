@@ -75,7 +75,7 @@ pub(in crate::render) struct Block<'a> {
     pub(in crate::render) title: String,
     pub(in crate::render) sentences: Vec<&'a str>,
     /// Each with its label. The most urgent comes first.
-    pub(in crate::render) advice: Vec<(&'static str, &'a str)>,
+    pub(in crate::render) advice: Vec<(&'static str, String)>,
 }
 
 fn describe_explanation<'a>(
@@ -94,7 +94,7 @@ fn describe_explanation<'a>(
         sentences: explanation.evidence.iter().chain(&explanation.doubts).map(String::as_str).collect(),
         advice: advice
             .into_iter()
-            .filter_map(|(label, text)| Some((label, text.filter(|text| !text.is_empty())?.as_str())))
+            .filter_map(|(label, text)| Some((label, text.filter(|text| !text.is_empty())?.to_string())))
             .collect(),
     }
 }
@@ -105,7 +105,7 @@ fn describe_unexplained<'a>(open: &'a Unexplained, answer: &Answer, present: Pre
         label: "Cause not known",
         title: format!("{} ({})", harm.summary.trim_end_matches('.'), present.describe_span(harm.span)),
         sentences: open.clues.iter().map(String::as_str).collect(),
-        advice: vec![("next", &open.look_at)],
+        advice: vec![("next", open.look_at.to_string())],
     })
 }
 

@@ -46,8 +46,13 @@ impl ScriptSet<'_> {
             "All steps of this host are done.".to_owned()
         };
         let _ = writeln!(text, "    say {}", quote_word(&line));
-        for advice in self.plan.list_advice_after().filter(|_| last) {
-            let _ = writeln!(text, "    say {}", quote_word(advice));
+        for advice in self
+            .plan
+            .list_advice_after()
+            .filter(|_| last)
+            .map(|(words, runbook)| format!("{words}: `{runbook}`"))
+        {
+            let _ = writeln!(text, "    say {}", quote_word(&advice));
         }
         text
     }

@@ -1,7 +1,8 @@
 //! Entries as text, each with as much detail as it has been given.
 
 use super::entries::{Detail, Entry, unique};
-use crate::checks::{comes_after, helps_regain_quorum};
+use crate::checks::helps_regain_quorum;
+use crate::finding::Fix;
 use crate::quorum::QuorumState;
 use crate::render::Page;
 use crate::render::layout::{paint, paint_bold};
@@ -29,8 +30,8 @@ pub(super) fn write_entries(entries: &[Entry<'_>], cluster: &ClusterReport, page
             if page.style.verbose || is_wanted && !was_said {
                 said.extend(remedy);
                 write_remedies(entry, page);
-            } else if let Some(more) =
-                find_more(entry).filter(|_| is_wanted && remedy.and_then(comes_after).is_none())
+            } else if let Some(more) = find_more(entry)
+                .filter(|_| is_wanted && entry.findings[0].fix.and_then(Fix::comes_after).is_none())
             {
                 page.item(INDENT, &more);
             }
@@ -53,7 +54,7 @@ fn shows_remedy(entry: &Entry<'_>, above: &[Entry<'_>], cluster: &ClusterReport)
         let is_first = |other: &FindingReport| other.check == slug && other.remedy.is_some();
         slug != finding.check && above.iter().flat_map(|entry| &entry.findings).any(|other| is_first(other))
     };
-    if finding.remedy.as_deref().and_then(comes_after).is_some_and(is_shown) {
+    if finding.fix.and_then(Fix::comes_after).is_some_and(is_shown) {
         return false;
     }
     let is_urgent = entry.standing == Standing::Critical || helps_regain_quorum(finding.check);

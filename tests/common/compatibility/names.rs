@@ -162,6 +162,11 @@ pub fn find_changed_values(released: &Value, today: &Value, path: &str, varying:
         (Value::Array(old), Value::Array(new)) if old.len() == new.len() => (0..old.len())
             .flat_map(|at| find_changed_values(&old[at], &new[at], &format!("{path}[{at}]"), varying))
             .collect(),
+        // The text of a reason has become its parts.
+        (Value::String(_), Value::Object(new)) if let Some(Value::Array(parts)) = new.get("parts") => {
+            let parts: Vec<&str> = parts.iter().filter_map(Value::as_str).collect();
+            find_changed_values(released, &parts.join(": ").into(), path, varying)
+        }
         _ if released == today => Vec::new(),
         _ => vec![format!("{path} is {today}, not {released}")],
     }

@@ -238,7 +238,7 @@ fn saved_facts_give_the_same_findings() {
         &format!("{} --save-facts facts.json", Replay::start("one-sealed").target()),
         WITH_TOKEN,
     );
-    assert_eq!(read_json(&home, "facts.json")[0]["format"], 2);
+    assert_eq!(read_json(&home, "facts.json")[0]["format"], 3);
     let saved = run(&home, "check --facts facts.json -o json", &[]);
     assert!((0..=2).contains(&saved.code), "{}", saved.describe());
     let list = |report: &Value| -> Vec<[Value; 2]> {

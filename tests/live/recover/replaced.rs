@@ -44,8 +44,9 @@ fn a_new_machine_takes_the_place_of_a_lost_one() {
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");
     let config = cluster.home.file("new.toml", &(text + &new)).display().to_string();
     let replace = format!("n2=n4,{peer}");
-    let scripts =
-        cluster.home.run(&["recover", "plan", "-o", "script", "--config", &config, "--replace", &replace]);
+    // With etcd 3.4, a script cannot raise revisions.
+    let plan = ["recover", "plan", "-o", "script", "--assume-no-jobs"];
+    let scripts = cluster.home.run(&[&plan[..], &["--config", &config, "--replace", &replace]].concat());
     scripts.exits(0).says(&["When they have finished, make this change:", "\n+retired = "]);
     let ran =
         cluster.home.run(&["recover", "run", "--yes", "--config", &config, "--replace", &replace]).exits(0);

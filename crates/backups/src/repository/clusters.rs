@@ -1,10 +1,10 @@
 //! Which snapshots of a repository are of one cluster, and which cluster a command means.
 
 use super::coverage::{Base, ClusterBackups, LostSnapshot, SpanKind};
+use crate::advice::{QuorateCommand, advice};
 use crate::copies::Kinship;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch};
-use crate::quote::command_line;
 use crate::snapshot::{SavedCopy, SnapshotStore, sanitise_name};
 use jiff::Timestamp;
 
@@ -198,7 +198,8 @@ pub(super) fn select_cluster<'s>(
     filter: ClusterFilter<'_>,
     place: &str,
 ) -> Result<ClusterBackups<'s>, Failure> {
-    let list = format!("`{}` shows what it has", command_line("quorate snapshot list", &[place]));
+    let list =
+        advice!("{list} shows what it has", list = QuorateCommand::new("snapshot list").operand(place));
     let describe = |backups: &ClusterBackups<'_>| {
         backups
             .bases

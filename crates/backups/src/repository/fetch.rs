@@ -83,7 +83,7 @@ pub fn open_backup(given: &Path, request: &BackupRequest<'_>) -> Result<FetchedB
     if let Some((repository, name)) = object {
         let manifest = repository
             .read_manifest(&name)?
-            .map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
+            .map_err(|error| Failure::failed(error).context(format!("{label}.json")))?;
         return Ok(one(repository
             .fetch_snapshot(&name, manifest.as_ref(), request)
             .map_err(RebuildError::into_failure)?));
@@ -104,7 +104,8 @@ pub fn open_backup(given: &Path, request: &BackupRequest<'_>) -> Result<FetchedB
         given.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(".".as_ref()),
         request.access,
     )?;
-    let manifest = read_manifest(given).map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
+    let manifest =
+        read_manifest(given).map_err(|error| Failure::failed(error).context(format!("{label}.json")))?;
     Ok(one(dir.fetch_snapshot(&name, manifest.as_ref(), request).map_err(RebuildError::into_failure)?))
 }
 
@@ -203,7 +204,8 @@ impl BackupRequest<'_> {
         }
         let opened = OpenedBackup::open_in(&path, scratch.path()).map_err(|error| {
             let failure = Failure::from(error);
-            Failure { message: failure.message.replace(&*path.to_string_lossy(), label), ..failure }
+            let message = failure.to_string().replace(&*path.to_string_lossy(), label);
+            failure.with_error(message)
         })?;
         if opened.path() != path {
             std::fs::remove_file(&path)?;
@@ -281,7 +283,7 @@ impl Repository {
             Ok(self.objects.fetch(name, None, &mut hashed).map(|()| hashed.finish()))
         })?;
         fetched.map_err(|error| match error.is_of_one_object() {
-            true => RebuildError::Snapshot(error.failure.message),
+            true => RebuildError::Snapshot(error.failure.to_string()),
             false => RebuildError::Other(error.failure),
         })
     }

@@ -82,7 +82,7 @@ impl Repository {
         let name = name_segment(history, number);
         match self.read_object(&name, MAX_HEADER_BYTES) {
             Ok(bytes) => Ok(parse_header(&bytes)),
-            Err(error) if error.is_of_one_object() => Ok(Err(io::Error::other(error.failure.message))),
+            Err(error) if error.is_of_one_object() => Ok(Err(io::Error::other(error.failure.to_string()))),
             Err(error) => Err(error.into()),
         }
     }

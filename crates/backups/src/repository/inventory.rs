@@ -86,7 +86,7 @@ impl BackupInventory<'_> {
             true => repository.find_backups(cluster, now)?,
             false => {
                 let (backups, found) = list_backups(place, cluster.backend, now)
-                    .map_err(|error| Failure::failed(format!("{}: {error}", place.display())))?;
+                    .map_err(|error| Failure::failed(error).context(format!("{}", place.display())))?;
                 (backups, found, repository.read_snapshots(now)?)
             }
         };
@@ -175,7 +175,7 @@ impl BackupInventory<'_> {
             match repository.verify_backup(&one.backup.file, one.manifest.as_ref(), stamp, self.now) {
                 Ok(reading) if reading == Reading::Sound(None) && one.find_summary().is_some() => {}
                 Err(_) if one.reading.is_ok() && self.effort != ReadEffort::Deep => {}
-                read => one.reading = read.map_err(|failure| NotRead::Failed(failure.message)),
+                read => one.reading = read.map_err(|failure| NotRead::Failed(failure.to_string())),
             }
         }
         Ok(())

@@ -40,7 +40,7 @@ impl Recipients {
             lines.into_iter().try_for_each(|line| all.add(line))?;
         }
         all.names.sort();
-        all.encrypt(&mut io::sink(), |_| Ok(())).map_err(|error| Failure::usage(error.to_string()))?;
+        all.encrypt(&mut io::sink(), |_| Ok(())).map_err(Failure::usage)?;
         Ok(all)
     }
 
@@ -111,7 +111,7 @@ impl Identities {
         let mut all = Identities::default();
         for path in paths {
             let lines = read_lines(path, InputPurpose::Identity).map_err(|error| {
-                Failure::usage(format!("cannot read the identity {}: {error}", path.display()))
+                Failure::usage(error).context(format!("cannot read the identity {}", path.display()))
             })?;
             let file = IdentityFile::from_buffer(lines.join("\n").as_bytes()).ok();
             let mut public = Vec::new();

@@ -70,7 +70,7 @@ impl Repository {
     ) -> Result<io::Result<Option<SnapshotManifest>>, StoreError> {
         match self.read_object(&format!("{name}.json"), MAX_MANIFEST_BYTES) {
             Err(error) if error.kind == StoreErrorKind::Absent => Ok(Ok(None)),
-            Err(error) if error.is_of_one_object() => Ok(Err(io::Error::other(error.failure.message))),
+            Err(error) if error.is_of_one_object() => Ok(Err(io::Error::other(error.failure.to_string()))),
             bytes => Ok(SnapshotManifest::parse(&bytes?).map(Some)),
         }
     }

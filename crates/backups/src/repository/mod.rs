@@ -320,7 +320,8 @@ fn map_in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync)
 pub fn create_scratch_dir() -> Result<crate::snapshot::ClearTextDir, Failure> {
     let parent = std::env::temp_dir();
     crate::snapshot::ClearTextDir::create_in(&parent).map_err(|error| {
-        Failure::failed(format!("cannot create a directory in {}: {error}", parent.display()))
+        Failure::failed(error)
+            .context(format!("cannot create a directory in {}", parent.display()))
             .hint(SCRATCH_HINT)
     })
 }

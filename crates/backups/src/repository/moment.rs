@@ -330,7 +330,7 @@ fn check_shortfall(shortfall: Option<&Shortfall>, request: &MomentRequest<'_>) -
     let Some(shortfall) = shortfall else { return Ok(()) };
     let gap = describe_gap(shortfall, request.moment);
     let message = format!("{}; what can be rebuilt is {gap}", shortfall.why);
-    let with_offers = |failure| shortfall.offers.iter().fold(failure, Failure::hint);
+    let with_offers = |failure| shortfall.offers.iter().cloned().fold(failure, Failure::hint);
     match (request.tolerance, shortfall.kind) {
         (Tolerance::Readable | Tolerance::Undamaged, ShortfallKind::Unreadable)
         | (Tolerance::Undamaged, ShortfallKind::Missing) => Err(with_offers(Failure::failed(message))),

@@ -163,7 +163,7 @@ impl Repository {
                 let name = self.name_file(&name_segment(history, *number));
                 let damaged = |error: io::Error| RebuildError::Segment(*number, format!("{name}: {error}"));
                 let bytes = bytes.map_err(|error| match error.is_of_one_object() {
-                    true => RebuildError::Segment(*number, error.failure.message),
+                    true => RebuildError::Segment(*number, error.failure.to_string()),
                     false => RebuildError::Other(error.failure),
                 })?;
                 let (header, packed) = parse_segment(&bytes).map_err(damaged)?;

@@ -73,8 +73,9 @@ impl Repository {
     fn set_snapshot_aside(&self, consent: &Consent, file: &str) -> Result<String, Failure> {
         let names = [file.to_owned(), format!("{file}.json")];
         match &self.dir {
-            Some(dir) => move_files(dir, &names)
-                .map_err(|error| Failure::failed(format!("cannot move {}: {error}", self.name_file(file))))?,
+            Some(dir) => move_files(dir, &names).map_err(|error| {
+                Failure::failed(error).context(format!("cannot move {}", self.name_file(file)))
+            })?,
             None => {
                 names.iter().try_for_each(|name| self.copy_aside(name))?;
                 self.delete_objects(consent, &names)?;

@@ -192,7 +192,8 @@ impl SaveRun<'_> {
         let mut first: Option<Failure> = None;
         for choice in std::iter::once(best.clone()).chain(others) {
             if let Some(failure) = &first {
-                self.watcher.show(SaveEvent::Skipped { why: &failure.message, next: &choice.member.label });
+                self.watcher
+                    .show(SaveEvent::Skipped { why: &failure.to_string(), next: &choice.member.label });
             }
             match self.open_source(&choice).await {
                 Ok(source) => return Ok((choice, source)),

@@ -7,10 +7,12 @@ use crate::facts::{
     Baseline, BaselineCertificate, BaselineMember, Certificate, CommonFacts, Facts, Member, Observed, Reason,
     SecuritySettings, TroubleKind,
 };
-use crate::finding::{Gap, Outcome, Problem, Severity};
+use crate::finding::{Fix, Gap, Outcome, Problem, Severity};
 
-const AUTOPILOT_REMEDY: &str = "Autopilot removes a server that has failed: bring that server back, and it joins again. Only if it \
-                                was retired, record that: `quorate baseline save`.";
+const AUTOPILOT_REMEDY: Fix = Fix::new(
+    "Autopilot removes a server that has failed: bring that server back, and it joins again. Only if it \
+                                was retired, record that: `quorate baseline save`.",
+);
 
 #[derive(Debug, Default)]
 pub struct Comparison {

@@ -1,6 +1,7 @@
 //! The words of a cause, with the values of one log and one machine.
 
 use super::catalogue::{Cause, LastStep};
+use crate::advice::Advice;
 use crate::facts::LoggedCause;
 use crate::quote::shell_join;
 
@@ -15,15 +16,15 @@ pub struct Placeholders<'a> {
 
 /// Not yet escaped.
 #[derive(Debug)]
-pub struct Advice {
+pub struct CauseAdvice {
     pub summary: String,
-    pub fix: String,
+    pub fix: Advice,
     /// The part of `fix` that can save its data.
-    pub repair: String,
+    pub repair: Advice,
     pub then: LastStep,
 }
 
-pub fn advise(cause: &Cause, logged: &LoggedCause, known: &Placeholders<'_>) -> Advice {
+pub fn advise(cause: &Cause, logged: &LoggedCause, known: &Placeholders<'_>) -> CauseAdvice {
     let find = |name: &str| match name {
         "member" => Some(known.member.unwrap_or("MEMBER")),
         "data_dir" => Some(known.data_dir.unwrap_or("DATA_DIR")),
@@ -31,9 +32,10 @@ pub fn advise(cause: &Cause, logged: &LoggedCause, known: &Placeholders<'_>) -> 
         "config" => Some(known.config.unwrap_or("CONFIG_FILE")),
         _ => logged.values.get(name).map(String::as_str),
     };
-    let repair = fill(&cause.fix, find);
-    let fix = format!("{repair} {}", cause.before_replace).trim().to_owned();
-    Advice { summary: fill(&cause.summary, find), fix, repair, then: cause.then }
+    let repair = Advice::from_template(cause.fix.trim(), |text| fill(text, find).into());
+    let fix =
+        repair.clone().and(Advice::from_template(cause.before_replace.trim(), |text| text.to_owned().into()));
+    CauseAdvice { summary: fill(&cause.summary, find), fix, repair, then: cause.then }
 }
 
 /// Between backticks, a value is one word of a command and no option. It can never begin or end a command.

@@ -8,7 +8,7 @@ mod scan;
 mod tests;
 
 pub use crate::logs::BuiltInError;
-pub use advice::{Advice, Placeholders, advise};
+pub use advice::{CauseAdvice, Placeholders, advise};
 pub use catalogue::{Catalogue, Cause, Effect, LastStep};
 pub use nomad::is_nomad_log;
 

@@ -260,7 +260,11 @@ fn a_value_from_a_log_never_becomes_a_command() {
         &Placeholders::default(),
     );
     assert!(!advice.summary.contains('`'), "{}", advice.summary);
-    assert!(advice.fix.contains(r"`getent hosts 'a;'\''quorate recover run'\''$(b)'`"), "{}", advice.fix);
+    assert!(
+        advice.fix.to_string().contains(r"`getent hosts 'a;'\''quorate recover run'\''$(b)'`"),
+        "{}",
+        advice.fix
+    );
 }
 
 fn list_placeholders(text: &str) -> impl Iterator<Item = &str> {

@@ -3,7 +3,7 @@
 use crate::facts::{
     CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member, Reason, ReasonKind,
 };
-use crate::finding::{Severity, Tally};
+use crate::finding::{Fix, Severity, Tally};
 use crate::quorum;
 
 /// A counter of the last metrics interval; 0 if the server did not count it.
@@ -32,15 +32,13 @@ pub(super) fn judge_leader_metrics<'a>(
     tally
 }
 
-const ONLY_COPY: &str = "Do not stop this server, and do not move its files: the other servers are not known to have all its data. Save a snapshot \
-     first: `consul snapshot save FILE`. Then let at least two other servers become voters, and check again.";
+const ONLY_COPY: Fix = Fix::changing_members(
+    "Do not stop this server, and do not move its files: the other servers are not known to have all its data. Save a snapshot \
+     first: `consul snapshot save FILE`. Then let at least two other servers become voters, and check again.",
+);
 
 /// `remedy`, which gives up the log of this server, if the other voters have all committed data and serve without it.
-pub(super) fn recreate_if_others_serve(
-    facts: &CommonFacts,
-    member: &Member,
-    remedy: &'static str,
-) -> &'static str {
+pub(super) fn recreate_if_others_serve(facts: &CommonFacts, member: &Member, remedy: Fix) -> Fix {
     let quorum = quorum::assess_quorum(facts);
     let follows = |other: &&Member| {
         other.reachable && quorum.leader.is_some() && other.leader.known() == Some(&quorum.leader)

@@ -2,7 +2,7 @@
 
 use crate::address::Address;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, ConsulSettings, GossipServer, Member};
-use crate::finding::{Basis, Problem, Severity};
+use crate::finding::{Basis, Fix, Problem, Severity};
 use std::collections::{BTreeMap, BTreeSet};
 
 const GOSSIP_PORT: u16 = 8301;
@@ -97,42 +97,54 @@ fn label_with_gossip_address((member, native): &Server) -> String {
     }
 }
 
-pub(super) const NEW_NODE_ID: &str = "Stop the copy, not the original. Rename its data directory and start it again: it \
-                                      creates a new node id.";
+pub(super) const NEW_NODE_ID: Fix = Fix::changing_members(
+    "Stop the copy, not the original. Rename its data directory and start it again: it \
+                                      creates a new node id.",
+);
 
 /// A server without a leader cannot check a token, and refuses a join with 403.
-const JOIN: &str = "Set the addresses above as retry_join on every server, and restart that server. No data is lost. Without \
-                    ACLs, `consul join ADDRESS` on it saves the restart.";
+const JOIN: Fix = Fix::changing_members(
+    "Set the addresses above as retry_join on every server, and restart that server. No data is lost. Without \
+                    ACLs, `consul join ADDRESS` on it saves the restart.",
+);
 
-fn describe_separation(cause: Separation) -> (&'static str, &'static str) {
+fn describe_separation(cause: Separation) -> (&'static str, Fix) {
     match cause {
         Separation::NodeId => ("cannot join {others}: one of them has the same node id", NEW_NODE_ID),
         Separation::NodeName => (
             "cannot join {others}: one of them has the same node name",
-            "Set another node_name on one of the two servers, and restart it.",
+            Fix::changing_members("Set another node_name on one of the two servers, and restart it."),
         ),
         Separation::Datacenter => (
             "cannot join {others}: they are in another datacenter",
-            "Set the same datacenter on every server of the cluster, and restart the servers that differ.",
+            Fix::changing_members(
+                "Set the same datacenter on every server of the cluster, and restart the servers that differ.",
+            ),
         ),
         Separation::Encryption => (
             "cannot join {others}: only one side encrypts gossip",
-            "Set the same `encrypt` key on every server, and restart the servers that have none.",
+            Fix::changing_members(
+                "Set the same `encrypt` key on every server, and restart the servers that have none.",
+            ),
         ),
         Separation::GossipKey => ("cannot join {others}: they have another gossip key", SAME_KEY),
         Separation::NoJoinAddress => ("did not join {others}: retry_join is not set", JOIN),
         Separation::OtherJoinAddress => ("did not join {others}: retry_join has other addresses", JOIN),
         Separation::Network => (
             "did not join {others}, although retry_join is set: a name did not resolve at its start, or the network blocks the gossip port",
-            "Restart that server, so that it tries again. Without ACLs, `consul join ADDRESS` on it, with an address above, saves \
+            Fix::changing_members(
+                "Restart that server, so that it tries again. Without ACLs, `consul join ADDRESS` on it, with an address above, saves \
              the restart. If it fails, open the gossip port (8301, TCP and UDP) between the servers.",
+            ),
         ),
     }
 }
 
-pub(super) const SAME_KEY: &str = "Set `encrypt` to the key of the others, move serf/local.keyring out of its data \
+pub(super) const SAME_KEY: Fix = Fix::changing_members(
+    "Set `encrypt` to the key of the others, move serf/local.keyring out of its data \
                                    directory (Consul ignores `encrypt` while that file exists), and restart it. Its other \
-                                   data stays.";
+                                   data stays.",
+);
 
 /// Whether one of them has the other in its gossip pool.
 fn see_each_other(one: &ConsulMember, other: &ConsulMember) -> bool {

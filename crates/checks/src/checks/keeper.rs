@@ -1,7 +1,7 @@
 //! ClickHouse Keeper answers ZooKeeper's four-letter words. It has no JVM, no zoo.cfg, and other files and releases.
 
 use crate::facts::Facts;
-use crate::finding::{Check, Outcome, Problem, Severity, Tally};
+use crate::finding::{Check, Fix, Outcome, Problem, Severity, Tally};
 use crate::policy::Policy;
 
 /// Its member list is not read, so the number of voters is not judged.
@@ -15,8 +15,10 @@ const APPLICABLE: [&str; 7] = [
     "tls-version",
 ];
 
-const REMEDY: &str = "Bring back the servers that are missing. quorate does not change or recover ClickHouse Keeper: see \
-                      https://clickhouse.com/docs/guides/sre/keeper/clickhouse-keeper.";
+const REMEDY: Fix = Fix::new(
+    "Bring back the servers that are missing. quorate does not change or recover ClickHouse Keeper: see \
+                      https://clickhouse.com/docs/guides/sre/keeper/clickhouse-keeper.",
+);
 
 /// `None` for every other system.
 pub(super) fn judge_keeper(check: &Check, facts: &Facts, policy: &Policy) -> Option<Outcome> {
@@ -29,7 +31,7 @@ pub(super) fn judge_keeper(check: &Check, facts: &Facts, policy: &Policy) -> Opt
             let mut tally = Tally::default();
             tally.add_problem(
                 Problem::new(Severity::Info, message)
-                    .with_remedy("Watch the rest with ClickHouse's own metrics."),
+                    .with_remedy(Fix::new("Watch the rest with ClickHouse's own metrics.")),
             );
             tally.into_outcome()
         }

@@ -64,7 +64,7 @@ use jiff::tz::TimeZone;
 pub use pods::chart_values::name_chart_value;
 pub use prohibitions::{ProhibitingProblem, Prohibitions};
 pub use quorum::before_restart::find_members;
-pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
+pub use remedies_without_quorum::{find_waiting_fix, helps_regain_quorum};
 pub use run_advice::RunAdvice;
 pub use selection::{Selection, list_groups, list_selectors};
 pub use transport::certificate_expiry::is_renewed_by_consul;

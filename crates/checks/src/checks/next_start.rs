@@ -2,7 +2,7 @@
 
 use super::{ProhibitingProblem, find_check};
 use crate::facts::{CommonFacts, MemberMachine, Observed, ServerActivity, StartFacts};
-use crate::finding::{Problem, Prohibition, Severity};
+use crate::finding::{Fix, Problem, Prohibition, Severity};
 use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
 
 pub(super) fn judge_next_start(
@@ -59,7 +59,8 @@ pub(super) fn list_start_prohibitions(facts: &CommonFacts) -> impl Iterator<Item
             _ => Prohibition::Restart,
         };
         let problem = Problem::new(Severity::Warning, "at its next start: {why}").on_member(name);
-        let problem = problem.with_value("why", why).with_value("fix", instead).with_remedy("{fix}");
+        let problem =
+            problem.with_value("why", why).with_value("fix", instead).with_remedy(Fix::new("{fix}"));
         Some(ProhibitingProblem {
             check: find_check(fault.check(facts.backend))?,
             problem: problem.with_prohibitions([prohibition]),

@@ -2,25 +2,33 @@
 //! after a recovery from one survivor, the old members that return are the majority.
 
 use crate::facts::{EtcdStatus, Facts};
-use crate::finding::Finding;
+use crate::finding::{Finding, Fix};
 
-const MAY_BE_RECOVERED: &str = "The other cluster has the higher revision, so it may be the recovered one, and this the old one. \
+const MAY_BE_RECOVERED: Fix = Fix::changing_members(
+    "The other cluster has the higher revision, so it may be the recovered one, and this the old one. \
     Change nothing there. `quorate recover status`, where the recovery ran, names the old members: stop those, and keep them off \
-    until their data is gone.";
+    until their data is gone.",
+);
 
 /// Raised revisions do not show whether that recovery was finished.
-const IS_FROM_RECOVERY: &str = "The other cluster was made by a recovery: its revisions were raised. Change nothing there yet. \
+const IS_FROM_RECOVERY: Fix = Fix::changing_members(
+    "The other cluster was made by a recovery: its revisions were raised. Change nothing there yet. \
     `quorate recover status`, where the recovery ran, shows whether that run is finished. If it is, the members that answer in the \
-    table are the old cluster: stop them with the commands that it prints. If it was abandoned, stop the other cluster.";
+    table are the old cluster: stop them with the commands that it prints. If it was abandoned, stop the other cluster.",
+);
 
-const START_NOTHING: &str =
-    "Start and stop no member until you know which of the two clusters to keep: see split-brain.";
+const START_NOTHING: Fix = Fix::changing_members(
+    "Start and stop no member until you know which of the two clusters to keep: see split-brain.",
+)
+.referring_to("split-brain");
 
 /// A recovery raises revisions by a billion, less what the old cluster has written since.
 const RAISED_BY: u64 = 900_000_000;
 
-const STARTED_ALONE: &str = "{started_alone} has started a cluster of its own, which is behind this one, as after the loss of its data. \
-    What clients write there is missing here. `quorate member replace {started_alone}` says how to stop that server, and then gives it new data.";
+const STARTED_ALONE: Fix = Fix::changing_members(
+    "{started_alone} has started a cluster of its own, which is behind this one, as after the loss of its data. \
+    What clients write there is missing here. `quorate member replace {started_alone}` says how to stop that server, and then gives it new data.",
+);
 
 /// Their usual advice takes this cluster for the right one.
 const ABOUT_THE_MEMBER: [&str; 7] = [
@@ -58,7 +66,7 @@ pub(super) fn fit_remedies(findings: &mut [Finding], facts: &Facts) {
 }
 
 /// With a member at whose address the other cluster answers.
-fn choose_remedy(facts: &Facts) -> Option<(&'static str, String)> {
+fn choose_remedy(facts: &Facts) -> Option<(Fix, String)> {
     let mut name = String::new();
     let common = &facts.common;
     let (mut own, mut others): (Vec<&EtcdStatus>, Vec<&EtcdStatus>) = (Vec::new(), Vec::new());
@@ -102,7 +110,7 @@ mod tests {
     use crate::checks::{Selection, evaluate_checks};
     use crate::policy::Policy;
 
-    fn list_remedies(revision: u64) -> Vec<(&'static str, &'static str)> {
+    fn list_remedies(revision: u64) -> Vec<(&'static str, Fix)> {
         let mut sample = etcd_cluster(3);
         let status = sample.status_mut("n3");
         (status.cluster_id, status.member_id, status.leader, status.revision) =

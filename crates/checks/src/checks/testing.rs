@@ -139,7 +139,7 @@ pub fn listener(id: &str, kind: ListenerKind, port: u16) -> Listener {
         plaintext: Observed::Known(false),
         anonymous: Observed::Known(false),
         chain: Observed::Known(vec![certificate(&format!("10.0.0.{id}"))]),
-        legacy_tls: Observed::unknown("asked only by --deep"),
+        legacy_tls: Observed::unknown(Reason::needs_deep()),
         name_mismatch: Observed::Known(None),
     }
 }
@@ -402,7 +402,7 @@ pub fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Severity])
     };
     for problem in &problems {
         assert!(!problem.sentence().contains('{'), "unfilled placeholder: {}", problem.sentence());
-        let remedy = problem.remedy.unwrap_or_default().to_lowercase();
+        let remedy = problem.remedy.map_or("", |fix| fix.text).to_lowercase();
         let forbids = ["do not add", "do not remove"].iter().any(|words| remedy.contains(words));
         assert!(
             !forbids || !problem.prohibitions.is_empty(),

@@ -179,7 +179,7 @@ fn no_remedy_names_another_backends_commands() {
         for backend in check.backends().into_iter().filter(|backend| *backend != BackendKind::Etcd) {
             let remedy = check.remedy(backend);
             for word in ["etcd", "--peer-", "--client-cert", "--initial-", "a learner"] {
-                assert!(!remedy.contains(word), "{} on {}: {remedy}", check.slug, backend.name());
+                assert!(!remedy.text.contains(word), "{} on {}: {remedy:?}", check.slug, backend.name());
             }
         }
     }

@@ -1,5 +1,6 @@
 //! What `diagnose` and `inspect` conclude. The types are part of their JSON. Text from servers in them is not yet escaped.
 
+use crate::advice::Advice;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,7 @@ pub struct Answer {
 
 impl Answer {
     /// The texts that can have commands of quorate.
-    pub fn advice_mut(&mut self) -> impl Iterator<Item = &mut String> {
+    pub fn advice_mut(&mut self) -> impl Iterator<Item = &mut Advice> {
         let explanations = self.explanations.iter_mut().chain(&mut self.risks);
         let own = explanations
             .flat_map(|one| std::iter::once(&mut one.first_aid).chain(&mut one.fix).chain(&mut one.confirm));
@@ -236,11 +237,11 @@ pub struct Explanation {
     /// The failed checks that report it or its effects, the most direct first.
     pub absorbs: Vec<String>,
     /// What helps now.
-    pub first_aid: String,
+    pub first_aid: Advice,
     /// What keeps it from coming back; `null` if the first aid does.
-    pub fix: Option<String>,
+    pub fix: Option<Advice>,
     /// How to make sure that it is the cause.
-    pub confirm: Option<String>,
+    pub confirm: Option<Advice>,
 }
 
 impl Explanation {
@@ -299,9 +300,9 @@ impl Explanation {
 
     pub(super) fn advising(
         self,
-        first_aid: impl Into<String>,
-        fix: impl Into<String>,
-        confirm: impl Into<String>,
+        first_aid: impl Into<Advice>,
+        fix: impl Into<Advice>,
+        confirm: impl Into<Advice>,
     ) -> Explanation {
         Explanation {
             first_aid: first_aid.into(),
@@ -320,5 +321,5 @@ pub struct Unexplained {
     /// What is known of it, as sentences.
     pub clues: Vec<String>,
     /// What to look at next.
-    pub look_at: String,
+    pub look_at: Advice,
 }

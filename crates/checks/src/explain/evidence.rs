@@ -1,6 +1,7 @@
 //! Everything that harms and explanations may look at, and the questions that several of them ask.
 
 use super::answer::{Harm, HarmKind, Span, Symptom};
+use crate::advice::Advice;
 use crate::facts::activity::{Activity, Client, Counter, Gauge, MemberActivity, Stage, StageTime};
 use crate::facts::history::{Election, ElectionCause, EventKind, Sign, SignKind, TimelineEvent};
 use crate::facts::{BackendKind, Facts, Member, Role};
@@ -39,7 +40,9 @@ pub struct FailedCheck {
     pub member: Option<String>,
     /// Without a quoted line of a log.
     pub summary: String,
-    pub remedy: Option<String>,
+    pub remedy: Option<Advice>,
+    /// The check whose fix does the work of this one.
+    pub refers_to: Option<&'static str>,
 }
 
 pub(super) struct Evidence<'a> {

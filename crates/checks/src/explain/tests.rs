@@ -34,6 +34,7 @@ impl Case {
 
     fn failing(mut self, check: &'static str, severity: Severity) -> Case {
         self.failed.push(FailedCheck {
+            refers_to: None,
             check,
             severity,
             member: Some("n1".into()),
@@ -91,7 +92,8 @@ fn a_mediocre_disk_is_a_cause_only_of_a_wait_that_it_accounts_for() {
 fn quick_servers_send_the_user_to_the_client() {
     let answer = Case { symptom: Some(Symptom::Slow), ..write_with_sync(2.0, 1.0) }.answer();
     assert!(
-        answer.explanations.is_empty() && answer.unexplained[0].look_at.contains("look at the client"),
+        answer.explanations.is_empty()
+            && answer.unexplained[0].look_at.to_string().contains("look at the client"),
         "{answer:#?}"
     );
 }

@@ -13,6 +13,7 @@ use crate::logs::abridge_to_row;
 const QUICK_MS: f64 = 20.0;
 
 pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
+    let conclude = |look_at| Unexplained { kind: harm.kind, clues: list_clues(harm, evidence), look_at };
     let lacks_machines = evidence.activity.unread.iter().any(|unread| unread.topic == Topic::Process);
     let advice = match harm.kind {
         HarmKind::MemberOut
@@ -24,9 +25,10 @@ pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
             let mut failures = ["quorum-lost", "quorum-margin", "raft-lag"]
                 .iter()
                 .filter_map(|check| evidence.find_failure(check));
-            failures
-                .find_map(|failed| failed.remedy.as_deref())
-                .unwrap_or("Read the log of that member: `quorate diagnose -v`.")
+            let remedy = failures.find_map(|failed| failed.remedy.clone());
+            return conclude(
+                remedy.unwrap_or_else(|| "Read the log of that member: `quorate diagnose -v`.".into()),
+            );
         }
         _ if evidence.facts.is_none() => {
             "Measure the disks, the CPUs and the network while it happens: `quorate diagnose`."
@@ -47,7 +49,7 @@ pub(super) fn describe(harm: &Harm, evidence: &Evidence<'_>) -> Unexplained {
         }
         _ => "Compare the members in the tables, and read the log messages: `quorate diagnose -v`.",
     };
-    Unexplained { kind: harm.kind, clues: list_clues(harm, evidence), look_at: advice.to_owned() }
+    conclude(advice.into())
 }
 
 fn is_silent(name: &str, evidence: &Evidence<'_>) -> bool {

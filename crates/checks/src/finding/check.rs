@@ -1,6 +1,6 @@
 //! A check: identity, words, thresholds, and a rule for each kind of facts that it can judge.
 
-use super::{Family, Outcome};
+use super::{Family, Fix, Outcome};
 use crate::facts::{
     BackendKind, CommonFacts, ConsulFacts, ConsulFiles, EtcdDatabase, EtcdFacts, EtcdFiles, Facts, FileFacts,
     NativeFacts, VaultFacts, VaultFiles, ZookeeperFacts, ZookeeperFiles,
@@ -25,61 +25,60 @@ pub enum Rule {
     },
     Etcd {
         judge: fn(&EtcdFacts, &CommonFacts, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     Zookeeper {
         judge: fn(&ZookeeperFacts, &CommonFacts, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     Consul {
         judge: fn(&ConsulFacts, &CommonFacts, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     Vault {
         judge: fn(&VaultFacts, &CommonFacts, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     /// For the database in files of etcd instead of a running cluster.
     EtcdFile {
         judge: fn(&EtcdDatabase, &EtcdFiles, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     /// For files of ZooKeeper instead of a running ensemble.
     ZookeeperFile {
         judge: fn(&ZookeeperFiles, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     /// For a Consul snapshot instead of running servers.
     ConsulFile {
         judge: fn(&ConsulFiles, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
     /// For a snapshot or a data directory of Vault.
     VaultFile {
         judge: fn(&VaultFiles, &Policy) -> Outcome,
-        remedy: &'static str,
+        remedy: Fix,
     },
 }
 
 /// The remedy of a rule for all backends: commands and settings differ.
 #[derive(Debug, Clone, Copy)]
 pub struct Remedy {
-    pub etcd: &'static str,
-    pub zookeeper: &'static str,
-    pub consul: &'static str,
-    pub vault: &'static str,
+    pub etcd: Fix,
+    pub zookeeper: Fix,
+    pub consul: Fix,
+    pub vault: Fix,
 }
 
 impl Remedy {
     /// In the place of a text: the question does not arise for this system.
-    pub const NO_RULE: &'static str = "";
+    pub const NO_RULE: Fix = Fix::new("");
 
-    /// The same text for every backend.
-    pub const fn same(text: &'static str) -> Self {
-        Remedy { etcd: text, zookeeper: text, consul: text, vault: text }
+    pub const fn same(fix: Fix) -> Self {
+        Remedy { etcd: fix, zookeeper: fix, consul: fix, vault: fix }
     }
 
-    pub fn for_backend(&self, backend: BackendKind) -> &'static str {
+    pub fn for_backend(&self, backend: BackendKind) -> Fix {
         match backend {
             BackendKind::Etcd => self.etcd,
             BackendKind::Zookeeper => self.zookeeper,
@@ -127,11 +126,11 @@ impl Rule {
             (Rule::ConsulFile { judge, remedy }, FileFacts::Consul(files)) => (judge(files, policy), remedy),
             _ => return None,
         };
-        Some(outcome.with_remedy(remedy))
+        Some(outcome.with_remedy(*remedy))
     }
 
     /// What to do about a problem on this backend; `None` if the rule does not judge it.
-    fn remedy(&self, backend: BackendKind) -> Option<&'static str> {
+    fn remedy(&self, backend: BackendKind) -> Option<Fix> {
         let (own, remedy) = match self {
             Rule::Common { remedy, .. } | Rule::Whole { remedy, .. } => {
                 return Some(remedy.for_backend(backend)).filter(|text| *text != Remedy::NO_RULE);
@@ -213,8 +212,8 @@ impl Check {
     }
 
     /// What to do about a problem on this backend; empty if the check has no rule for it.
-    pub fn remedy(&self, backend: BackendKind) -> &'static str {
-        self.rules.iter().find_map(|rule| rule.remedy(backend)).unwrap_or_default()
+    pub fn remedy(&self, backend: BackendKind) -> Fix {
+        self.rules.iter().find_map(|rule| rule.remedy(backend)).unwrap_or(Remedy::NO_RULE)
     }
 
     /// The runbook for what it finds on this backend.

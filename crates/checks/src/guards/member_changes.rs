@@ -1,5 +1,6 @@
 //! Findings that forbid a change of members. The checks declare them as prohibitions.
 
+use crate::advice::{Advice, advice};
 use crate::checks::{ProhibitingProblem, Prohibitions};
 use crate::facts::{CommonFacts, Facts};
 use crate::finding::Prohibition;
@@ -11,7 +12,7 @@ use crate::policy::Policy;
 pub struct ForbiddingFinding {
     /// As a lower-case phrase.
     pub why: String,
-    pub instead: String,
+    pub instead: Advice,
 }
 
 impl From<ForbiddingFinding> for ChangeVerdict {
@@ -38,14 +39,18 @@ pub fn find_stop_obstacle(facts: &Facts, policy: &Policy) -> Option<ForbiddingFi
 fn describe(ProhibitingProblem { check, problem }: &ProhibitingProblem, facts: &Facts) -> ForbiddingFinding {
     let member = problem.member.as_ref().map(|member| format!("{member}: ")).unwrap_or_default();
     let runbook = check.runbook_page(facts.common.backend);
-    let runbook = runbook.map(|page| format!(" Runbook: `quorate runbook show {}`.", page.name));
+    let runbook = runbook.map(|page| advice!("Runbook: `quorate runbook show {name}`.", name = page.name));
     ForbiddingFinding {
         why: format!(
             "the check {} forbids this change: {member}{}",
             check.slug,
             problem.sentence().trim_end_matches('.')
         ),
-        instead: format!("{}{}", problem.remedy.unwrap_or_default(), runbook.unwrap_or_default()),
+        instead: problem
+            .remedy
+            .map(|fix| fix.to_advice(&problem.values))
+            .unwrap_or_default()
+            .and(runbook.unwrap_or_default()),
     }
 }
 

@@ -1,5 +1,6 @@
 //! Findings that forbid a restart, or an upgrade.
 
+use crate::advice::Advice;
 use crate::checks::{self, Selection};
 use crate::facts::{EtcdFiles, Facts, FileFacts};
 use crate::finding::{Finding, Severity, Status, Waiver};
@@ -51,9 +52,12 @@ pub fn find_upgrade_obstacle(
     facts: &Facts,
     policy: &Policy,
     waivers: &[Waiver],
-) -> Option<(String, Option<&'static str>)> {
+) -> Option<(String, Option<Advice>)> {
     let selection = Selection { only: vec![UPGRADE_GATE.to_owned()], skip: Vec::new() };
     let findings =
         checks::evaluate_file_checks(&FileFacts::Etcd(files.into()), facts, policy, waivers, &selection);
-    findings.iter().find(|finding| forbids(finding)).map(|finding| (describe(finding), finding.remedy))
+    findings
+        .iter()
+        .find(|finding| forbids(finding))
+        .map(|finding| (describe(finding), finding.remedy.map(|fix| fix.to_advice(&finding.evidence))))
 }

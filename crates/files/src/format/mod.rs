@@ -10,6 +10,7 @@ pub mod applications;
 pub mod base64;
 pub mod sha256;
 pub mod changes;
+mod gzip;
 mod hcl;
 mod settings_tokens;
 pub mod consul;

@@ -3,7 +3,7 @@
 use super::consul::{RaftProduct, identify_archive, is_snapshot_file};
 use super::zookeeper::SNAPPY_MAGIC;
 use crate::facts::ZookeeperCompression;
-use flate2::bufread::MultiGzDecoder;
+use crate::format::gzip::decode_gzip;
 use std::fmt;
 use std::io::Read;
 
@@ -74,7 +74,7 @@ impl Signature {
 /// Consul and ZooKeeper use gzip themselves: their files are not wrapped.
 fn detect_gzip_content(head: &[u8]) -> Signature {
     let mut content = Vec::new();
-    let mut decoder = MultiGzDecoder::new(head);
+    let mut decoder = decode_gzip(head);
     let read = (&mut decoder).take(TAR_BLOCK_BYTES).read_to_end(&mut content);
     match detect_uncompressed(&content) {
         Signature::RaftTar(_) => {
@@ -183,7 +183,7 @@ mod tests {
             let head = |bytes: &[u8]| Signature::detect(&bytes[..bytes.len().min(Signature::HEAD_BYTES)]);
             assert_eq!(head(file), Signature::RaftSnapshot(product));
             let mut tar = Vec::new();
-            MultiGzDecoder::new(file).read_to_end(&mut tar).expect("gzip");
+            decode_gzip(file).read_to_end(&mut tar).expect("gzip");
             assert_eq!(head(&tar), Signature::RaftTar(product));
             let whole = crate::format::consul::read_archive(&file).expect("an archive");
             assert_eq!(whole.other_product, product.other_name());

@@ -51,7 +51,7 @@ impl KeysError {
             KeysError::Insufficient(_) => {
                 Failure::failed(message).hint("use a snapshot from `quorate snapshot save`")
             }
-            KeysError::Spool(error) => Failure { message, ..error.into() },
+            KeysError::Spool(error) => Failure::from(error).with_error(message),
         }
     }
 }

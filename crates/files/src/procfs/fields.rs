@@ -31,7 +31,7 @@ pub fn find_signal_mask(status: &[u8], name: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use procfs_core::process::{Io, Limits, Status};
+    use procfs_core::process::{Io, Status};
     use procfs_core::{FromRead, Meminfo};
 
     #[test]
@@ -71,19 +71,5 @@ mod tests {
         let io = b"char: 1\nwchar: 1\nsyscr: 1\nsyscw: 1\nread_bytes: 1\nwrite_bytes: 5\ncancelled_write_bytes: 0\n";
         assert!(Io::from_read(&io[..]).is_err());
         assert_eq!(find_number(io, "write_bytes:"), Some(5));
-    }
-
-    #[test]
-    #[cfg(target_os = "linux")]
-    fn the_library_refuses_a_file_for_one_odd_line() {
-        let status = std::fs::read("/proc/self/status").expect("readable");
-        let renamed = [b"Name:\t\xff\n", &status[..]].concat();
-        assert!(Status::from_read(&renamed[..]).is_err());
-        assert_eq!(find_effective_id(&renamed, "Uid:"), Some(rustix::process::geteuid().as_raw()));
-
-        let limits = std::fs::read_to_string("/proc/self/limits").expect("readable");
-        let cut = &limits.as_bytes()[..limits.find("Max realtime timeout").expect("the last line")];
-        assert!(Limits::from_read(cut).is_err());
-        assert!(find_number(cut, "Max open files").is_some());
     }
 }

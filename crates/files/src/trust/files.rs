@@ -175,4 +175,21 @@ mod tests {
         assert_eq!(read_given(&path, 100).expect("read"), b"secret\n");
         child.wait().expect("ended");
     }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn procfs_core_refuses_a_file_for_one_odd_line() {
+        use crate::procfs::{find_effective_id, find_number};
+        use procfs_core::FromRead;
+        use procfs_core::process::{Limits, Status};
+        let status = read_record(Path::new("/proc/self/status")).expect("readable");
+        let renamed = [b"Name:\t\xff\n", &status[..]].concat();
+        assert!(Status::from_read(&renamed[..]).is_err());
+        assert_eq!(find_effective_id(&renamed, "Uid:"), Some(rustix::process::geteuid().as_raw()));
+
+        let limits = read_text("/proc/self/limits").expect("readable");
+        let cut = &limits.as_bytes()[..limits.find("Max realtime timeout").expect("the last line")];
+        assert!(Limits::from_read(cut).is_err());
+        assert!(find_number(cut, "Max open files").is_some());
+    }
 }

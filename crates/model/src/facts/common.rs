@@ -92,7 +92,7 @@ pub enum QuorumRead {
     /// Refused by the server or not answered in time: no quorum could be shown from this member.
     Failed {
         /// What the server said, or that it said nothing.
-        why: String,
+        why: Reason,
         /// How long we waited, in milliseconds.
         after_ms: f64,
         /// Whether the server itself said no; `false` when nothing was heard.

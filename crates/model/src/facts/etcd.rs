@@ -7,6 +7,7 @@ pub use process::*;
 pub use quota::Quota;
 
 use super::{CommonFacts, Histogram, LongerWindow, Member, Observed, Window};
+use crate::facts::Reason;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -342,11 +343,13 @@ impl EtcdVars {
     }
 
     /// Why settings may be missing here; `None` if all are known.
-    pub fn unread_settings(&self) -> Option<String> {
+    pub fn unread_settings(&self) -> Option<Reason> {
         if self.config_file().is_some() {
             return Some("its settings are in a config file, which etcd does not publish".into());
         }
-        self.environment.reason().map(|why| format!("settings in its ETCD_… environment variables: {why}"))
+        self.environment
+            .reason()
+            .map(|why| Reason::about("settings in its ETCD_… environment variables", why))
     }
 
     fn find_setting(&self, name: &str) -> Option<&str> {

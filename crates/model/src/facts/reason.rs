@@ -4,7 +4,7 @@ mod stored;
 
 use super::{Trouble, TroubleKind};
 use crate::advice::Advice;
-use crate::error::ErrorChain;
+use crate::error::{ErrorChain, format_fix};
 use serde::{Deserialize, Serialize};
 use std::{fmt, io};
 
@@ -34,6 +34,8 @@ pub enum ReasonKind {
     PrimaryDatacenterDown,
     /// Consul's service mesh is switched off.
     MeshDisabled,
+    /// A Consul server knows the leader of Raft, and does not find it among the members of gossip.
+    UntrackedLeader,
     /// A server turns a request down for another reason than its quorum.
     RefusesRequests,
     /// ZooKeeper refuses a four-letter command.
@@ -171,8 +173,10 @@ impl Reason {
         self.0.kinds.contains(&kind)
     }
 
-    pub fn advice(&self) -> Option<&Advice> {
-        self.0.advice.as_ref()
+    /// What has happened, and what to do about it if its error has said that.
+    pub fn split_advice(&self) -> (String, Option<Advice>) {
+        let fix = self.0.advice.as_ref().map(format_fix).unwrap_or_default();
+        (self.0.text.replacen(&fix, "", 1), self.0.advice.clone())
     }
 
     /// For showing, and for the words of a server that the reason quotes.

@@ -1,10 +1,10 @@
 //! Which changes a cluster survives. Pure.
 
 use super::{ChangeForecast, ChangeVerdict, MembershipChange, VoterCounts, simulate_change};
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::facts::{BackendKind, CommonFacts, Member, Observed, Role, TroubleKind, VoteRule};
 use crate::profile::JoinMethod;
 use crate::quorum::{self, QuorumState};
-use crate::quote;
 
 /// More voters than this cost every write more than they add (etcd FAQ: "What is maximum cluster size").
 const MAX_USEFUL_VOTERS: usize = 7;
@@ -32,7 +32,7 @@ pub fn forecast_change(facts: &CommonFacts, change: &MembershipChange) -> Change
 /// Either way a verdict; `Err` ends the judging.
 type GuardResult = Result<ChangeVerdict, ChangeVerdict>;
 
-fn refuse<T>(why: impl Into<String>, instead: impl Into<String>) -> Result<T, ChangeVerdict> {
+fn refuse<T>(why: impl Into<String>, instead: impl Into<Advice>) -> Result<T, ChangeVerdict> {
     Err(ChangeVerdict::Refused { why: why.into(), instead: instead.into() })
 }
 
@@ -86,9 +86,9 @@ fn check_add(
                 "{} answers, but no process listens at its peer URL {url}: the new member could not connect to it",
                 member.label()
             ),
-            format!(
-                "Correct its URL in the member list first: `{}`.",
-                quote::command_line("quorate member update --peer-urls=URL", &[&member.label()])
+            advice!(
+                "Correct its URL in the member list first: {update}.",
+                update = QuorateCommand::new("member update --peer-urls=URL").operand(member.label())
             ),
         );
     }
@@ -186,12 +186,12 @@ fn require_spare_voter(
                 dead.label(),
             ),
             if dead.role == Role::Sealed {
-                format!("Unseal {} first.", dead.label())
+                format!("Unseal {} first.", dead.label()).into()
             } else {
-                format!(
-                    "Start {}, or remove it first: `{}`.",
-                    dead.label(),
-                    quote::command_line("quorate member remove", &[&dead.label()])
+                advice!(
+                    "Start {dead}, or remove it first: {remove}.",
+                    dead = dead.label(),
+                    remove = QuorateCommand::new("member remove").operand(dead.label())
                 )
             },
         ),
@@ -279,11 +279,11 @@ fn require_quorum_without_removed(
         return Ok(());
     }
     let instead = match facts.voters().find(|m| !is_serving(m) && m.id != id) {
-        Some(sealed) if sealed.role == Role::Sealed => format!("Unseal {} first.", sealed.label()),
-        Some(dead) => format!(
-            "Remove {} first, because it is not serving: `{}`. Or start it again.",
-            dead.label(),
-            quote::command_line("quorate member remove", &[&dead.label()])
+        Some(sealed) if sealed.role == Role::Sealed => format!("Unseal {} first.", sealed.label()).into(),
+        Some(dead) => advice!(
+            "Remove {dead} first, because it is not serving: {remove}. Or start it again.",
+            dead = dead.label(),
+            remove = QuorateCommand::new("member remove").operand(dead.label())
         ),
         None => "Add its replacement first.".into(),
     };

@@ -7,6 +7,7 @@ mod tests;
 
 pub use guard::{forecast_change, has_same_urls};
 
+use crate::advice::Advice;
 use crate::facts::{CommonFacts, Member, Observed, Role};
 use crate::quorum;
 use serde::{Deserialize, Serialize};
@@ -145,17 +146,16 @@ pub enum ChangeVerdict {
         /// The reason, as a lower-case phrase.
         why: String,
         /// What to do instead, as a sentence.
-        instead: String,
+        instead: Advice,
     },
 }
 
 impl ChangeVerdict {
     /// What it advises, for commands to be completed in.
-    pub fn advice_mut(&mut self) -> &mut [String] {
+    pub fn advice_mut(&mut self) -> Option<&mut Advice> {
         match self {
-            ChangeVerdict::Allowed { notes } => notes,
-            ChangeVerdict::Nothing { .. } => &mut [],
-            ChangeVerdict::Refused { instead, .. } => std::slice::from_mut(instead),
+            ChangeVerdict::Allowed { .. } | ChangeVerdict::Nothing { .. } => None,
+            ChangeVerdict::Refused { instead, .. } => Some(instead),
         }
     }
 }

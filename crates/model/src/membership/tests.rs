@@ -46,7 +46,7 @@ fn expect_allowed(sample: &CommonFacts, change: &MembershipChange) -> Vec<String
 #[track_caller]
 fn expect_refused(sample: &CommonFacts, change: &MembershipChange) -> (String, String) {
     match forecast_change(sample, change).verdict {
-        ChangeVerdict::Refused { why, instead } => (why, instead),
+        ChangeVerdict::Refused { why, instead } => (why, instead.to_string()),
         other => unreachable!("{change:?} must be refused: {other:?}"),
     }
 }

@@ -2,8 +2,8 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    CommonFacts, ConsulFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, Trouble, TroubleKind,
-    VaultFacts, ZookeeperFacts,
+    CommonFacts, ConsulFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, ReasonKind, Role, Trouble,
+    TroubleKind, VaultFacts, ZookeeperFacts,
 };
 use crate::profile::ClientProtocol;
 
@@ -67,8 +67,7 @@ fn has_served(member: &Member) -> bool {
 
 /// Autopilot can miss that: it sees only whether the leader hears of the server (agent/structs/errors.go, ErrLeaderNotTracked).
 fn has_lost_leader_in_gossip(member: &Member) -> bool {
-    const CONSULS_WORDS: &str = "Raft leader not found in server lookup mapping";
-    matches!(member.quorum_read.known(), Some(QuorumRead::Failed { why, .. }) if why.contains(CONSULS_WORDS))
+    matches!(member.quorum_read.known(), Some(QuorumRead::Failed { why, .. }) if why.is(ReasonKind::UntrackedLeader))
 }
 
 /// Whether this voter fails a quorum read that another member serves.

@@ -8,6 +8,8 @@ pub mod zookeeper;
 
 pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
+use crate::advice::{Advice, QuorateCommand, advice};
+use crate::error::ErrorChain;
 use crate::facts::{
     BackendKind, CommonFacts, Member, Observed, StartFacts, StartMounts, StartObstacle, StartSettings,
     StartTls, TlsDefect,
@@ -91,7 +93,7 @@ pub struct StartProblem {
     /// A lower-case phrase about "it".
     pub why: String,
     /// What to do first, as sentences.
-    pub instead: String,
+    pub instead: Advice,
 }
 
 impl StartFault {
@@ -187,7 +189,7 @@ pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Star
     harmful.into_iter().chain(harmless).next()
 }
 
-fn problem(fault: StartFault, why: impl Into<String>, instead: impl Into<String>) -> StartProblem {
+fn problem(fault: StartFault, why: impl Into<String>, instead: impl Into<Advice>) -> StartProblem {
     StartProblem { fault, why: why.into(), instead: instead.into() }
 }
 
@@ -222,10 +224,11 @@ fn judge_history(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartP
         }
         _ => return None,
     };
-    let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
-    let instead = format!(
+    let replace = QuorateCommand::new("member replace").operand(starter.name);
+    let instead = advice!(
         "It may have the only copy. To continue with its data: `quorate recover run`, which asks before it sets theirs aside. To \
-         continue with theirs, and give up its writes: `{replace}`."
+         continue with theirs, and give up its writes: {replace}.",
+        replace
     );
     Some(problem(StartFault::LosesData, why, instead))
 }
@@ -234,14 +237,12 @@ fn judge_history(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartP
 pub fn judge_unread_history(name: &str, start: &StartFacts, cluster: &CommonFacts) -> Option<StartProblem> {
     let has_data = start.has_data.known() == Some(&true);
     (start.is_history_unread && has_data && assess_quorum(cluster).state.is_serving()).then(|| {
-        let replace = crate::quote::command_line("quorate member replace", &[name]);
+        let replace = QuorateCommand::new("member replace").operand(name);
         problem(
             StartFault::LosesData,
             "its log or that of the leader could not be read, so it is not known whether the others have begun again without its data",
-            format!(
-                "Make both hosts and data directories readable, or raise --host-timeout, and try again. If its log is damaged, or \
-                 the others have the data that you want: `{replace}`, which sets its data aside."
-            ),
+            advice!("Make both hosts and data directories readable, or raise --host-timeout, and try again. If its log is damaged, or \
+                 the others have the data that you want: {replace}, which sets its data aside.", replace),
         )
     })
 }
@@ -405,11 +406,11 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
         return problem(
             StartFault::Outvotes,
             format!("it has no data in {dir}, and without a quorum it {effect}"),
-            format!("{mount} Otherwise see what is left: `quorate recover plan`."),
+            advice!("{mount} Otherwise see what is left: `quorate recover plan`.", mount),
         );
     }
-    let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
-    let instead = format!("{mount} Otherwise give it new data: `{replace}`.");
+    let replace = QuorateCommand::new("member replace").operand(starter.name);
+    let instead = advice!("{mount} Otherwise give it new data: {replace}.", mount, replace);
     match starter.facts.settings.known().is_some_and(|settings| settings.bootstraps_alone) {
         true => problem(
             StartFault::BootstrapsAlone,
@@ -417,7 +418,7 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
                 "it has no data in {dir}, and with its settings it would make an empty cluster of its own"
             ),
             match scene.backend.profile().words.stop_bootstrap {
-                Some(first) => format!("{first} {instead}"),
+                Some(first) => Advice::from(first).and(instead),
                 None => instead,
             },
         ),
@@ -431,8 +432,8 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
 }
 
 impl StartProblem {
-    /// As a phrase, for the error of a step.
-    pub fn describe_harm(&self, name: &str) -> String {
-        format!("{name} must not start: {}. {}", self.why, self.instead.trim_end_matches('.'))
+    /// The error of a step.
+    pub fn describe_harm(&self, name: &str) -> ErrorChain {
+        ErrorChain::msg(format!("{name} must not start: {}", self.why)).advise(self.instead.clone())
     }
 }

@@ -144,7 +144,7 @@ fn no_new_data_is_written_below_a_disk_that_is_not_mounted() {
             &Starter::new("n1", &facts, ExpectedData::Any),
             &StartScene::worst(BackendKind::Etcd),
         );
-        assert!(found.is_some_and(|problem| problem.instead.contains(command)), "{file}");
+        assert!(found.is_some_and(|problem| problem.instead.to_string().contains(command)), "{file}");
     }
 }
 

@@ -52,7 +52,7 @@ pub fn admit_upkeep(
         |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().completes_earlier_step());
     let open = find_open_upkeep(run_dirs, target);
     if let Some(open) = open.iter().find(|open| open.plan.purpose == purpose && must_end(&open.plan)) {
-        return Err(open.ways_on.iter().cloned().fold(Failure::refused(&open.state), Failure::advise));
+        return Err(open.ways_on.iter().cloned().fold(Failure::refused(&open.state), Failure::hint));
     }
     Ok(AdmittedUpkeep { lock, open })
 }

@@ -4,6 +4,7 @@
 //! with the cluster, and taken from there.
 
 use super::Plan;
+use crate::advice::QuorateCommand;
 use crate::facts::Application;
 
 /// Stored plans are recognised by these two: they must not change.
@@ -92,9 +93,15 @@ impl Plan {
         self.notes.iter().filter(|note| note.starts_with(BEFORE))
     }
 
-    /// What to do with them when the cluster serves again. Each begins with the name of its application.
-    pub fn list_advice_after(&self) -> impl Iterator<Item = &str> {
-        self.notes.iter().filter_map(|note| note.strip_prefix(AFTER))
+    /// What to do with them when the cluster serves again, and the command that shows their runbook.
+    pub fn list_advice_after(&self) -> impl Iterator<Item = (String, QuorateCommand)> {
+        let find = |note: &String| {
+            Application::ALL.into_iter().find(|one| note.starts_with(&format!("{AFTER}{}: ", one.name())))
+        };
+        self.notes.iter().filter_map(find).map(|application| {
+            let ApplicationAdvice { after, runbook, .. } = list_sentences(application);
+            (format!("{}: {after}", application.name()), QuorateCommand::new("runbook show").operand(runbook))
+        })
     }
 
     /// The notes that are word for word advice of this program.

@@ -396,7 +396,7 @@ impl Driver for LiveDriver {
         self.look_for_lost_quorum().await
     }
 
-    async fn find_harm(&self, start: &StartService, data: ExpectedData) -> Option<String> {
+    async fn find_harm(&self, start: &StartService, data: ExpectedData) -> Option<ErrorChain> {
         Box::pin(self.find_harm_of_start(start, data)).await
     }
 

@@ -82,7 +82,7 @@ pub trait Driver {
     }
 
     /// Why this start would lose data or make a second cluster, and what to do about it.
-    async fn find_harm(&self, _: &StartService, _: ExpectedData) -> Option<String> {
+    async fn find_harm(&self, _: &StartService, _: ExpectedData) -> Option<ErrorChain> {
         None
     }
 
@@ -334,17 +334,17 @@ impl<'a> Executor<'a> {
         let answer = match only_asks_members(&step.action) {
             true => match run_watched(self.driver, &self.describe_watch(None), apply).await {
                 Ok(answer) => answer,
-                Err(why) => return Err(self.record_failure(step, why.to_string())?),
+                Err(why) => return Err(self.record_failure(step, why)?),
             },
             false => apply.await,
         };
         if let (Err(why), false) = (&answer, self.plan.purpose.is_recovery()) {
-            return Err(self.record_failure(step, why.to_string())?);
+            return Err(self.record_failure(step, why.clone())?);
         }
         let watch = self.describe_watch(Some(step));
         match run_watched(self.driver, &watch, self.await_effect(step, answer)).await.flatten() {
             Ok(()) => Ok(()),
-            Err(why) => Err(self.record_failure(step, why.to_string())?),
+            Err(why) => Err(self.record_failure(step, why)?),
         }
     }
 
@@ -376,10 +376,10 @@ impl<'a> Executor<'a> {
         }
     }
 
-    fn record_failure(&mut self, step: &Step, why: String) -> Result<ExecutionError, ExecutionError> {
-        self.append_record(JournalRecord::Failed { step: step.id.clone(), why: why.clone() })?;
-        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.clone() });
-        Ok(ExecutionError::Failed { step: step.id.clone(), why: ErrorChain::msg(why) })
+    fn record_failure(&mut self, step: &Step, why: ErrorChain) -> Result<ExecutionError, ExecutionError> {
+        self.append_record(JournalRecord::Failed { step: step.id.clone(), why: why.to_string() })?;
+        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.to_string() });
+        Ok(ExecutionError::Failed { step: step.id.clone(), why })
     }
 
     /// A command outlives the process that gave it: what it does in the end is not to come after what is done here.

@@ -2,6 +2,7 @@
 //! an answer is in doubt, because only the cluster knows whether it was made.
 
 use super::supervisor::Supervisor;
+use crate::advice::advice;
 use crate::backend::membership::{ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::backend::{Backend, ObserveOptions, choose_voter};
 use crate::consent::Consent;
@@ -176,9 +177,11 @@ impl ChangeExecution<'_> {
             Some(dead) if matches!(change, MembershipChange::Add { .. }) && waited > DEAD_VOTER_TIMEOUT => {
                 let message = format!("the server refuses: {why}, and {dead} is down; nothing was changed");
                 let remove = suggest_command("member remove", self.target, &[&dead]);
-                refuse(
-                    Failure::refused(message).hint(format!("start {dead}, or remove it first: `{remove}`")),
-                )
+                refuse(Failure::refused(message).hint(advice!(
+                    "start {dead}, or remove it first: {remove}",
+                    dead,
+                    remove
+                )))
             }
             _ => Ok(why),
         }
@@ -244,7 +247,7 @@ impl ChangeExecution<'_> {
         }
         let list = suggest_command("member list", self.target, &[]);
         let failure =
-            Failure::failed(if_unseen).hint(format!("check the members before you try again: `{list}`"));
+            Failure::failed(if_unseen).hint(advice!("check the members before you try again: {list}", list));
         Err(ChangeFailure { outcome: ChangeOutcome::InDoubt, failure })
     }
 

@@ -96,7 +96,7 @@ pub(crate) use identity::parse_run_time;
 pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;
 pub use operation::*;
-pub use outcome::{CopyKind, CopyStanding, DataLoss, MemberOutcome, MemberPlan, PlannedCopy};
+pub use outcome::{CopyKind, CopyStanding, DataLoss, LaterCommand, MemberOutcome, MemberPlan, PlannedCopy};
 pub use places::{MemberDirs, Ownership, ProcessSpec, ServiceSpec};
 pub use purpose::Purpose;
 pub use statement::{Statement, StatementKind};

@@ -1,7 +1,7 @@
 //! The runs of this machine: which one a command means, which ones are in its way, and how its journal begins.
 
 use super::ways_on::{journal_failure, offer_on_run};
-use crate::advice::Advice;
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::failure::Failure;
 use crate::plan::Plan;
@@ -9,9 +9,9 @@ use crate::plan::journal::{self, JOURNAL_FILE, Journal, JournalError, JournalFil
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, StoredRun};
 use crate::plan::ways_on::list_ways_on;
+use crate::private;
 use crate::suggest::suggest_command;
 use crate::target::Target;
-use crate::{private, quote};
 use jiff::Timestamp;
 
 /// Refuses while a recovery of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged
@@ -29,8 +29,8 @@ pub fn refuse_unfinished_recovery(
     {
         return Err(run_dirs.find_busy_process(run, plan, &target.name).unwrap_or_else(|| {
             Failure::refused(format!("run {run} of this cluster is not finished"))
-                .advise(offer_on_run("to continue it: ", "resume", run))
-                .advise(offer_on_run("or roll it back: ", "rollback", run))
+                .hint(offer_on_run("to continue it: ", "resume", run))
+                .hint(offer_on_run("or roll it back: ", "rollback", run))
         }));
     }
     match unfinished.find_unreadable(&target.name, cluster_id) {
@@ -120,13 +120,12 @@ pub fn open_run(
         );
     }
     if !plan.is_of(target) {
-        let run_option = quote::shell_join(&[format!("--run={run}")]);
-        let command = quote::command_line(&format!("quorate recover {verb} {run_option}"), &[&plan.cluster]);
+        let command = QuorateCommand::on_run(verb, &run).operand(&plan.cluster);
         return Err(Failure::refused(format!(
             "run {run} belongs to cluster {}, not {}",
             plan.cluster, target.name
         ))
-        .hint(format!("`{command}`")));
+        .hint(advice!("{command}", command)));
     }
     Ok((journal, plan))
 }
@@ -155,16 +154,16 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &'static str) 
         [] if verb == "rollback"
             && let Some(run) = find_finished_recovery(run_dirs, target)? =>
         {
-            Err(Failure::usage("no run is unfinished").advise(offer_on_run(
+            Err(Failure::usage("no run is unfinished").hint(offer_on_run(
                 "the last recovery can be undone by its name, until a client writes: ",
                 verb,
                 &run,
             )))
         }
         [] if target.containers.is_some() => Err(Failure::usage("no run is unfinished on this machine")
-            .hint(format!(
-                "`{}` names a run of another machine",
-                suggest_command("recover plan", target, &[])
+            .hint(advice!(
+                "{plan} names a run of another machine",
+                plan = suggest_command("recover plan", target, &[])
             ))),
         [] => Err(Failure::usage("no run is unfinished").hint("see `quorate recover status`").hint(
             "a finished run can be undone only by name, with --run ID, and only until a client writes",
@@ -198,7 +197,7 @@ pub fn is_held_elsewhere(stored: &StoredRun, run_dirs: &RunDirs) -> bool {
 pub fn begin_journal(plan: &Plan, run_dirs: &RunDirs, now: Timestamp) -> Result<Journal, Failure> {
     let dir = run_dirs.run_dir(&plan.run_id);
     let file = JournalFile::lock(&dir).map_err(journal_failure)?;
-    let text = serde_json::to_vec_pretty(plan).map_err(|error| Failure::failed(error.to_string()))?;
+    let text = serde_json::to_vec_pretty(plan).map_err(Failure::failed)?;
     private::write_private_file(&dir.join("plan.json"), &text)?;
     Journal::open_for_plan(plan, Box::new(file), now).map_err(journal_failure)
 }

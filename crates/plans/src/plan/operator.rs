@@ -2,6 +2,7 @@
 
 use super::Plan;
 use super::executor::StepEvent;
+use crate::advice::Advice;
 use jiff::Timestamp;
 use std::path::PathBuf;
 
@@ -17,6 +18,11 @@ pub trait Operator {
 
     /// Shows one line. Text from servers is raw.
     fn tell(&self, line: &str);
+
+    /// Shows one line that has commands.
+    fn advise(&self, line: &Advice) {
+        self.tell(&line.to_string());
+    }
 
     fn open_display<'a>(&'a self, plan: &'a Plan) -> Box<dyn StepDisplay + 'a>;
 }

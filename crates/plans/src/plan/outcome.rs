@@ -1,5 +1,6 @@
 //! What a plan says of its result: the loss, what the operator has stated, and what becomes of each member.
 
+use crate::advice::QuorateCommand;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -95,6 +96,45 @@ pub enum CopyStanding {
     Unknown,
 }
 
+/// A command that a plan names for the time after its run. A stored plan has only its line.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum LaterCommand {
+    /// The command line has yet to add the cluster.
+    Quorate(QuorateCommand),
+    Line(String),
+}
+
+impl std::fmt::Display for LaterCommand {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            LaterCommand::Quorate(command) => command.fmt(f),
+            LaterCommand::Line(line) => f.write_str(line),
+        }
+    }
+}
+
+impl From<String> for LaterCommand {
+    fn from(line: String) -> LaterCommand {
+        LaterCommand::Line(line)
+    }
+}
+
+impl From<LaterCommand> for String {
+    fn from(command: LaterCommand) -> String {
+        command.to_string()
+    }
+}
+
+/// A plan equals its stored copy.
+impl PartialEq for LaterCommand {
+    fn eq(&self, other: &LaterCommand) -> bool {
+        self.to_string() == other.to_string()
+    }
+}
+
+impl Eq for LaterCommand {}
+
 /// What becomes of one member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -114,7 +154,8 @@ pub struct MemberPlan {
     pub urls: Vec<String>,
     /// The command that adds it after the recovery, if it is left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub add: Option<String>,
+    #[schemars(with = "Option<String>")]
+    pub add: Option<LaterCommand>,
 }
 
 /// What becomes of a member.

@@ -99,11 +99,9 @@ pub fn encrypt_plain_copies(
         }
         for path in list_copies(&run_dirs.run_dir(id))? {
             replace_copy(&path, &run.plan, recipients).map_err(|error| {
-                Failure::failed(format!(
-                    "run {id} has ended, but {} stays in clear text: {error}",
-                    path.display()
-                ))
-                .hint("remove or encrypt it")
+                Failure::failed(error)
+                    .context(format!("run {id} has ended, but {} stays in clear text", path.display()))
+                    .hint("remove or encrypt it")
             })?;
         }
     }

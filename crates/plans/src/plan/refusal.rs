@@ -151,7 +151,7 @@ impl Refusal {
 impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Failure {
         if refusal.others.is_empty() {
-            return Failure::refused(refusal.why).advise(refusal.instead);
+            return Failure::refused(refusal.why).hint(refusal.instead);
         }
         let reasons: Vec<String> = (1..)
             .zip(refusal.list_reasons())
@@ -160,7 +160,7 @@ impl From<Refusal> for Failure {
         (1..)
             .zip(refusal.list_advice())
             .fold(Failure::refused(reasons.join("; ")), |failure, (number, advice)| {
-                failure.advise(Advice::from(format!("({number})")).and(advice))
+                failure.hint(Advice::from(format!("({number})")).and(advice))
             })
     }
 }

@@ -3,7 +3,7 @@
 use super::Plan;
 use super::journal::{self, JOURNAL_FILE, JournalError, recorded_plan};
 use super::outline::RunOutline;
-use crate::advice::{Advice, QuorateCommand};
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::failure::Failure;
 
 use crate::{private, quote, trust};
@@ -81,9 +81,9 @@ impl RunDirs {
         let who = describe_lock_holder(&self.dir.join(format!("{name}.lock")));
         Some(
             Failure::refused(format!("another quorate{who} is working on run {run} of {target}"))
-                .hint(format!(
-                    "see its progress: `{}`",
-                    quote::command_line("quorate recover status", &[run])
+                .hint(advice!(
+                    "see its progress: {status}",
+                    status = QuorateCommand::new("recover status").operand(run)
                 ))
                 .hint("wait until it has finished, or stop it: its run can be resumed"),
         )
@@ -140,8 +140,8 @@ impl RunDirs {
         let command = |verb| QuorateCommand::on_run(verb, run).operand(&plan.cluster);
         Some(
             Failure::refused(format!("run {run} is not finished; it knows this cluster as {}", plan.cluster))
-                .advise(Advice::offer("to continue it under that name: ", command("resume")))
-                .advise(Advice::offer("or roll it back: ", command("rollback"))),
+                .hint(Advice::offer("to continue it under that name: ", command("resume")))
+                .hint(Advice::offer("or roll it back: ", command("rollback"))),
         )
     }
 

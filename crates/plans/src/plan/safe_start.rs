@@ -8,10 +8,12 @@ use super::supervisor::Delay;
 use super::{AnyOperation, StartService, journal};
 use crate::discovery::ServiceStart;
 use crate::discovery::start::{StartPlace, Validation, read_start};
+use crate::error::ErrorChain;
 use crate::host::Host;
 use crate::service::{RunStatus, ServiceManager};
 use crate::start::{ExpectedData, StartFault, StartScene, Starter, judge_start, judge_unread_history};
 use crate::transport::Deadline;
+use std::cell::RefCell;
 use std::path::Path;
 
 impl AnyOperation {
@@ -33,7 +35,7 @@ impl LiveDriver {
         &self,
         start: &StartService,
         data: ExpectedData,
-    ) -> Option<String> {
+    ) -> Option<ErrorChain> {
         let StartService { host, service, .. } = start;
         if matches!(service.manager, ServiceManager::Container(_))
             || read_status(self, host, service, true).await == Ok(RunStatus::Running)
@@ -76,19 +78,24 @@ impl LiveDriver {
         let judge =
             |scene: &StartScene<'_>| judge_start(&starter, scene).filter(|found| found.fault.is_harmful());
         judge(&StartScene::worst(backend))?;
+        let latest = RefCell::new(None);
         let look = async || {
             let cluster = self.observe_members().await;
             let found = judge(&StartScene::around(starter.name, &cluster.common));
-            match found.map(|found| (found.fault, found.describe_harm(starter.name))) {
-                // The others may be in an election.
-                Some((StartFault::Outvotes, why)) => Err(Delay::Surprise(why)),
-                found => Ok(found.map(|(_, why)| why)),
-            }
+            // The others may be in an election.
+            let delay = found
+                .as_ref()
+                .filter(|found| found.fault == StartFault::Outvotes)
+                .map(|found| found.why.clone());
+            latest.replace(found.map(|found| found.describe_harm(starter.name)));
+            delay
+                .map_or(Ok(()), |why| Err(Delay::Surprise(format!("{} must not start: {why}", starter.name))))
         };
-        match self.supervisor() {
-            Ok(_) => self.wait_until(look).await.unwrap_or_else(|why| Some(why.to_string())),
-            Err(_) => look().await.unwrap_or_else(|delay| Some(delay.into_reason())),
-        }
+        let stop = match self.supervisor() {
+            Ok(_) => self.wait_until(look).await.err(),
+            Err(_) => look().await.err().map(|delay| ErrorChain::msg(delay.into_reason())),
+        };
+        latest.into_inner().or(stop)
     }
 
     /// One host can have missed the end of a run, so the others are asked too if it shows one.

@@ -1,6 +1,7 @@
 //! One process at work on a plan: the journal and the progress.
 
 use crate::acceptance::settle_hazards;
+use crate::advice::{QuorateCommand, advice};
 use crate::backend::last_run::{keep_last_run, restore_last_run};
 use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::consent::Consent;
@@ -158,9 +159,9 @@ impl RunSession<'_> {
             .append(JournalRecord::LeftBehind { left, unseen }, operator.now())
             .map_err(journal_failure)?;
         let Some(why) = lost else { return Ok(end) };
-        let check = suggest_command("check", self.target, &[]);
+
         let message = format!("the run is rolled back, but QUORUM LOST, clients cannot write: {why}");
-        let hint = format!("find the problem: `{check}`");
+        let hint = crate::suggest::check_hint(self.target);
         let has_started = |step: &crate::plan::Step| {
             matches!(&step.undo, crate::plan::Undo::By { action, .. } if action.find_start().is_some())
                 && journal.step_progress(&step.id) == crate::plan::journal::StepProgress::Undone
@@ -168,8 +169,8 @@ impl RunSession<'_> {
         if self.plan.steps.iter().any(has_started) {
             return Err(Failure::failed(message).hint(hint));
         }
-        // Scripts of 0.2.0 rely on this: a rollback that only ends a hold needs no quorum.
-        operator.tell(&format!("warning: {message}; {hint}"));
+        // A rollback that only ends a hold has done all that it can, also without a quorum.
+        operator.advise(&advice!("warning: {message}; {hint}", message, hint));
         Ok(end)
     }
 
@@ -179,9 +180,10 @@ impl RunSession<'_> {
             tokio::time::sleep(slow_from.get().remaining()).await;
         }
         let verb = if self.way.goes_back() { self.way.name() } else { "resume" };
-        let next = suggest_command(&format!("recover {verb} --run={}", self.plan.run_id), self.target, &[]);
-        operator.tell(&format!(
-            "note: this step takes long. To stop, press Ctrl-C twice. To continue later: `{next}`"
+        let next = suggest_command(QuorateCommand::on_run(verb, &self.plan.run_id), self.target, &[]);
+        operator.advise(&advice!(
+            "note: this step takes long. To stop, press Ctrl-C twice. To continue later: {next}",
+            next
         ));
         std::future::pending().await
     }
@@ -196,7 +198,7 @@ impl RunSession<'_> {
         if let ExecutionError::Gate(GateError::TakenOver(_)) = stop {
             let status = suggest_command("recover status", self.target, &[]);
             return Failure::refused(format!("{stop}; this process has stopped"))
-                .hint(format!("see its progress: `{status}`"));
+                .hint(advice!("see its progress: {status}", status));
         }
         let hazard = match &stop {
             ExecutionError::Gate(GateError::NoLock(why)) if self.way == RunMode::Run => {

@@ -69,7 +69,7 @@ impl UndoneRestore {
                 Repeat::with_switch("--allow-inexact"),
             ),
         ];
-        copy.chain(others).fold(Failure::refused(self.describe()), Failure::advise)
+        copy.chain(others).fold(Failure::refused(self.describe()), Failure::hint)
     }
 }
 

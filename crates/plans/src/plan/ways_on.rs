@@ -59,7 +59,7 @@ impl StoppedRun<'_> {
     ) -> Failure {
         let way_out = self.offer_to_leave_out(&stop, silent);
         let failure = self.execution_failure(stop, silent, journal, now);
-        way_out.filter(|_| !journal::is_over(journal.lines())).into_iter().fold(failure, Failure::advise)
+        way_out.filter(|_| !journal::is_over(journal.lines())).into_iter().fold(failure, Failure::hint)
     }
 
     /// For hosts that do not answer, else for the member that could not join.
@@ -89,14 +89,14 @@ impl StoppedRun<'_> {
         Advice::offer(describe_silent(silent), Repeat::with(ASSUME_DEAD, names))
     }
 
-    fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
+    fn upkeep_failure(&self, stop: ExecutionError, journal: &Journal) -> Failure {
         let may_start = self.way != RunMode::Rollback && !matches!(stop, ExecutionError::HarmfulStart { .. });
         let kind = match stop {
             ExecutionError::NoReturn { .. } => FailureKind::Refused,
             _ => FailureKind::Resumable,
         };
         let ways = list_ways_on(self.plan, journal.lines(), may_start);
-        ways.into_iter().fold(Failure::new(kind, stop.to_string()), Failure::advise)
+        ways.into_iter().fold(Failure::new(kind, stop), Failure::hint)
     }
 
     /// That of a step that renames old data while the new cluster serves.
@@ -137,8 +137,8 @@ impl StoppedRun<'_> {
         let offer = |words: &str, verb| offer_on_run(words, verb, &self.plan.run_id);
         let message = format!("{error}; quorate stops, because it cannot record the next step");
         Failure::new(FailureKind::Resumable, message)
-            .advise(offer("free disk space, or repair the disk, then continue: ", "resume"))
-            .advise(offer("or roll back: ", "rollback"))
+            .hint(offer("free disk space, or repair the disk, then continue: ", "resume"))
+            .hint(offer("or roll back: ", "rollback"))
     }
 
     fn execution_failure(
@@ -162,62 +162,60 @@ impl StoppedRun<'_> {
             return match () {
                 () if is_locked_out => failure.hint(WAIT_FOR_HOLDER),
                 () if needs_plan && !silent.is_empty() => {
-                    failure.hint("make a new plan").advise(self.offer_plan_without(silent))
+                    failure.hint("make a new plan").hint(self.offer_plan_without(silent))
                 }
                 () if needs_plan => failure.hint("make a new plan"),
                 () => failure,
             };
         }
         if is_locked_out {
-            return Failure::refused(stop.to_string()).hint(WAIT_FOR_HOLDER);
+            return Failure::refused(stop).hint(WAIT_FOR_HOLDER);
         }
         if !self.plan.purpose.is_recovery()
             && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
         {
-            return self.upkeep_failure(&stop, journal);
+            return self.upkeep_failure(stop, journal);
         }
         let offer = |words: &str, verb| offer_on_run(words, verb, &self.plan.run_id);
         match stop {
             ExecutionError::Journal(error) => self.journal_write_failure(error),
             ExecutionError::WentBack if !journal::is_over(journal.lines()) => {
                 Failure::refused("this run cannot continue, because its rollback has begun")
-                    .advise(offer("finish the rollback, then make a new plan: ", "rollback"))
+                    .hint(offer("finish the rollback, then make a new plan: ", "rollback"))
             }
-            ExecutionError::WentBack => Failure::refused(stop.to_string()),
+            ExecutionError::WentBack => Failure::refused(stop),
             ExecutionError::NoReturn { .. } if journal::is_over(journal.lines()) => {
-                Failure::refused(stop.to_string()).hint("the recovered cluster stays in use. If that cause can be removed, as by stopping an old server, repeat the rollback")
+                Failure::refused(stop).hint("the recovered cluster stays in use. If that cause can be removed, as by stopping an old server, repeat the rollback")
             }
             ExecutionError::NoReturn { .. } => {
-                Failure::refused(stop.to_string()).advise(offer("continue instead: ", "resume"))
+                Failure::refused(stop).hint(offer("continue instead: ", "resume"))
             }
-            ExecutionError::Outdated { ref step, .. } => {
-                let failure = Failure::new(FailureKind::Resumable, stop.to_string())
-                    .advise(offer("roll back, which keeps the new data, and make a new plan: ", "rollback"));
-                match self.find_command_after_start(step) {
-                    Some(command) => failure.advise(Advice::offer("if clients have written to the new cluster too, copy what you need from the old data, run ", command).say(",").and(offer("and continue: ", "resume"))),
+            ExecutionError::Outdated { ref step, .. } => { let after_start = self.find_command_after_start(step); let failure = Failure::new(FailureKind::Resumable, stop)
+                    .hint(offer("roll back, which keeps the new data, and make a new plan: ", "rollback"));
+                match after_start { Some(command) => failure.hint(Advice::offer("if clients have written to the new cluster too, copy what you need from the old data, run ", command).say(",").and(offer("and continue: ", "resume"))),
                     None => failure,
                 }
             }
             ExecutionError::Regressed { ref step, .. }
                 if let Some(command) = self.find_stop_command(step) =>
             {
-                Failure::new(FailureKind::Resumable, stop.to_string())
+                Failure::new(FailureKind::Resumable, stop)
                     .hint(
                         "an old server runs again: what clients write to it is not in the recovered cluster",
                     )
-                    .advise(
+                    .hint(
                         Advice::offer("stop it with ", command)
                             .say(",")
                             .and(offer("and continue: ", "resume"))
                             .say("; its data is kept aside"),
                     )
-                    .advise(offer(
+                    .hint(offer(
                         "or roll back, if no client has written to the recovered cluster: ",
                         "rollback",
                     ))
             }
-            ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop.to_string())
-                .advise(offer(
+            ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop)
+                .hint(offer(
                     "after the repair: ",
                     if self.way == RunMode::Abandon { "resume" } else { "rollback" },
                 )),
@@ -226,13 +224,13 @@ impl StoppedRun<'_> {
                 let next = if is_cancelled { "continue: " } else { "after the repair: " };
                 let failure = Failure::new(FailureKind::Resumable, other.to_string());
                 if self.way == RunMode::Rollback {
-                    return failure.advise(offer(next, "rollback"));
+                    return failure.hint(offer(next, "rollback"));
                 }
                 let start = match &other {
                     ExecutionError::Regressed { step, .. } => self.find_start_command(step),
                     _ => None,
                 };
-                let failure = failure.advise(match start {
+                let failure = failure.hint(match start {
                     Some(command) => {
                         Advice::offer("if that server has ended, repair it, start it with ", command)
                             .say(",")
@@ -244,7 +242,7 @@ impl StoppedRun<'_> {
                     matches!(step.undo, Undo::Impossible(_))
                         && journal.step_progress(&step.id) == StepProgress::Done
                 });
-                if is_final { failure } else { failure.advise(offer("or roll back: ", "rollback")) }
+                if is_final { failure } else { failure.hint(offer("or roll back: ", "rollback")) }
             }
         }
     }

@@ -8,7 +8,7 @@ use super::lost_members::{
     refuse_unproven_members, resolve_assumed_dead,
 };
 use super::situation::Situation;
-use crate::advice::Advice;
+use crate::advice::{Advice, advice};
 use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::JoinMethod;
@@ -237,6 +237,6 @@ fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
     Refusal::new(
         RefusalRule::CanBeStarted,
         format!("{running} of {} voters answer: they are enough to elect a leader", common.voters().count()),
-        format!("They only need to reach each other. {repair} `quorate check` shows other causes."),
+        advice!("They only need to reach each other. {repair} `quorate check` shows other causes.", repair),
     )
 }

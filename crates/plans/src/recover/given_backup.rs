@@ -6,6 +6,7 @@ use super::newer_backup::BackupEnd;
 use super::packed_backup::PackedBackup;
 use super::planning::Surroundings;
 use super::situation::{GivenBackup, Situation};
+use crate::advice::{QuorateCommand, advice};
 use crate::copies::DataCopy;
 use crate::facts::{BackendKind, FileFacts, FilesVerdict, KeyWrites, ZookeeperFilesKind};
 use crate::failure::{Failure, FailureKind};
@@ -17,7 +18,6 @@ use crate::plan::Plan;
 use crate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
 use crate::plan::plain_copies::name_encrypted_copy;
 use crate::profile::SnapshotFormat;
-use crate::quote;
 use crate::snapshot::{OpenError, OpenedBackup};
 use std::path::Path;
 
@@ -183,8 +183,8 @@ fn read_files_backup(
     }
     let is_repairable = matches!(&files, FileFacts::Zookeeper(files) if files.is_repairable());
     if files.verdict() != FilesVerdict::Sound && !is_repairable {
-        let details = quote::command_line("quorate inspect", &[files.path()]);
-        return Err(refused("it is damaged or incomplete".to_owned()).hint(format!("see `{details}`")));
+        let details = QuorateCommand::new("inspect").operand(files.path());
+        return Err(refused("it is damaged or incomplete".to_owned()).hint(advice!("see {details}", details)));
     }
     let content = opened.path();
     let is_unpacked =

@@ -181,7 +181,10 @@ fn a_rollback_stops_on_request_and_continues_later() {
         let mut journal = Journal::open(Box::new(storage.clone())).expect("a journal");
         let resumed = StoppedRun { plan: &plan, way: RunMode::Resume };
         let failure = resumed.explain(refused, &[], &mut journal, Timestamp::UNIX_EPOCH);
-        assert!(failure.hints.concat().contains("quorate recover rollback"), "{failure:?}");
+        assert!(
+            failure.hints.iter().any(|hint| hint.to_string().contains("quorate recover rollback")),
+            "{failure:?}"
+        );
         run_process(&plan, &model, &storage, true, usize::MAX).expect("goes back");
         assert_eq!(model.state.borrow().running, before.running);
     }

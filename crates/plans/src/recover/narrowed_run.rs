@@ -95,8 +95,8 @@ impl NarrowedRun {
                 plan.purpose.noun(),
                 self.lost.join(", ")
             ))
-            .advise(Advice::offer("end it, and start the members that it has stopped: ", end))
-            .advise(Advice::offer("then: ", replace)));
+            .hint(Advice::offer("end it, and start the members that it has stopped: ", end))
+            .hint(Advice::offer("then: ", replace)));
         }
         let driver = open_driver(plan)?;
         let named: Vec<&MemberPlan> =
@@ -108,7 +108,7 @@ impl NarrowedRun {
         })?;
         if let Some(member) = answering.first() {
             return Err(Failure::refused(format!("{} answers, so it is not dead", member.name))
-                .advise(offer_on_run("if its host is back: ", way.name(), run))
+                .hint(offer_on_run("if its host is back: ", way.name(), run))
                 .hint(format!(
                     "if only its host cannot be used, switch {} off, and try again",
                     member.name

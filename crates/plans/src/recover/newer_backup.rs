@@ -171,7 +171,7 @@ impl Situation {
                     let evidence = format!(
                         "{} may have newer data, and was not read: {}",
                         place.display(),
-                        failure.message
+                        failure.to_string()
                     );
                     unused.add_doubt(evidence, "Make it readable, and make the plan again.");
                 }
@@ -295,11 +295,8 @@ impl NewerBackup {
 
     pub(super) fn refuse_survivor_options(&self) -> Failure {
         Failure::refused(format!("a backup is newer than every disk: {}", self.comparison))
-            .advise(Advice::offer(
-                "to use it: ",
-                Repeat::without("--alone").and_without("--restart-survivor"),
-            ))
-            .advise(offer_members_data())
+            .hint(Advice::offer("to use it: ", Repeat::without("--alone").and_without("--restart-survivor")))
+            .hint(offer_members_data())
     }
 
     /// Another copy has all its writes, or goes further.
@@ -317,7 +314,7 @@ impl NewerBackup {
         refusal: Option<&Refusal>,
     ) -> Result<(), Failure> {
         // The operator gave no `--snapshot`, so advice about that does not apply.
-        failure.hints.retain(|hint| !hint.contains("--snapshot"));
+        failure.hints.retain(|hint| !hint.concerns_option("--snapshot"));
         let find =
             |rule| refusal.and_then(|refusal| refusal.list_reasons().find(|reason| reason.rule == rule));
         // The position of Consul, Vault and ZooKeeper also grows without writes.
@@ -342,9 +339,8 @@ impl NewerBackup {
                 ),
             );
         }
-        let failure = ways.into_iter().fold(failure, Failure::advise);
-        let message =
-            format!("a backup is newer than every disk ({}), but {}", self.comparison, failure.message);
-        Err(Failure { message, kind: FailureKind::Refused, ..failure })
+        let failure = ways.into_iter().fold(failure, Failure::hint);
+        let message = format!("a backup is newer than every disk ({}), but {failure}", self.comparison);
+        Err(Failure { kind: FailureKind::Refused, ..failure }.with_error(message))
     }
 }

@@ -1,6 +1,7 @@
 //! After a recovery: whether members of the old cluster live again. They cannot join the new one, but clients that find
 //! them would read old data, and write what is lost.
 
+use crate::advice::QuorateCommand;
 use crate::backend::etcd::Etcd;
 use crate::backend::etcd::recovery::is_unreachable;
 use crate::backend::{ObserveOptions, OpenError, open_backend};
@@ -8,7 +9,6 @@ use crate::facts::BackendKind;
 use crate::host::trusted::ServerData;
 use crate::plan::condition::find_open_port;
 use crate::plan::{MemberOutcome, MemberPlan, Plan};
-use crate::quote::shell_join;
 use crate::suggest::suggest_command;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -107,8 +107,11 @@ fn describe_cure(member: &MemberPlan, target: &Target) -> Option<String> {
     let declared = target.members.get(&member.name).filter(|_| member.becomes == MemberOutcome::LeftOut)?;
     let data = ServerData { dir: declared.data_dir.clone()?, databases: Vec::new() };
     let stop = declared.service.as_ref()?.kind().stop_line(&data);
-    let peers = shell_join(&[format!("--peer-urls={}", member.urls.get(1..)?.join(","))]);
-    let add = suggest_command(&format!("member add {peers}"), target, &[&member.name]);
+    let add = suggest_command(
+        QuorateCommand::new("member add").with("--peer-urls", member.urls.get(1..)?),
+        target,
+        &[&member.name],
+    );
     Some(format!(
         "As root on {}: `{stop}`. When all old members have ended, `{add}` sets its data aside and lets it join.",
         declared.host.as_ref()?.name()

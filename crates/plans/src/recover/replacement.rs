@@ -88,7 +88,7 @@ impl GivenReplacement {
     /// Adds the new member to the target, as the config file declares it, else as its machine has it.
     pub async fn declare(&self, target: &mut Target) -> Result<Replacement, Failure> {
         let peer_urls = parse_peer_urls(target.backend, &self.peer_url)
-            .map_err(|error| Failure::usage(format!("--replace: {error}")))?;
+            .map_err(|error| Failure::usage(error).context("--replace"))?;
         let declared = target.members.get(&self.name).cloned().unwrap_or_default();
         // The config file may still have the lost member of that name.
         let is_lost =

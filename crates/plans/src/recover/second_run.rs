@@ -3,6 +3,7 @@
 
 use super::earlier_runs::{TAKE_OVER, UnfinishedRun};
 use super::situation::Situation;
+use crate::advice::Advice;
 use crate::facts::BackendKind;
 use crate::host::HostSpec;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -22,11 +23,10 @@ pub(super) fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
         |mark| format!("Its journal is in {} on {}", mark.journal.display(), mark.machine),
     );
     let without_journal = match situation.facts.common.backend {
-        BackendKind::Etcd => {
-            format!(" If that journal is lost: {}", super::etcd::advise_without_journal(&found, situation))
-        }
+        BackendKind::Etcd => Advice::from("If that journal is lost:")
+            .and(super::etcd::advise_without_journal(&found, situation)),
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
-            advise_to_end_run(first, situation)
+            advise_to_end_run(first, situation).into()
         }
     };
     Err(Refusal::new(
@@ -36,7 +36,10 @@ pub(super) fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
             first.run,
             places.join(", ")
         ),
-        format!("{journal}. {TAKE_OVER} If neither finds the run, continue it there.{without_journal}"),
+        Advice::from(format!("{journal}."))
+            .and(TAKE_OVER)
+            .and("If neither finds the run, continue it there.")
+            .and(without_journal),
     ))
 }
 
@@ -54,7 +57,7 @@ fn advise_to_end_run(run: &UnfinishedRun, situation: &Situation) -> String {
     let mark = run_path(&site.data_part(), &run.run, FINISHED);
     let command = shell_join(&["touch".to_owned(), mark.display().to_string()]);
     format!(
-        " If the cluster has had a quorum since then, mark that recovery as finished: `{command}` on {}. Then make the plan \
+        "If the cluster has had a quorum since then, mark that recovery as finished: `{command}` on {}. Then make the plan \
          again.",
         site.describe_shell()
     )

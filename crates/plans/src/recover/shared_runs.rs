@@ -95,7 +95,7 @@ impl<'a> SharedRuns<'a> {
                 format!("{} may have a later copy of its journal, and cannot be read", unread.join(" and "));
             let without = QuorateCommand::on_run("resume", &entry.run)
                 .with(ASSUME_DEAD, self.dead.iter().chain(&unread));
-            return Err(refuse(why).advise(Advice::offer("if they are lost for good: ", without)));
+            return Err(refuse(why).hint(Advice::offer("if they are lost for good: ", without)));
         }
         let plan = self.read_plan(stored)?.map_err(|error| refuse(error.to_string()))?;
         let options = observe_options(operator.state_dir(), operator.now());
@@ -122,7 +122,7 @@ impl<'a> SharedRuns<'a> {
         let holder = MarkHolder { operator: operator.name(), token: shared::keep_token(Some(&dir))? };
         let clock = || operator.now();
         let copy = SharedJournal::new(driver, (plan, journal, &dir), holder, Some(stored), &clock);
-        block_on(copy.record(journal.lines(), consent))?.map_err(|error| Failure::refused(error.to_string()))
+        block_on(copy.record(journal.lines(), consent))?.map_err(Failure::refused)
     }
 
     /// Brings the unfinished journals of this machine to the end that a colleague has given them. Returns those runs. What fails is
@@ -168,9 +168,9 @@ impl<'a> SharedRuns<'a> {
             entry.stopped.join(", ")
         ))
         .hint("wait for its end, or ask that operator")
-        .advise(offer("to take it over and continue it: ", "resume"))
-        .advise(offer("or roll it back: ", "rollback"))
-        .advise(offer("or end it, and leave everything as it is: ", "abandon")))
+        .hint(offer("to take it over and continue it: ", "resume"))
+        .hint(offer("or roll it back: ", "rollback"))
+        .hint(offer("or end it, and leave everything as it is: ", "abandon")))
     }
 
     /// Refuses while the copy of a journal says that a recovery is not at its end.
@@ -180,7 +180,7 @@ impl<'a> SharedRuns<'a> {
         };
         let (run, operator) = (&open.entry.run, &open.entry.holder.operator);
         Err(Failure::refused(format!("the recovery {run} of {operator} is not finished"))
-            .advise(offer_on_run("to take it over and continue it: ", "resume", run))
-            .advise(offer_on_run("or roll it back: ", "rollback", run)))
+            .hint(offer_on_run("to take it over and continue it: ", "resume", run))
+            .hint(offer_on_run("or roll it back: ", "rollback", run)))
     }
 }

@@ -5,6 +5,7 @@ use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::other_disks::OtherDisks;
 use super::packed_backup::PackedBackup;
+use crate::advice::{Advice, advice};
 use crate::error::ErrorChain;
 use crate::facts::{Facts, FileFacts, Member, Observed, Role, ZookeeperFiles};
 use crate::host::HostSpec;
@@ -153,19 +154,20 @@ impl Situation {
     }
 
     /// How a member that runs gets a site.
-    pub(super) fn advise_to_declare(&self, member: &str) -> String {
+    pub(super) fn advise_to_declare(&self, member: &str) -> Advice {
         let Some(keys) = self.missing_keys.get(member) else {
             return format!(
-                "Run quorate on the machine of {member}, or add `host`, `data_dir` and `service` of that member to the config file."
-            );
+                "Run quorate on the machine of {member}, or add `host`, `data_dir` and `service` of that member to the config file.").into();
         };
         let example = match keys.contains(&"service") {
             true => " Without a systemd unit: `service = { start = \"…\", stop = \"…\", status = \"…\" }`.",
             false => "",
         };
-        format!(
-            "Add `{}` of {member} to the config file; `quorate config init` writes one.{example}",
-            keys.join("` and `")
+        advice!(
+            "Add `{keys}` of {member} to the config file; `quorate config init` writes one.{example}",
+            member,
+            example,
+            keys = keys.join("` and `")
         )
     }
 

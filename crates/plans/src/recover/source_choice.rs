@@ -137,7 +137,7 @@ impl Planner<'_> {
         let Some((stopped, place)) = self.find_stopped_members().zip(place) else { return failure };
         let ends = self.read_backup_ends(place, self.work.read_newest_moment(place));
         let unread = ends.iter().find_map(|(place, end)| {
-            Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?.message))
+            Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?.to_string()))
         });
         match (refuse_to_start(self.target.backend, &stopped, ends), unread) {
             (Some(refusal), _) => refusal.into(),
@@ -213,7 +213,7 @@ impl Planner<'_> {
                         Repeat::with("--snapshot", [place.display().to_string()]),
                     )
                 };
-                place.map(offer).into_iter().fold(Failure::from(refusal), Failure::advise)
+                place.map(offer).into_iter().fold(Failure::from(refusal), Failure::hint)
             }
         };
         Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))

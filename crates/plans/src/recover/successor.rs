@@ -89,13 +89,16 @@ pub fn list_successors(plan: &Plan, lines: &[JournalLine], exists: impl Fn(&Path
 /// `first`: why the best successor was refused, and its options.
 pub fn explain_missing_plan(run: &str, first: Option<(Failure, Repeat)>) -> Failure {
     let Some((refused, options)) = first else { return Failure::failed("no new plan was made") };
-    let message = format!("run {run} has ended, but there is no new plan: {}", refused.message);
-    let failure = refused.list_advice().fold(Failure::new(refused.kind, message), |failure, mut advice| {
-        advice.add_to_repeats(&options);
-        failure.advise(advice)
-    });
-    let has_command = failure.advice.iter().any(|advice| advice.find_repeat().is_some());
-    if has_command { failure } else { failure.advise(Advice::offer("then: ", options.to_command())) }
+    let context = format!("run {run} has ended, but there is no new plan");
+    let failure = refused.hints.into_iter().fold(
+        Failure::new(refused.kind, refused.error.context(context)),
+        |failure, mut advice| {
+            advice.add_to_repeats(&options);
+            failure.hint(advice)
+        },
+    );
+    let has_command = failure.hints.iter().any(|advice| advice.find_repeat().is_some());
+    if has_command { failure } else { failure.hint(Advice::offer("then: ", options.to_command())) }
 }
 
 /// Members that had begun again have sound files of another history, which a planner would take for the cluster's.
@@ -212,7 +215,7 @@ mod tests {
         let lines = records.map(|record| JournalLine::new(0, plan.made_at, String::new(), record));
         list_successors(&plan, &lines, |_| has_snapshot)
             .iter()
-            .map(|options| options.to_command().to_line())
+            .map(|options| options.to_command().to_string())
             .collect()
     }
 

@@ -1,6 +1,7 @@
 //! Whether the servers that a plan stops may be started again.
 
 use super::Site;
+use crate::advice::advice;
 use crate::facts::{CommonFacts, Member, StartObstacle};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quote::shell_join;
@@ -76,7 +77,7 @@ impl Site {
         let (why, instead) = match self.service.standing.prevents_start() {
             Some(why) if problem.fault == StartFault::ServiceBlocked => (
                 format!("{} of {name} {why}: it could not start again", self.service.describe()),
-                self.advise_on_service(),
+                self.advise_on_service().into(),
             ),
             _ => {
                 let verb = if problem.fault.is_harmful() { "must not start" } else { "would not come back" };
@@ -85,7 +86,10 @@ impl Site {
                 } else {
                     String::new()
                 };
-                (format!("{name} {verb}: {}", problem.why), format!("{place}{}", problem.instead))
+                (
+                    format!("{name} {verb}: {}", problem.why),
+                    advice!("{place}{instead}", place, instead = problem.instead),
+                )
             }
         };
         Refusal::new(RefusalRule::CannotStart, why, instead)

@@ -99,7 +99,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Fix> {
         let text = match finding.status {
             Status::Fail => match runs.find_replacement(finding.check.slug, cause.as_deref()) {
                 Some(advice) => advice.to_string(),
-                None => fill_template(finding.remedy?, &finding.evidence),
+                None => fill_template(finding.remedy?.text, &finding.evidence),
             },
             Status::Unknown if finding.summary.contains('`') => finding.summary,
             Status::Unknown | Status::Pass | Status::Waived => return None,
@@ -123,10 +123,10 @@ impl Fix {
 /// `last`: the options of the recovery that has failed.
 pub(super) fn read_advice(advice: &Advice, last: &Options) -> Vec<Command> {
     let read = |step: &NextStep| match step {
-        NextStep::Quorate(command) if command.verb() == "recover run" => {
+        NextStep::Quorate(command) if command.words() == ["recover", "run"] => {
             Some(Command::Recover(Options::default().with(command.options())))
         }
-        NextStep::Quorate(command) => read_line(&command.to_line(), None),
+        NextStep::Quorate(command) => read_line(&command.to_string(), None),
         NextStep::Repeat(repeat) => Some(Command::Recover(last.clone().repeat(repeat))),
         NextStep::OnHost(host) => read_line(&host.line, None),
         NextStep::ByHand(_) => None,

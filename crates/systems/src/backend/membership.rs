@@ -1,5 +1,6 @@
 //! Changes of the membership. `crate::membership` decides whether a change is safe.
 
+use crate::advice::Advice;
 use crate::consent::Consent;
 use crate::facts::{Facts, ListedMember, Member, Trouble};
 use crate::membership::MembershipChange;
@@ -132,7 +133,7 @@ pub struct ChangeObstacle {
     /// A lower-case phrase.
     pub why: String,
     /// What to do instead, as sentences.
-    pub instead: String,
+    pub instead: Advice,
 }
 
 #[derive(Debug, Clone, PartialEq)]

@@ -65,7 +65,7 @@ pub(crate) struct FailedRead {
     /// Of the last attempt alone.
     pub(crate) took_ms: f64,
     /// The server's words for the attempt before it.
-    pub(crate) earlier_refusal: Option<String>,
+    pub(crate) earlier_refusal: Option<Reason>,
 }
 
 /// Reads until a quorum answers, and returns the milliseconds of that attempt. A server may serve a read soon after it refused one
@@ -87,7 +87,7 @@ pub(crate) async fn retry_refused_read<T, F: Future<Output = Result<T, Trouble>>
         .retry(ConstantBuilder::new().with_delay(RETRY_AFTER).without_max_times())
         .sleep(async |pause| diagnostic::pause(pause).await)
         .when(|failed| is_temporary(failed) && deadline.remaining() > RETRY_AFTER)
-        .notify(|failed, _| earlier_refusal = Some(failed.trouble.detail.to_string()))
+        .notify(|failed, _| earlier_refusal = Some(failed.trouble.detail.clone()))
         .await;
     if result.as_ref().is_err_and(is_temporary) {
         // The report then says that the read was refused for the whole time.

@@ -31,9 +31,9 @@ pub use ready::{StartProgress, keep_unsealed};
 pub use sandbox::{NO_ROUTE, Sandbox, open_routes, run_sandbox_stage};
 pub use up::{TlsRequest, UpRequest, start_lab};
 
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
-use crate::quote;
 use crate::stored::NewerFormat;
 use crate::system::find_system;
 use std::io;
@@ -145,19 +145,19 @@ impl From<LabError> for Failure {
     }
 }
 
-fn lab_hint(error: &LabError) -> Option<String> {
+fn lab_hint(error: &LabError) -> Option<Advice> {
     let known = |what: &str, known: &[String]| {
         Some(if known.is_empty() {
-            "make one with `quorate lab up etcd`".to_owned()
+            "make one with `quorate lab up etcd`".into()
         } else {
-            format!("known {what}: {}", known.join(", "))
+            format!("known {what}: {}", known.join(", ")).into()
         })
     };
     match error {
-        LabError::Server(error) => Some(error.hint()),
+        LabError::Server(error) => Some(error.hint().into()),
         LabError::Exists { name, .. } => {
-            let down = quote::command_line("quorate lab down", &[name]);
-            Some(format!("take it down with `{down}`, or give another --name"))
+            let down = QuorateCommand::new("lab down").operand(name);
+            Some(advice!("take it down with {down}, or give another --name", down))
         }
         LabError::Homeless => Some("set HOME, or XDG_STATE_HOME to an absolute path".into()),
         LabError::NotEmpty(_) => Some("give --dir an empty directory, or one that does not exist; `quorate lab down --dir` removes a kept lab".into()),

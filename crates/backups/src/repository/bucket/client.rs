@@ -7,6 +7,7 @@ use super::settings::Settings;
 use super::stores::Stores;
 use super::transport::{lock, watch};
 use crate::diagnostic;
+use crate::error::{ErrorChain, format_err};
 use crate::repository::{Notify, StoreError};
 use crate::transport::Deadline;
 use object_store::Error;
@@ -178,9 +179,11 @@ impl Client {
 
     pub(super) fn explain(&self, action: Action, key: &Key, error: &RequestError) -> StoreError {
         let mut explained = self.name_subject(action, key).explain(&error.fault);
-        explained.failure.message = self.settings().redact(&explained.failure.message);
+        // The source could have a secret too, so only the words are kept.
+        explained.failure.error = ErrorChain::msg(self.settings().redact(&explained.failure.to_string()));
         if error.is_given_up {
-            explained.failure.message += &format!("; gave up after {} minutes", RETRY_TIME.as_secs() / 60);
+            explained.failure.error =
+                format_err!("{}; gave up after {} minutes", explained.failure, RETRY_TIME.as_secs() / 60);
         }
         explained
     }

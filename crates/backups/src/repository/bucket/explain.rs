@@ -88,7 +88,7 @@ impl Subject<'_> {
             Cause::Busy | Cause::UploadGone => (Other, plain()),
             Cause::Unreachable | Cause::Foreign => (Other, plain().hint(self.suggest_for_connection(fault))),
             Cause::Untrusted => (of_settings, plain().hint(self.suggest_for_connection(fault))),
-            Cause::NoKey => (of_settings, plain().hint(self.keys_hint)),
+            Cause::NoKey => (of_settings, plain().hint(self.keys_hint.to_owned())),
             Cause::WrongClock => (Other, plain().hint("correct the clock of this machine")),
             Cause::Full => (Other, plain().hint("prune the repository, or raise the quota of the bucket")),
             Cause::NoBucket => (
@@ -107,7 +107,7 @@ impl Subject<'_> {
             Cause::BadKey => (
                 Final,
                 Failure::failed(format!("{bucket} does not accept the access key: {fault}"))
-                    .hint(self.keys_hint),
+                    .hint(self.keys_hint.to_owned()),
             ),
             Cause::Denied => (
                 Denied,
@@ -155,14 +155,17 @@ mod tests {
         let amazon = subject(Provider::Amazon).explain(&answer(403, "InvalidObjectState", ""));
         assert_eq!(amazon.kind, StoreErrorKind::Archived);
         assert_eq!(
-            amazon.failure.message,
+            amazon.failure.to_string(),
             "s3://b/p/a b.zst is in an archive tier: restore it with \
              `aws s3api restore-object --bucket b --key 'p/a b.zst' --restore-request Days=7`"
         );
         let azure = subject(Provider::Azure).explain(&answer(409, "BlobArchived", ""));
         assert_eq!(azure.kind, StoreErrorKind::Archived);
         assert!(
-            azure.failure.message.contains("az storage blob set-tier --account-name a --container-name b")
+            azure
+                .failure
+                .to_string()
+                .contains("az storage blob set-tier --account-name a --container-name b")
         );
     }
 
@@ -184,6 +187,6 @@ mod tests {
     fn the_region_of_the_bucket_is_passed_on() {
         let moved = Answer { status: 301, region: Some("eu-west-1".to_owned()), ..Answer::default() };
         let error = subject(Provider::Amazon).explain(&Fault::Answer(moved));
-        assert_eq!(error.failure.hints, ["set AWS_REGION=eu-west-1"]);
+        assert_eq!(error.failure.hints, ["set AWS_REGION=eu-west-1".into()]);
     }
 }

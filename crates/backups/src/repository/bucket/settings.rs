@@ -184,8 +184,12 @@ pub(super) mod tests {
             Some((_, text)) => Ok((*text).to_owned()),
             None => Err(io::ErrorKind::NotFound.into()),
         };
-        Settings::resolve(provider, "PLACE", &env, &read)
-            .map_err(|failure| format_err!("{failure}\n{}", failure.hints.join("\n")))
+        Settings::resolve(provider, "PLACE", &env, &read).map_err(|failure| {
+            format_err!(
+                "{failure}\n{}",
+                failure.hints.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+            )
+        })
     }
 
     #[test]

@@ -71,5 +71,5 @@ fn a_listing_has_all_pages_and_ends() {
     let (bucket, _requests) = open_scripted(vec![page(&["1"], "second"), page(&["2"], "")]);
     assert_eq!(bucket.list("d").expect("a listing").files.len(), 2);
     let (bucket, _requests) = open_scripted(vec![page(&["1"], "same"), page(&["1"], "same")]);
-    assert!(bucket.list("d").expect_err("an error").failure.message.contains("the same page"));
+    assert!(bucket.list("d").expect_err("an error").failure.to_string().contains("the same page"));
 }

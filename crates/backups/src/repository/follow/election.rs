@@ -177,7 +177,7 @@ impl<'a> Election<'a> {
         }
         complaint.raise(
             self.follower,
-            format!("{}; waiting for new credentials", explain_lock_error(error).message),
+            format!("{}; waiting for new credentials", explain_lock_error(error).to_string()),
         );
         Deadline::after(LOGIN_PAUSE).run(self.wait_for_end()).await;
         Ok(())

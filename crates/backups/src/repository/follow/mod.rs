@@ -17,9 +17,10 @@ use super::coverage::Moment;
 use super::history::Window;
 use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segment, parse_segment};
 use super::{Recipients, Repository};
+use crate::advice::Advice;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::diagnostic;
-use crate::error::{ErrorChain, bail, format_err};
+use crate::error::{ErrorChain, format_err};
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
@@ -179,7 +180,7 @@ impl Complaint {
 }
 
 async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| Failure::failed(error.to_string()))
+    tokio::task::spawn_blocking(work).await.map_err(Failure::failed)
 }
 
 impl Follower {
@@ -227,9 +228,8 @@ impl Follower {
                     (self.notify)("the public keys have changed: beginning again with a full snapshot");
                     break;
                 }
-                Err(failure) => {
-                    complaint.raise(self, format!("the earlier public keys stay in use: {}", failure.message))
-                }
+                Err(failure) => complaint
+                    .raise(self, format!("the earlier public keys stay in use: {}", failure.to_string())),
             }
         }
         progress.must_end.set(true);
@@ -251,7 +251,8 @@ impl Follower {
         let mut facts = open_backend(&self.target)?.observe(&options).await;
         if facts.common.shows_several_clusters() {
             let check = crate::suggest::suggest_command("check", &self.target, &[]);
-            bail!("split brain: nothing is saved while several clusters answer; see `{check}`");
+            return Err(format_err!("split brain: nothing is saved while several clusters answer")
+                .advise(Advice::offer("see ", check)));
         }
         quorum::mark_vouched_members(&mut facts);
         let quorum = quorum::assess_quorum(&facts.common);
@@ -330,7 +331,7 @@ impl Follower {
         for name in [saved.file.clone(), format!("{}.json", saved.file)] {
             match self.repository.read_object(&name, 1) {
                 Ok(bytes) if bytes.is_empty() => return Ok(Some(format!("{name} is empty"))),
-                Err(error) if error.is_of_one_object() => return Ok(Some(error.failure.message)),
+                Err(error) if error.is_of_one_object() => return Ok(Some(error.failure.to_string())),
                 read => drop(read?),
             }
         }

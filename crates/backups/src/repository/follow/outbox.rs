@@ -168,7 +168,7 @@ impl Follower {
                     return error.into();
                 }
                 Ok(Err(error)) => {
-                    complaint.raise(self, format!("changes are not shipped: {}", error.failure.message));
+                    complaint.raise(self, format!("changes are not shipped: {}", error.failure.to_string()));
                     diagnostic::pause(RETRY_PAUSE).await;
                 }
             }
@@ -201,7 +201,7 @@ impl Follower {
             });
             match read.await.flatten() {
                 Err(failure) => {
-                    complaint.raise(self, format!("changes are not shipped: {}", failure.message))
+                    complaint.raise(self, format!("changes are not shipped: {}", failure.to_string()))
                 }
                 Ok(None) => break None,
                 Ok(Some(end)) if Some(end.1.last) >= own => break Some(end),

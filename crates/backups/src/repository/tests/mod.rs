@@ -62,7 +62,11 @@ impl Followed {
     #[track_caller]
     fn assert_refused(&self, moment: Moment, words: &[&str]) {
         let failure = self.rebuild(moment, Tolerance::Exact).expect_err("refused");
-        let text = format!("{} {}", failure.message, failure.hints.join(" "));
+        let text = format!(
+            "{} {}",
+            failure,
+            failure.hints.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+        );
         assert!(
             failure.kind == FailureKind::Refused && words.iter().all(|word| text.contains(word)),
             "{text}"

@@ -383,7 +383,7 @@ impl ModelCluster {
 fn replay(repository: &Repository, recipe: &Recipe<'_>) -> Result<(u64, AddedChanges), RebuildError> {
     let file = recipe.base.file;
     let bytes =
-        repository.read_object(file, 9).map_err(|error| RebuildError::Snapshot(error.failure.message))?;
+        repository.read_object(file, 9).map_err(|error| RebuildError::Snapshot(error.failure.to_string()))?;
     if format_hex(&Sha256::digest(&bytes)) != recipe.base.manifest.describe_file().1 {
         return Err(RebuildError::Snapshot(format!("{file} has changed")));
     }

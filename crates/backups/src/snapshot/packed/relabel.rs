@@ -1,6 +1,7 @@
 //! Facts about unpacked files name the file that the user gave: the temporary one is gone when they are read.
 
 use super::OpenedBackup;
+use crate::advice::Advice;
 use crate::facts::{EtcdFiles, FileFacts, FileNote, NoteSeverity, Reason, UNPACKED_NOTE};
 use crate::failure::Failure;
 use crate::files::check_read_access;
@@ -14,7 +15,17 @@ impl OpenedBackup {
     }
 
     pub fn relabel_failure(&self, failure: Failure) -> Failure {
-        Failure { message: self.relabel_text(&failure.message), ..failure }
+        if self.unpacked.is_none() {
+            return failure;
+        }
+        let message = self.relabel_text(&failure.to_string());
+        failure.with_error(message)
+    }
+
+    pub fn relabel_advice(&self, advice: &mut Advice) {
+        if self.unpacked.is_some() {
+            advice.replace_path(&self.content.to_string_lossy(), &self.given.to_string_lossy());
+        }
     }
 
     /// Also adds a note on what was unpacked, and what was passed over.

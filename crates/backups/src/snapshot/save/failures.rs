@@ -2,6 +2,7 @@
 
 use super::SaveRun;
 use super::choose::{ChooseError, MemberChoice};
+use crate::advice::Advice;
 use crate::backend::etcd::recovery::is_login_without_quorum;
 use crate::facts::{Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
@@ -44,7 +45,7 @@ impl SaveRun<'_> {
         }
         let failure = Failure::failed(format!("{member} at {endpoint} gives no snapshot: {trouble}"));
         if is_login_without_quorum(trouble) && self.quorum.state != QuorumState::Lost {
-            failure.hint(format!("the password was not refused; {}", check_hint(self.target)))
+            failure.hint(Advice::from("the password was not refused;").and(check_hint(self.target)))
         } else if is_login_trouble(trouble) {
             self.hint_credentials(failure)
         } else {

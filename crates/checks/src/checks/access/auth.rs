@@ -4,15 +4,19 @@ mod zookeeper;
 use crate::facts::{
     CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Listener, ListenerKind, Observed, Reason,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
-const REMEDY: &str = "Require client certificates (--client-cert-auth). If no Kubernetes API server uses this \
-                      cluster, you can also turn on authentication: see `quorate runbook show etcd-hardening`.";
+const REMEDY: Fix = Fix::new(
+    "Require client certificates (--client-cert-auth). If no Kubernetes API server uses this \
+                      cluster, you can also turn on authentication: see `quorate runbook show etcd-hardening`.",
+);
 
 /// An API server has no user in etcd: authentication would lock it out, and stop the control plane.
-const KUBERNETES_REMEDY: &str = "Require client certificates (--client-cert-auth). Do not turn on authentication: the \
-                                 Kubernetes API server that uses this cluster could not log in.";
+const KUBERNETES_REMEDY: Fix = Fix::new(
+    "Require client certificates (--client-cert-auth). Do not turn on authentication: the \
+                                 Kubernetes API server that uses this cluster could not log in.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "auth",
@@ -32,15 +36,19 @@ pub(super) const CHECK: Check = Check {
         Rule::Etcd { judge, remedy: REMEDY },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Require authentication: use secureClientPort with client certificates, or SASL with \
+            remedy: Fix::new(
+                "Require authentication: use secureClientPort with client certificates, or SASL with \
                      sessionRequireClientSASLAuth (3.7 and later: enforce.auth.enabled=true). Then set ACLs on the \
                      znodes.",
+            ),
         },
         Rule::Consul {
             judge: consul::judge,
-            remedy: "Turn on ACLs in steps: set acl.enabled = true with acl.default_policy = \"allow\" on every \
+            remedy: Fix::new(
+                "Turn on ACLs in steps: set acl.enabled = true with acl.default_policy = \"allow\" on every \
                      server, run `consul acl bootstrap`, give every agent and application a token, then set \
                      acl.default_policy = \"deny\".",
+            ),
         },
         Rule::EtcdFile { judge: judge_file, remedy: REMEDY },
     ],
@@ -55,8 +63,8 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         let message = "login failed with the given user and password: {why}";
         let problem = Problem::new(Severity::Warning, message).with_value("why", why.as_str());
         return Outcome::from_problem(problem.with_remedy(
-            "Give the right password: auth.password_file in the config file, or --password-file FILE of `check`. Checks \
-             that need a login were not complete.",
+            Fix::new("Give the right password: auth.password_file in the config file, or --password-file FILE of `check`. Checks \
+             that need a login were not complete."),
         ));
     }
     match &etcd.auth_enabled {
@@ -87,9 +95,9 @@ fn judge_file(database: &EtcdDatabase, _: &EtcdFiles, _: &Policy) -> Outcome {
     let message = "authentication is on in it: a cluster restored from it requires a login as one of these users: {users}";
     let users: Vec<String> = database.auth.users.keys().cloned().collect();
     let problem = Problem::new(Severity::Info, message).with_value("users", users);
-    Outcome::from_problem(problem.with_remedy(
+    Outcome::from_problem(problem.with_remedy(Fix::new(
         "Before a restore, make sure that you have the root password or a client certificate with CN=root.",
-    ))
+    )))
 }
 
 /// Authentication is off, but all listeners may still require client certificates.
@@ -127,7 +135,7 @@ fn judge_auth_off(clients: &[&Listener]) -> Outcome {
     Outcome::from_problem(Problem::new(
         Severity::Info,
         "authentication is off: every client with a certificate from the CA has full access",
-    ).with_remedy("Keep a CA of its own for this cluster. To limit clients further, see `quorate runbook show etcd-hardening`."))
+    ).with_remedy(Fix::new("Keep a CA of its own for this cluster. To limit clients further, see `quorate runbook show etcd-hardening`.")))
 }
 
 fn worst_severity(clients: &[&Listener]) -> Severity {
@@ -155,9 +163,9 @@ fn check_token_type(etcd: &EtcdFacts, clients: &[&Listener]) -> Outcome {
             tally.add_gap(Reason::about("whether authentication uses signed tokens", why), severity);
         } else if kind.is_none_or(|kind| kind.starts_with("simple")) {
             let problem = Problem::new(severity, "authentication uses simple tokens, which are not signed");
-            tally.add_problem(problem.with_remedy(
+            tally.add_problem(problem.with_remedy(Fix::changing_members(
                 "Start every member with --auth-token=jwt,pub-key=…,priv-key=…,sign-method=…,ttl=…",
-            ));
+            )));
         }
     });
     tally.add_evidence("authentication", "on");

@@ -1,7 +1,7 @@
 use crate::baseline::compare_security;
 use crate::checks::baseline_helpers::judge_by_baseline;
 use crate::facts::Facts;
-use crate::finding::{Check, Family, Outcome, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Remedy, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -17,7 +17,9 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same("Undo the change. If it was intended, record it: `quorate baseline save`."),
+        remedy: Remedy::same(Fix::new(
+            "Undo the change. If it was intended, record it: `quorate baseline save`.",
+        )),
     }],
 };
 

@@ -4,7 +4,7 @@ use crate::facts::{
     CommonFacts, ConfiguredKey, ConsulFacts, ConsulMember, GossipServer, KeyringFile, Member, Observed,
     Reason, ReasonKind, TroubleKind,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const MAX_KEY_AGE: Threshold = Threshold {
@@ -30,8 +30,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Create a key with `consul keygen`. Set it as `encrypt` on every agent, first with \
+        remedy: Fix::new(
+            "Create a key with `consul keygen`. Set it as `encrypt` on every agent, first with \
                  encrypt_verify_incoming and encrypt_verify_outgoing = false, then with both = true.",
+        ),
     }],
 };
 
@@ -65,7 +67,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
                        encryption is not finished";
         let problem = Problem::new(Severity::Warning, message).on_member(lenient.join(", "));
         tally.add_problem(problem.with_remedy(
-            "Set encrypt_verify_incoming and encrypt_verify_outgoing to true, and restart the agents one at a time.",
+            Fix::changing_members("Set encrypt_verify_incoming and encrypt_verify_outgoing to true, and restart the agents one at a time."),
         ));
     }
     check_key_distribution(consul, &mut tally);
@@ -96,22 +98,28 @@ fn check_key_distribution(consul: &ConsulFacts, tally: &mut Tally) {
                 .with_value("keys", pool.held_by.len())
                 .with_value("pool", pool.pool.as_str())
                 .with_value("nodes", pool.nodes);
-            tally.add_problem(problem.with_remedy(
+            tally.add_problem(problem.with_remedy(Fix::changing_members(
                 "Finish the rotation: `consul keyring -list`, then -install, -use and -remove.",
-            ));
+            )));
         }
         if pool.primary_of.len() > 1 {
             let message = "the nodes of the {pool} pool encrypt with {primaries} different keys";
             let problem = Problem::new(Severity::Warning, message)
                 .with_value("pool", pool.pool.as_str())
                 .with_value("primaries", pool.primary_of.len());
-            tally.add_problem(problem.with_remedy("Finish the rotation: `consul keyring -use=KEY`."));
+            tally.add_problem(
+                problem.with_remedy(Fix::new("Finish the rotation: `consul keyring -use=KEY`.")),
+            );
         } else if pool.held_by.len() > 1 && partial == 0 {
             let message = "the {pool} pool has {keys} gossip keys: remove the old keys after the rotation";
             let problem = Problem::new(Severity::Info, message)
                 .with_value("keys", pool.held_by.len())
                 .with_value("pool", pool.pool.as_str());
-            tally.add_problem(problem.with_remedy("Remove the unused keys: `consul keyring -remove=KEY`."));
+            tally.add_problem(
+                problem.with_remedy(Fix::changing_members(
+                    "Remove the unused keys: `consul keyring -remove=KEY`.",
+                )),
+            );
         }
     }
 }
@@ -176,9 +184,11 @@ fn check_keyring_file(file: &KeyringFile, policy: &Policy) -> Vec<Problem> {
         Observed::Known(ConfiguredKey::Primary | ConfiguredKey::Unset) | Observed::Unknown(_) => None,
     };
     if let Some((severity, message)) = message {
-        let remedy = "See the cluster's key: `consul keyring -list-primary` on a server that has a leader. If `encrypt` is \
+        let remedy = Fix::changing_members(
+            "See the cluster's key: `consul keyring -list-primary` on a server that has a leader. If `encrypt` is \
                       another key, set it to this one; no restart is needed. If it is the same, the keyring is wrong: stop \
-                      this server, rename local.keyring and remote.keyring in serf/, and start it.";
+                      this server, rename local.keyring and remote.keyring in serf/, and start it.",
+        );
         problems.push(Problem::new(severity, message).with_value("keys", file.keys).with_remedy(remedy));
     }
     if file.age_days > policy.value(&MAX_KEY_AGE) {
@@ -186,7 +196,7 @@ fn check_keyring_file(file: &KeyringFile, policy: &Policy) -> Vec<Problem> {
         let problem =
             Problem::new(Severity::Warning, message).with_value("age", Value::Number(file.age_days.floor()));
         problems.push(problem.with_remedy(
-            "Rotate the key; no restart is needed: `consul keyring -install=NEW`, then -use=NEW, then -remove=OLD.",
+            Fix::changing_members("Rotate the key; no restart is needed: `consul keyring -install=NEW`, then -use=NEW, then -remove=OLD."),
         ));
     }
     problems

@@ -2,11 +2,13 @@ mod files;
 
 use crate::checks::consul_helpers::open_api_severity;
 use crate::facts::{CommonFacts, ConsulFacts, Member, Observed, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 
-const REMEDY: &str = "Remove anonymous access: when every client authenticates, set the ACL of the root node (`setAcl / \
-                      …` in zkCli) and of the nodes below it, because ACLs are not inherited.";
+const REMEDY: Fix = Fix::changing_members(
+    "Remove anonymous access: when every client authenticates, set the ACL of the root node (`setAcl / \
+                      …` in zkCli) and of the nodes below it, because ACLs are not inherited.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "open-acls",
@@ -24,8 +26,10 @@ pub(super) const CHECK: Check = Check {
         Rule::Zookeeper { judge, remedy: REMEDY },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Remove anonymous access: remove the rule from the anonymous token (`consul acl token read -id \
+            remedy: Fix::changing_members(
+                "Remove anonymous access: remove the rule from the anonymous token (`consul acl token read -id \
                      anonymous`).",
+            ),
         },
         Rule::ZookeeperFile { judge: files::judge, remedy: REMEDY },
     ],

@@ -1,7 +1,7 @@
 use crate::checks::versions::release::Release;
 use crate::checks::zookeeper_helpers::{each_server, is_true, shared_unknown_reason};
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -19,9 +19,11 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Set the reported quorum.auth settings to true on every server, one setting for each rolling \
+        remedy: Fix::changing_members(
+            "Set the reported quorum.auth settings to true on every server, one setting for each rolling \
                  restart: enableSasl first, then learnerRequireSasl, then serverRequireSasl. From 3.9 on, \
                  DIGEST-MD5 also needs fips-mode=false; without it the servers cannot connect to each other.",
+        ),
     }],
 };
 
@@ -51,8 +53,8 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
                            anyone (CVE-2023-44981)";
             let problem = Problem::new(Severity::Critical, message).with_value("version", version);
             tally.add_problem(problem.with_remedy(
-                "Upgrade to 3.8.3 or 3.9.1 or later; until then, allow the quorum and election ports in the firewall \
-                 only between the servers.",
+                Fix::changing_members("Upgrade to 3.8.3 or 3.9.1 or later; until then, allow the quorum and election ports in the firewall \
+                 only between the servers."),
             ));
         }
     });

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, Reason, ReasonKind, VaultFacts, VaultState};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -17,19 +17,23 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Consul {
             judge,
-            remedy: "Give the token operator = \"read\", keyring = \"read\", agent_prefix \"\" and node_prefix \"\" { \
+            remedy: Fix::new(
+                "Give the token operator = \"read\", keyring = \"read\", agent_prefix \"\" and node_prefix \"\" { \
                      policy = \"read\" }.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Give the token the policy for checks: `quorate runbook show vault-hardening`.",
+            remedy: Fix::new("Give the token the policy for checks: `quorate runbook show vault-hardening`."),
         },
     ],
 };
 
 /// It names no variable: pods, containers and the clusters of a config file do not read one.
-const PASS_TOKEN: &str = "Pass a token with --token-file FILE, or auth.token_file in the config file. It \
-                          needs read access to operator, keyring, agent_prefix \"\" and node_prefix \"\".";
+const PASS_TOKEN: Fix = Fix::new(
+    "Pass a token with --token-file FILE, or auth.token_file in the config file. It \
+                          needs read access to operator, keyring, agent_prefix \"\" and node_prefix \"\".",
+);
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let mut denied: BTreeMap<&str, (&Reason, usize)> = BTreeMap::new();
@@ -45,8 +49,10 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if denied.values().any(|(why, _)| why.is(ReasonKind::PrimaryDatacenterDown)) {
         let message =
             "the servers cannot resolve the token, because they do not reach the primary datacenter";
-        let remedy = "Repair the primary datacenter or the way to it: `consul members -wan` shows its servers. The token itself may \
-                      be right. With acl.enable_token_replication, this datacenter resolves tokens alone.";
+        let remedy = Fix::new(
+            "Repair the primary datacenter or the way to it: `consul members -wan` shows its servers. The token itself may \
+                      be right. With acl.enable_token_replication, this datacenter resolves tokens alone.",
+        );
         return Outcome::from_problem(Problem::new(Severity::Warning, message).with_remedy(remedy));
     }
     let mut tally = Tally::new();
@@ -69,8 +75,10 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 }
 
 fn judge_vault(vault: &VaultFacts, _: &CommonFacts, _: &Policy) -> Outcome {
-    let pass_token = "Pass a token with --token-file FILE, or auth.token_file in the config file. Its policy \
-                    is in `quorate runbook show vault-hardening`.";
+    let pass_token = Fix::new(
+        "Pass a token with --token-file FILE, or auth.token_file in the config file. Its policy \
+                    is in `quorate runbook show vault-hardening`.",
+    );
     let warn = |message| Problem::new(Severity::Warning, message);
     Outcome::from_problem(
         if vault.servers.iter().all(|server| server.state != VaultState::Active)
@@ -113,7 +121,10 @@ mod tests {
     fn a_token_that_does_not_exist_gets_no_rights() {
         let mut unknown = consul_cluster(3);
         unknown.consul_facts_mut().token = true;
-        unknown.consul_member_mut("n1").denied.insert("/v1/agent/self".into(), "ACL not found".into());
+        unknown
+            .consul_member_mut("n1")
+            .denied
+            .insert("/v1/agent/self".into(), Reason::new(ReasonKind::UnknownToken, "ACL not found"));
         assert_problems(&CHECK, &unknown, &[]);
     }
 }

@@ -1,7 +1,7 @@
 use super::{is_doubling, judge_activity, round_rate};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, Client, Counter, Gauge, MemberActivity, Topic};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
 const CONNECTIONS_WARN: Threshold = Threshold {
@@ -28,10 +28,14 @@ const LEAKED_WATCHES: f64 = 2000.0;
 /// etcd takes 20 s to revoke so many leases.
 const MANY_SESSIONS: f64 = 20_000.0;
 
-pub(super) const SHARE_SESSIONS: &str = "Make the application share one lease or session among its keys and locks, and end those that it no \
-    longer needs. Each takes memory, and a write at its end.";
-const CANCEL_WATCHES: &str = "Each watch takes memory, and time at every write. Make the application cancel the watches that it no longer \
-    needs, and watch a prefix instead of each key. Restarting it frees them for now.";
+pub(super) const SHARE_SESSIONS: Fix = Fix::new(
+    "Make the application share one lease or session among its keys and locks, and end those that it no \
+    longer needs. Each takes memory, and a write at its end.",
+);
+const CANCEL_WATCHES: Fix = Fix::new(
+    "Each watch takes memory, and time at every write. Make the application cancel the watches that it no longer \
+    needs, and watch a prefix instead of each key. Restarting it frees them for now.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "client-load",
@@ -48,10 +52,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Make that client close its connections and watches, and share one connection among its requests. Raise a \
           limit only if it needs so many.",
-        ),
+        )),
     }],
 };
 

@@ -1,7 +1,7 @@
 use super::{is_doubling, judge_activity, name_top_prefix, round_rate};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, Gauge, MemberActivity, Topic, Usage};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 pub(crate) const TIME_LEFT_WARN: Threshold = Threshold {
@@ -38,14 +38,22 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Whole {
         judge,
         remedy: Remedy {
-            etcd: "Find the application that owns these keys. If it rewrites the same ones, compact the history more often \
+            etcd: Fix::new(
+                "Find the application that owns these keys. If it rewrites the same ones, compact the history more often \
           (--auto-compaction-retention); `quorate defrag --compact` frees it now. If it makes new ones, it has to \
           delete the old ones.",
-            zookeeper: "Find the application that owns these paths: it has to delete what it no longer needs. If only the logs \
+            ),
+            zookeeper: Fix::new(
+                "Find the application that owns these paths: it has to delete what it no longer needs. If only the logs \
           grow, set autopurge.purgeInterval=1.",
-            consul: "Find the application that owns these keys or services: it has to delete what it no longer needs.",
-            vault: "Find the client that makes these entries: the audit log names it. Below sys/ they are tokens and \
+            ),
+            consul: Fix::new(
+                "Find the application that owns these keys or services: it has to delete what it no longer needs.",
+            ),
+            vault: Fix::new(
+                "Find the client that makes these entries: the audit log names it. Below sys/ they are tokens and \
                     leases: let it use its token again instead of a new login, and shorten the TTLs.",
+            ),
         },
     }],
 };

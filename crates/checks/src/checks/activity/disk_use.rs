@@ -1,7 +1,7 @@
 use super::judge_activity;
 use crate::facts::Facts;
 use crate::facts::activity::{FileGroup, MemberActivity, Topic};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const SURPLUS_WARN: Threshold = Threshold {
@@ -17,23 +17,29 @@ const LEAST_BYTES: u64 = 100 << 20;
 const DATA_FACTOR: f64 = 8.0;
 
 /// Files that can pile up, by the end of their pattern, with the number that is normal.
-const SURPLUS: [(&str, u64, &str); 3] = [
+const SURPLUS: [(&str, u64, Fix); 3] = [
     (
         "*.wal",
         6,
-        "etcd keeps --max-wals files of its log (by default 5), and all since its last snapshot (--snapshot-count). Lower these \
+        Fix::changing_members(
+            "etcd keeps --max-wals files of its log (by default 5), and all since its last snapshot (--snapshot-count). Lower these \
          settings, and restart one member at a time. Never delete these files by hand.",
+        ),
     ),
     (
         "snapshots/*.tmp/state.bin",
         1,
-        "These are snapshots that were never finished, and no server reads them. Delete the directories in raft/snapshots that \
+        Fix::new(
+            "These are snapshots that were never finished, and no server reads them. Delete the directories in raft/snapshots that \
          end with .tmp and are older than an hour, and no others.",
+        ),
     ),
     (
         "raft.db",
         0,
-        "This file keeps its size after a burst of writes. Step 4 of the runbook makes it smaller: `quorate runbook show full-disk`.",
+        Fix::new(
+            "This file keeps its size after a burst of writes. Step 4 of the runbook makes it smaller: `quorate runbook show full-disk`.",
+        ),
     ),
 ];
 
@@ -49,7 +55,10 @@ pub(super) const CHECK: Check = Check {
         "etcd --max-wals",
         "hashicorp/raft file_snapshot.go: tmpSuffix",
     ],
-    rules: &[Rule::Whole { judge, remedy: Remedy::same("See which files they are: `quorate diagnose -v`.") }],
+    rules: &[Rule::Whole {
+        judge,
+        remedy: Remedy::same(Fix::new("See which files they are: `quorate diagnose -v`.")),
+    }],
 };
 
 fn judge(facts: &Facts, policy: &Policy) -> Outcome {
@@ -78,6 +87,6 @@ fn describe_surplus(group: &FileGroup, member: &MemberActivity, policy: &Policy)
             .with_value("pattern", group.pattern.as_str())
             .with_value("size", Value::Bytes(group.bytes))
             .with_value("files", crate::value::format_count(group.count, "file"))
-            .with_remedy(remedy)
+            .with_remedy(*remedy)
     })
 }

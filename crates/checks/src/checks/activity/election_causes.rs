@@ -2,18 +2,22 @@ use super::{format_clock, judge_activity};
 use crate::facts::Facts;
 use crate::facts::activity::Topic;
 use crate::facts::history::{Election, ElectionCause};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A rolling restart of five members can cause so many.
 const PLANNED_ELECTIONS: usize = 5;
-const FIND_OPERATOR: &str = "If that was not intended, find what stops the members or moves the leadership: a liveness probe, an \
-    operator, a job or configuration management.";
+const FIND_OPERATOR: Fix = Fix::new(
+    "If that was not intended, find what stops the members or moves the leadership: a liveness probe, an \
+    operator, a job or configuration management.",
+);
 
-const WRITE_LESS: &str = "Make the busiest clients write less, or join their writes with multi. An election at a quiet time also begins \
-    a new epoch.";
+const WRITE_LESS: Fix = Fix::new(
+    "Make the busiest clients write less, or join their writes with multi. An election at a quiet time also begins \
+    a new epoch.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "election-causes",
@@ -26,10 +30,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["the logs of the members, as `quorate inspect` reads them"],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Read the logs of all members around those times: `quorate diagnose -v`. A leader that logged nothing was \
           killed, frozen or cut off.",
-        ),
+        )),
     }],
 };
 

@@ -1,7 +1,7 @@
 use super::{judge_activity, name_top_prefix};
 use crate::facts::Facts;
 use crate::facts::activity::{Counter, Gauge, Topic};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const FAILED_WARN: Threshold = Threshold {
@@ -13,32 +13,42 @@ const FAILED_WARN: Threshold = Threshold {
 const LEAST_FAILURES: u64 = 5;
 
 /// By gRPC's status.
-const REMEDIES: [(&str, &str); 5] = [
+const REMEDIES: [(&str, Fix); 5] = [
     (
         "Unauthenticated",
-        "The client has to log in again when its token is refused: restart it, or update its library. A simple token ends \
+        Fix::changing_members(
+            "The client has to log in again when its token is refused: restart it, or update its library. A simple token ends \
         after --auth-token-ttl without use, and with a restart of the member; one of --auth-token=jwt survives that.",
+        ),
     ),
-    ("PermissionDenied", "Give the client's role these keys: `etcdctl role grant-permission`."),
+    ("PermissionDenied", Fix::new("Give the client's role these keys: `etcdctl role grant-permission`.")),
     (
         "OutOfRange",
-        "The client asks for a revision that is compacted. It has to read the present one and go on from there; or keep more \
+        Fix::new(
+            "The client asks for a revision that is compacted. It has to read the present one and go on from there; or keep more \
         history (--auto-compaction-retention).",
+        ),
     ),
     (
         "NotFound",
-        "The client uses a lease that has run out. It has to grant a new one, and renew it in time.",
+        Fix::new(
+            "The client uses a lease that has run out. It has to grant a new one, and renew it in time.",
+        ),
     ),
     (
         "ResourceExhausted",
-        "The quota is used up, or more is written than the member can apply: `quorate check --only alarms,db-quota,proposals`.",
+        Fix::new(
+            "The quota is used up, or more is written than the member can apply: `quorate check --only alarms,db-quota,proposals`.",
+        ),
     ),
 ];
 
 /// The default of jute.maxbuffer. A client of ZooKeeper drops its connection at a longer answer.
 const CLIENT_BUFFER_BYTES: f64 = 1_048_575.0;
-const SPLIT_NODE: &str = "Spread the children of that znode over several parents, or delete old ones. Until then, raise -Djute.maxbuffer of the \
-    clients that list it.";
+const SPLIT_NODE: Fix = Fix::new(
+    "Spread the children of that znode over several parents, or delete old ones. Until then, raise -Djute.maxbuffer of the \
+    clients that list it.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "failed-requests",
@@ -55,9 +65,9 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Find the client and the reason: `quorate diagnose -v` lists the clients, and the warnings in the log.",
-        ),
+        )),
     }],
 };
 

@@ -1,7 +1,7 @@
 use super::{judge_activity, name_top_prefix};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, Counter, Gauge, MemberActivity, Topic, Usage};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::value::version_numbers;
 
@@ -19,8 +19,10 @@ const NOTED_FACTOR: f64 = 4.0;
 const CATCH_UP_ENTRIES: f64 = 5000.0;
 const IN_RAFT_LOG: &str = "it uses {memory} of memory for {data} of data: its raft log keeps up to {entries} entries in memory \
     (--snapshot-count), about {log}";
-const SHORTEN_LOG: &str = "Write smaller values, or lower --snapshot-count; since 3.6, lower --snapshot-catchup-entries. Compaction \
-    and defragmentation do not free this memory.";
+const SHORTEN_LOG: Fix = Fix::new(
+    "Write smaller values, or lower --snapshot-count; since 3.6, lower --snapshot-catchup-entries. Compaction \
+    and defragmentation do not free this memory.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "memory-use",
@@ -37,10 +39,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Look for large lists, and for watches and connections that clients do not close: `quorate diagnose --deep \
           -v`.",
-        ),
+        )),
     }],
 };
 
@@ -95,9 +97,9 @@ fn describe_data(activity: &Activity) -> Problem {
     let stored = activity.stored.as_ref().map(|stored| &stored.keys);
     Problem::new(Severity::Info, "it uses {memory} of memory for {data} of data{top}")
         .with_value("top", name_top_prefix(stored, |totals| totals.bytes, "the bytes"))
-        .with_remedy(
+        .with_remedy(Fix::new(
             "To use less, keep less data there: `quorate diagnose --deep -v` lists the largest prefixes.",
-        )
+        ))
 }
 
 fn describe_rest(member: &MemberActivity, usage: &Usage) -> Problem {

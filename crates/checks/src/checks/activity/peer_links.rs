@@ -2,20 +2,24 @@ use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, LinkState, MemberActivity, Topic};
 use crate::facts::history::{EventKind, TimelineEvent};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use jiff::SignedDuration;
 
 const FLAPPING_LOSSES: u64 = 3;
 /// Around a start or an end of a server, its peers report it as lost.
 const NEAR: SignedDuration = SignedDuration::from_secs(30);
-pub(super) const FIND_LINK: &str = "Check the way between the peer ports of these members in both directions: firewall rules, network \
-    policies, name resolution, packet loss, the MTU, and proxies that end idle connections.";
+pub(super) const FIND_LINK: Fix = Fix::new(
+    "Check the way between the peer ports of these members in both directions: firewall rules, network \
+    policies, name resolution, packet loss, the MTU, and proxies that end idle connections.",
+);
 
 /// A vote takes a round trip, and so does each heartbeat that keeps a leader. etcd's tuning guide asks for ten.
 const ROUND_TRIPS_PER_ELECTION: f64 = 5.0;
-const RAISE_TIMEOUTS: &str = "Move the members closer together. Or set --heartbeat-interval to the round trip and --election-timeout to ten \
-    times that, on every member, and restart them one at a time.";
+const RAISE_TIMEOUTS: Fix = Fix::changing_members(
+    "Move the members closer together. Or set --heartbeat-interval to the round trip and --election-timeout to ten \
+    times that, on every member, and restart them one at a time.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "peer-links",

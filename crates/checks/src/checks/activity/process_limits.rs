@@ -2,7 +2,7 @@ use super::judge_activity;
 use super::restarts::RAISE_MEMORY;
 use crate::facts::Facts;
 use crate::facts::activity::{ProcessUse, Topic};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const THROTTLED_WARN: Threshold = Threshold {
@@ -17,13 +17,15 @@ const MUCH_STEAL_PERCENT: f64 = 25.0;
 const MUCH_IOWAIT_PERCENT: f64 = 25.0;
 const BUSY_PERCENT: f64 = 95.0;
 
-const RESUME: &str = "Find who suspended it. `kill -CONT` lets it go on.";
-const LOWER_HEAP: &str =
-    "Set -Xmx to three quarters of the memory limit or less, or raise that limit, one server at a time.";
-const NO_SWAP: &str = "Give its machine more memory, or move other processes away, and turn off swap there.";
-const RAISE_CPU: &str =
-    "Raise the CPU limit of its unit or pod, or keep only a request, one member at a time.";
-const OWN_MACHINE: &str = "Move other work away from its machine, or give it dedicated CPUs.";
+const RESUME: Fix = Fix::new("Find who suspended it. `kill -CONT` lets it go on.");
+const LOWER_HEAP: Fix = Fix::new(
+    "Set -Xmx to three quarters of the memory limit or less, or raise that limit, one server at a time.",
+);
+const NO_SWAP: Fix =
+    Fix::new("Give its machine more memory, or move other processes away, and turn off swap there.");
+const RAISE_CPU: Fix =
+    Fix::new("Raise the CPU limit of its unit or pod, or keep only a request, one member at a time.");
+const OWN_MACHINE: Fix = Fix::new("Move other work away from its machine, or give it dedicated CPUs.");
 
 pub(super) const CHECK: Check = Check {
     slug: "process-limits",
@@ -39,7 +41,7 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same("Raise that limit in its unit or pod, one member at a time."),
+        remedy: Remedy::same(Fix::new("Raise that limit in its unit or pod, one member at a time.")),
     }],
 };
 

@@ -3,7 +3,7 @@ use crate::causes;
 use crate::facts::Facts;
 use crate::facts::activity::Topic;
 use crate::facts::history::MessageGroup;
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::logs::abridge_message;
 use crate::policy::Policy;
 use jiff::{SignedDuration, Timestamp};
@@ -17,11 +17,15 @@ const LEAST_SPAN: SignedDuration = SignedDuration::from_secs(15);
 /// The groups are in the order of their importance.
 const MOST_GROUPS: usize = 3;
 
-const FIND_WAIT: &str = "These lines report waits. If they name a range of keys, make that client read fewer keys at a time, or watch \
-    instead of polling. Otherwise look at the member's disk and CPU: `quorate diagnose -v`.";
+const FIND_WAIT: Fix = Fix::new(
+    "These lines report waits. If they name a range of keys, make that client read fewer keys at a time, or watch \
+    instead of polling. Otherwise look at the member's disk and CPU: `quorate diagnose -v`.",
+);
 
-const MAY_BE_OWN: &str = "These connections come from the container's own loopback, as quorate's probes through a port-forward do. Act only \
-    if the message also appears while quorate does not run.";
+const MAY_BE_OWN: Fix = Fix::new(
+    "These connections come from the container's own loopback, as quorate's probes through a port-forward do. Act only \
+    if the message also appears while quorate does not run.",
+);
 
 /// What ZooKeeper logs, without an address, for the probes of its TLS port and of its quorum port.
 const PROBE_TRACES: [&str; 3] = [
@@ -30,8 +34,9 @@ const PROBE_TRACES: [&str; 3] = [
     "Unexpected exception in LearnerHandler: java.io.EOFException",
 ];
 
-const MAY_BE_PROBE: &str =
-    "Each check of quorate causes this message too. Act only if it also appears while quorate does not run.";
+const MAY_BE_PROBE: Fix = Fix::new(
+    "Each check of quorate causes this message too. Act only if it also appears while quorate does not run.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "repeated-errors",
@@ -44,10 +49,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["the logs of the members, as `quorate inspect` reads them"],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "`quorate diagnose` explains the messages that it knows. For others, `quorate diagnose -v` has the whole line, and the \
              addresses in it.",
-        ),
+        )),
     }],
 };
 
@@ -84,7 +89,7 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
 }
 
 /// The remedy, if quorate itself may have caused the messages.
-fn explain_own_share(facts: &Facts, group: &MessageGroup) -> Option<&'static str> {
+fn explain_own_share(facts: &Facts, group: &MessageGroup) -> Option<Fix> {
     if facts.common.workload.is_some() && group.addresses == ["127.0.0.1"] {
         return Some(MAY_BE_OWN);
     }

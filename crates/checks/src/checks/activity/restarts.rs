@@ -2,15 +2,17 @@ use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::activity::{Activity, MemberActivity, Topic};
 use crate::facts::history::{EventKind, TimelineEvent};
 use crate::facts::{BackendKind, CommonFacts, Facts};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, format_bytes};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, format_bytes};
 use crate::policy::Policy;
 
 /// More than an installation and a change of settings take.
 const FREQUENT_STARTS: u64 = 4;
 /// A server that logs nothing when it is told to stop may have been restarted on purpose, but hardly so often.
 const SILENT_RESTARTS: u64 = 3;
-pub(super) const RAISE_MEMORY: &str = "Raise the memory limit of its unit or pod, one member at a time. `quorate diagnose --deep -v` shows what \
-    takes the memory.";
+pub(super) const RAISE_MEMORY: Fix = Fix::new(
+    "Raise the memory limit of its unit or pod, one member at a time. `quorate diagnose --deep -v` shows what \
+    takes the memory.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "restarts",
@@ -26,10 +28,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "See why it ended: the last lines of that run, the kernel's log (`journalctl -k`) for a lack of memory, \
           and the events of its pod for a failed liveness probe.",
-        ),
+        )),
     }],
 };
 

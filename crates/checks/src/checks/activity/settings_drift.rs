@@ -2,7 +2,7 @@ use super::judge_activity;
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, Topic};
 use crate::facts::{EtcdVars, Member, NativeFacts, Observed, ZookeeperSettings};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use crate::quote::secrets::show_setting;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +30,7 @@ pub(super) const CHECK: Check = Check {
         judge,
         remedy: Remedy {
             vault: Remedy::NO_RULE,
-            ..Remedy::same("Give all members the same value, unless the difference is intended.")
+            ..Remedy::same(Fix::new("Give all members the same value, unless the difference is intended."))
         },
     }],
 };

@@ -1,7 +1,7 @@
 use super::{judge_activity, round_rate};
 use crate::facts::Facts;
 use crate::facts::activity::{Counter, Topic, Usage};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 pub(crate) const MEAN_WARN: Threshold = Threshold {
@@ -35,14 +35,22 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Whole {
         judge,
         remedy: Remedy {
-            etcd: "Find the client that sends them: `quorate diagnose -v` lists the clients, and the slow requests in the \
+            etcd: Fix::new(
+                "Find the client that sends them: `quorate diagnose -v` lists the clients, and the slow requests in the \
           log with their keys. Read fewer keys at a time, and watch instead of polling.",
-            zookeeper: "Find the client that sends them: `quorate diagnose -v` lists the clients and the busiest paths. List \
+            ),
+            zookeeper: Fix::new(
+                "Find the client that sends them: `quorate diagnose -v` lists the clients and the busiest paths. List \
           fewer children, keep values small, and watch instead of polling.",
-            consul: "Find the client that sends them: `quorate diagnose -v` lists the clients, keys and services. Use stale, \
+            ),
+            consul: Fix::new(
+                "Find the client that sends them: `quorate diagnose -v` lists the clients, keys and services. Use stale, \
           cached or filtered queries, and write less often.",
-            vault: "`quorate diagnose -v` lists the times of each mount and of the audit log, and the clients. A slow \
+            ),
+            vault: Fix::new(
+                "`quorate diagnose -v` lists the times of each mount and of the audit log, and the clients. A slow \
                     audit device or a slow service behind a mount delays each request.",
+            ),
         },
     }],
 };

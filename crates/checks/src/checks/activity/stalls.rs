@@ -2,13 +2,17 @@ use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::Facts;
 use crate::facts::activity::Topic;
 use crate::facts::history::EventKind;
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 
-pub(super) const FIND_STALL: &str = "Find what else uses that disk at those times, such as backups, image pulls or a volume that has spent its \
-          credits. Give the log a disk of its own, and measure it: `quorate probe disk DIR`.";
-pub(super) const FIND_PAUSE: &str = "Find why its process did not run at those times: garbage collection, swapping, a CPU limit, or a virtual \
-    machine that was frozen for a snapshot or a migration. If pauses cannot be avoided, raise the election timeout above the longest.";
+pub(super) const FIND_STALL: Fix = Fix::new(
+    "Find what else uses that disk at those times, such as backups, image pulls or a volume that has spent its \
+          credits. Give the log a disk of its own, and measure it: `quorate probe disk DIR`.",
+);
+pub(super) const FIND_PAUSE: Fix = Fix::new(
+    "Find why its process did not run at those times: garbage collection, swapping, a CPU limit, or a virtual \
+    machine that was frozen for a snapshot or a migration. If pauses cannot be avoided, raise the election timeout above the longest.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "stalls",

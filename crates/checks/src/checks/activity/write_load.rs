@@ -1,7 +1,7 @@
 use super::{judge_activity, name_top_prefix, round_rate};
 use crate::facts::Facts;
 use crate::facts::activity::{Counter, Gauge, Topic};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WRITES_WARN: Threshold = Threshold {
@@ -29,10 +29,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Find the application that owns these keys, and make it write less often, or smaller values. `quorate \
           diagnose -v` lists the prefixes and the clients.",
-        ),
+        )),
     }],
 };
 

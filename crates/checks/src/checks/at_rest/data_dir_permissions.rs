@@ -1,11 +1,13 @@
 use crate::checks::NO_LOCAL_DISK;
 use crate::facts::{CommonFacts, ConsulFacts, DataDir, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
-const REMEDY: &str = "Remove the permissions of other users: `chmod o-rwx DIR` (the server can keep running). The \
-                      directory should have mode 0700 and belong to the user that runs the server.";
+const REMEDY: Fix = Fix::changing_members(
+    "Remove the permissions of other users: `chmod o-rwx DIR` (the server can keep running). The \
+                      directory should have mode 0700 and belong to the user that runs the server.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "data-dir-permissions",
@@ -57,8 +59,8 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
                        let them act as this server";
         let problem = Problem::new(Severity::Warning, message).with_value("files", config.exposed.clone());
         tally.add_problem(problem.with_remedy(
-            "Change the owner of the files to the user that runs the server, set mode 0600, and remove secrets from the \
-             command line.",
+            Fix::changing_members("Change the owner of the files to the user that runs the server, set mode 0600, and remove secrets from the \
+             command line."),
         ));
     });
     tally.into_outcome().clear_only_if(!facts.data_dirs.is_empty(), NO_LOCAL_DISK)

@@ -2,7 +2,7 @@ use crate::facts::{
     CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, KubernetesStore, Observed, Reason, ResourceStorage,
     ZookeeperFacts,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::{Limit, Policy, Threshold};
 
 const PLAINTEXT_CRITICAL: Threshold = Threshold {
@@ -13,9 +13,11 @@ const PLAINTEXT_CRITICAL: Threshold = Threshold {
              rest is required",
 };
 
-const REMEDY: &str = "Put a provider other than `identity` first in the EncryptionConfiguration of every API \
+const REMEDY: Fix = Fix::changing_members(
+    "Put a provider other than `identity` first in the EncryptionConfiguration of every API \
                       server, restart the API servers, then rewrite all secrets: kubectl get secrets -A -o json | \
-                      kubectl replace -f -";
+                      kubectl replace -f -",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "encryption-at-rest",
@@ -35,19 +37,23 @@ pub(super) const CHECK: Check = Check {
         Rule::Etcd { judge, remedy: REMEDY },
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "ZooKeeper does not encrypt its files: put dataDir and dataLogDir on an encrypted device \
+            remedy: Fix::new(
+                "ZooKeeper does not encrypt its files: put dataDir and dataLogDir on an encrypted device \
                      (dm-crypt/LUKS or an encrypted volume).",
+            ),
         },
         Rule::EtcdFile { judge: judge_file, remedy: REMEDY },
     ],
 };
 
-const REWRITE_OBJECTS: &str = "When all API servers use the new key, rewrite every object of the resource, for example: \
-                       kubectl get secrets -A -o json | kubectl replace -f -. Remove the old key only after that";
-const REPLACE_KMS_V1: &str =
-    "Change to KMS v2 (apiVersion: v2 in the EncryptionConfiguration), then rewrite the objects";
-const REPLACE_AESCBC: &str = "Change to secretbox or KMS v2, then rewrite the objects";
-const ROTATE_AESGCM: &str = "Rotate the key before 200 000 writes, or change to secretbox or KMS v2";
+const REWRITE_OBJECTS: Fix = Fix::changing_members(
+    "When all API servers use the new key, rewrite every object of the resource, for example: \
+                       kubectl get secrets -A -o json | kubectl replace -f -. Remove the old key only after that",
+);
+const REPLACE_KMS_V1: Fix =
+    Fix::new("Change to KMS v2 (apiVersion: v2 in the EncryptionConfiguration), then rewrite the objects");
+const REPLACE_AESCBC: Fix = Fix::new("Change to secretbox or KMS v2, then rewrite the objects");
+const ROTATE_AESGCM: Fix = Fix::new("Rotate the key before 200 000 writes, or change to secretbox or KMS v2");
 
 /// The resource that must be encrypted; others are judged only if some of them are encrypted.
 const SECRETS: &str = "secrets";
@@ -59,7 +65,7 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
     }
     Outcome::from_problem(
         Problem::new(Severity::Info, "ZooKeeper stores logs and snapshots unencrypted")
-            .with_remedy("Keep dataDir, dataLogDir and every backup on encrypted volumes."),
+            .with_remedy(Fix::new("Keep dataDir, dataLogDir and every backup on encrypted volumes.")),
     )
 }
 
@@ -84,12 +90,16 @@ fn judge(etcd: &EtcdFacts, _: &CommonFacts, policy: &Policy) -> Outcome {
     judge_store(store, |_| Revisions::Current, policy).into_outcome()
 }
 
-const REMOVE_OLD_REVISIONS: &str = "The file contains old revisions too, also of objects that were rewritten or deleted \
+const REMOVE_OLD_REVISIONS: Fix = Fix::new(
+    "The file contains old revisions too, also of objects that were rewritten or deleted \
                              later. Rewrite the objects that are still stored this way, compact, defragment, then \
-                             save a new snapshot. Protect or delete the old file: its content does not change";
+                             save a new snapshot. Protect or delete the old file: its content does not change",
+);
 
-const COMPACT: &str = "Compact and defragment the cluster, then save a new snapshot. Protect or delete the old file: its \
-                       content does not change";
+const COMPACT: Fix = Fix::new(
+    "Compact and defragment the cluster, then save a new snapshot. Protect or delete the old file: its \
+                       content does not change",
+);
 
 /// The values of a resource that were counted.
 #[derive(Clone, Copy)]
@@ -348,7 +358,7 @@ mod tests {
         let outcome = CHECK.run_on_file(&file, &Policy::default());
         let Outcome::Judged { problems, .. } = outcome else { unreachable!("found") };
         assert_eq!((problems.len(), problems[0].severity), (1, Severity::Warning));
-        assert!(problems[0].remedy.is_some_and(|remedy| remedy.contains("compact")));
+        assert!(problems[0].remedy.is_some_and(|remedy| remedy.text.contains("compact")));
         let empty = CHECK.run_on_file(&etcd_file(EtcdDatabase::default()), &Policy::default());
         assert!(matches!(empty, Outcome::NothingToCheck(why) if !why.contains("--etcd-prefix")));
         let other = CHECK

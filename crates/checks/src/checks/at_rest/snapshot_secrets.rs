@@ -1,6 +1,6 @@
 use crate::checks::consul_snapshot::require_snapshot;
 use crate::facts::{ConsulFiles, ConsulSnapshot};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -18,8 +18,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::ConsulFile {
         judge,
-        remedy: "Set mode 0600 on the file and 0700 on the directory, and encrypt copies. If other users could read \
+        remedy: Fix::new(
+            "Set mode 0600 on the file and 0700 on the directory, and encrypt copies. If other users could read \
                  the file, rotate the tokens and the CA.",
+        ),
     }],
 };
 
@@ -56,9 +58,8 @@ fn judge(files: &ConsulFiles, _: &Policy) -> Outcome {
         .with_value("mode", readers.mode.as_str());
     let problem = problem.with_value("secrets", secrets);
     Outcome::from_problem(match severity {
-        Severity::Info => {
-            problem.with_remedy("Encrypt the file and every copy of it, and keep these permissions.")
-        }
+        Severity::Info => problem
+            .with_remedy(Fix::new("Encrypt the file and every copy of it, and keep these permissions.")),
         _ => problem,
     })
 }

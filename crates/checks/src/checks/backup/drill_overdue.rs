@@ -1,5 +1,5 @@
 use crate::facts::{BackendKind, CommonFacts, Observed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -22,13 +22,19 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Run `quorate drill run stuck-quorum`, and run `quorate drill due` in CI.",
-            zookeeper: "Run `quorate drill run stuck-quorum --backend zookeeper`, and run `quorate drill due --backend \
+            etcd: Fix::new("Run `quorate drill run stuck-quorum`, and run `quorate drill due` in CI."),
+            zookeeper: Fix::new(
+                "Run `quorate drill run stuck-quorum --backend zookeeper`, and run `quorate drill due --backend \
                         zookeeper` in CI.",
-            consul: "Run `quorate drill run stuck-quorum --backend consul`, and run `quorate drill due --backend consul` in \
+            ),
+            consul: Fix::new(
+                "Run `quorate drill run stuck-quorum --backend consul`, and run `quorate drill due --backend consul` in \
                      CI.",
-            vault: "Run `quorate drill run stuck-quorum --backend vault`, and run `quorate drill due --backend vault` in \
+            ),
+            vault: Fix::new(
+                "Run `quorate drill run stuck-quorum --backend vault`, and run `quorate drill due --backend vault` in \
                     CI.",
+            ),
         },
     }],
 };
@@ -54,8 +60,8 @@ fn judge(common: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         let message = "the drill evidence in {dir} was changed or damaged ({broken}): no drill in it counts";
         let problem = Problem::new(Severity::Warning, message).with_value("dir", drills.dir.as_str());
         return Outcome::from_problem(problem.with_value("broken", broken.as_str()).with_remedy(
-            "See what changed with `quorate drill show --verify`. Restore the original files, or run a new drill with \
-             another directory.",
+            Fix::new("See what changed with `quorate drill show --verify`. Restore the original files, or run a new drill with \
+             another directory."),
         ));
     }
     if let Some(failed) = &drills.failed_restore {
@@ -64,7 +70,7 @@ fn judge(common: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             "the last drill that restored a backup of this cluster ({drill}) failed",
         );
         return Outcome::from_problem(problem.with_value("drill", failed.id.as_str()).with_remedy(
-            "See why with `quorate drill show {drill}`. Repair that, or save a new backup, and run `quorate drill run restore` again.",
+            Fix::new("See why with `quorate drill show {drill}`. Repair that, or save a new backup, and run `quorate drill run restore` again."),
         ));
     }
     let Some(last) = &drills.last else {
@@ -93,9 +99,9 @@ fn judge(common: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
     Outcome::from_problem(if last.passed {
         problem
     } else {
-        problem.with_remedy(
+        problem.with_remedy(Fix::new(
             "See why with `quorate drill show`: the next real recovery would have the same problem.",
-        )
+        ))
     })
 }
 

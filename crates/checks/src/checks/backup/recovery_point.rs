@@ -1,5 +1,5 @@
 use crate::facts::{Backups, CommonFacts, Observed, Reason, RecoveryPoint};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -17,20 +17,28 @@ const CRITICAL: Threshold = Threshold {
 /// A shipper may write while the repository is read.
 const CLOCK_TOLERANCE_S: i64 = 60;
 
-const SET_CLOCKS: &str = "Compare the clocks of this machine and of those that save the backups.";
+const SET_CLOCKS: Fix = Fix::new("Compare the clocks of this machine and of those that save the backups.");
 
-const REMEDY: &str = "Read the log of `quorate snapshot follow`, and start it if it does not run: it goes on where the \
-                      repository ends. If you have stopped it for good, this finding ends when its snapshots are pruned.";
+const REMEDY: Fix = Fix::changing_members(
+    "Read the log of `quorate snapshot follow`, and start it if it does not run: it goes on where the \
+                      repository ends. If you have stopped it for good, this finding ends when its snapshots are pruned.",
+);
 
-const SAVE_AGAIN: &str = "Restore the object if the store keeps old versions or an archive. Only the moments that are named \
+const SAVE_AGAIN: Fix = Fix::new(
+    "Restore the object if the store keeps old versions or an archive. Only the moments that are named \
                           are lost: a running `quorate snapshot follow` saves a new full snapshot within minutes. Find out what \
-                          has deleted or changed the object, such as a lifecycle rule.";
+                          has deleted or changed the object, such as a lifecycle rule.",
+);
 
-const USE_KEYS: &str = "Keep the earlier private key as long as you keep these backups. Save a snapshot with the configured \
-                        keys, and restart each `quorate snapshot follow` that was given others.";
+const USE_KEYS: Fix = Fix::changing_members(
+    "Keep the earlier private key as long as you keep these backups. Save a snapshot with the configured \
+                        keys, and restart each `quorate snapshot follow` that was given others.",
+);
 
-const COMPARE: &str = "If the cluster has lost its data by mistake, keep the earlier backups: `quorate snapshot list` shows the \
-                       last moment before.";
+const COMPARE: Fix = Fix::new(
+    "If the cluster has lost its data by mistake, keep the earlier backups: `quorate snapshot list` shows the \
+                       last moment before.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "recovery-point",

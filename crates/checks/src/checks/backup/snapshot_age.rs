@@ -3,7 +3,7 @@ use crate::facts::{
     Backup, Backups, CommonFacts, ConsulFiles, Facts, MissingKey, Observed, Reason, UnreadBackup,
     UnreadEvidence,
 };
-use crate::finding::{Check, Family, Finding, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Finding, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quote::command_line;
 use jiff::Timestamp;
@@ -20,35 +20,50 @@ pub const CRITICAL: Threshold = Threshold {
     source: "our own: backups have been broken for a week",
 };
 
-const REMEDY: &str = "Take a snapshot now and verify it, then find out why the backup job did not run: see the \
-                      runbook.";
+const REMEDY: Fix = Fix::new(
+    "Take a snapshot now and verify it, then find out why the backup job did not run: see the \
+                      runbook.",
+);
 
-const SAVE_ANOTHER: &str =
-    "Save a new one now: `quorate backup`. Then check the disk and the job that wrote this one.";
+const SAVE_ANOTHER: Fix =
+    Fix::new("Save a new one now: `quorate backup`. Then check the disk and the job that wrote this one.");
 
-const NAME_BACKUPS: &str = "Set `snapshots` of the cluster in the config file to the directory or bucket of its backups. \
-                            If there is no backup yet, save one: `quorate backup`.";
+const NAME_BACKUPS: Fix = Fix::new(
+    "Set `snapshots` of the cluster in the config file to the directory or bucket of its backups. \
+                            If there is no backup yet, save one: `quorate backup`.",
+);
 
-const SHARE: &str = "Keep the backups in a bucket, or save them on this host too: `quorate backup`. Otherwise they are \
-                     lost with that host.";
+const SHARE: Fix = Fix::new(
+    "Keep the backups in a bucket, or save them on this host too: `quorate backup`. Otherwise they are \
+                     lost with that host.",
+);
 
-const KEEP_KEY: &str = "Save a new one now: `quorate backup`. Keep a copy of the old key for as long as you keep the \
-                        backups that need it.";
+const KEEP_KEY: Fix = Fix::new(
+    "Save a new one now: `quorate backup`. Keep a copy of the old key for as long as you keep the \
+                        backups that need it.",
+);
 
-const KEEP_UNSEAL_KEYS: &str = "Save a new one now: `quorate backup`. Keep the earlier unseal keys for as long as you keep \
-                                the backups that need them.";
+const KEEP_UNSEAL_KEYS: Fix = Fix::new(
+    "Save a new one now: `quorate backup`. Keep the earlier unseal keys for as long as you keep \
+                                the backups that need them.",
+);
 
-const AFTER_ROLLBACK: &str = "After a rollback, save a new one now: `quorate backup`. If there was no rollback, keep \
-                              this snapshot, and see the runbook.";
+const AFTER_ROLLBACK: Fix = Fix::new(
+    "After a rollback, save a new one now: `quorate backup`. If there was no rollback, keep \
+                              this snapshot, and see the runbook.",
+);
 
-const REPAIR_OR_ACCEPT: &str = "If this was not intended, stop the clients, and restore that snapshot: `quorate recover run \
-                                --snapshot FILE --replace-data`. If it was intended, as after a rollback, accept it: `quorate backup --accept-data-loss`.";
+const REPAIR_OR_ACCEPT: Fix = Fix::changing_members(
+    "If this was not intended, stop the clients, and restore that snapshot: `quorate recover run \
+                                --snapshot FILE --replace-data`. If it was intended, as after a rollback, accept it: `quorate backup --accept-data-loss`.",
+);
 
-const AFTER_REPAIR: &str =
-    "When all members have the same data again (`quorate check --deep`), save a new one: `quorate backup`.";
+const AFTER_REPAIR: Fix = Fix::new(
+    "When all members have the same data again (`quorate check --deep`), save a new one: `quorate backup`.",
+);
 
-const COMPARE: &str =
-    "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
+const COMPARE: Fix =
+    Fix::new("Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.");
 
 pub(in crate::checks) const CHECK: Check = Check {
     slug: "snapshot-age",
@@ -98,7 +113,7 @@ fn judge_consul_file(files: &ConsulFiles, policy: &Policy) -> Outcome {
     let age = rounded_age(days);
     if days < -1.0 / 24.0 {
         let message = "the snapshot is dated in the future: a clock is wrong, or its id was changed";
-        let remedy = "Compare the clocks of the servers and of this machine.";
+        let remedy = Fix::new("Compare the clocks of the servers and of this machine.");
         Outcome::from_problem(Problem::new(Severity::Warning, message).with_remedy(remedy))
     } else if days > policy.value(&WARN) {
         let problem = Problem::new(Severity::Warning, "the snapshot is {age} old");
@@ -167,9 +182,9 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         let problem =
             Problem::new(Severity::Warning, "the snapshots in {dir} are lost with the data of {owner}");
         let problem = problem.with_value("dir", backups.dir.as_str()).with_value("owner", member.as_str());
-        tally.add_problem(
-            problem.with_remedy("Keep them on another machine or in a bucket, and name that in `snapshots`."),
-        );
+        tally.add_problem(problem.with_remedy(Fix::new(
+            "Keep them on another machine or in a bucket, and name that in `snapshots`.",
+        )));
     }
     if !backups.broken.is_empty() {
         let message = "files in {dir} are named like snapshots, but are not valid snapshots: {files}";

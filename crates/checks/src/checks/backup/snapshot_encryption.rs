@@ -1,10 +1,12 @@
 use crate::facts::{Backups, CommonFacts, Observed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
-const REMEDY: &str = "Make a key with `age-keygen`, keep it outside the cluster, and set encrypt_to of the cluster in the config \
-                      file to its public key. Remove the old snapshots once a new one has passed a restore drill.";
+const REMEDY: Fix = Fix::changing_members(
+    "Make a key with `age-keygen`, keep it outside the cluster, and set encrypt_to of the cluster in the config \
+                      file to its public key. Remove the old snapshots once a new one has passed a restore drill.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "snapshot-encryption",

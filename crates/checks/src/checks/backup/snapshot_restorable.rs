@@ -1,6 +1,6 @@
 use crate::checks::consul_snapshot::require_snapshot;
 use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot, Reason, VaultFiles};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -20,17 +20,23 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Common {
             judge: super::cluster_backup::judge_newest_backup,
-            remedy: Remedy::same("Test the newest backup with its keys: `quorate drill run restore`."),
+            remedy: Remedy::same(Fix::new(
+                "Test the newest backup with its keys: `quorate drill run restore`.",
+            )),
         },
         Rule::ConsulFile {
             judge,
-            remedy: "Restore it only to servers of the version and edition that wrote it, and test the restore in a \
+            remedy: Fix::new(
+                "Restore it only to servers of the version and edition that wrote it, and test the restore in a \
                      drill.",
+            ),
         },
         Rule::VaultFile {
             judge: judge_vault,
-            remedy: "Keep those keys for as long as this snapshot, also after a rekey, and test them: `quorate drill run \
+            remedy: Fix::new(
+                "Keep those keys for as long as this snapshot, also after a rekey, and test them: `quorate drill run \
                     restore`.",
+            ),
         },
     ],
 };
@@ -47,9 +53,9 @@ fn judge(files: &ConsulFiles, _: &Policy) -> Outcome {
     if matches!(files.kind, ConsulFilesKind::SnapshotDirectory | ConsulFilesKind::State) {
         let message = "this is not an archive: `consul snapshot restore` refuses it";
         let problem = Problem::new(Severity::Warning, message);
-        tally.add_problem(problem.with_remedy(
+        tally.add_problem(problem.with_remedy(Fix::new(
             "Pack the three files of the snapshot: tar -b 1 -czf FILE.snap meta.json state.bin SHA256SUMS",
-        ));
+        )));
     }
     check_record_types(snapshot, &mut tally);
     check_missing_records(snapshot, &mut tally);
@@ -68,7 +74,7 @@ fn check_record_types(snapshot: &ConsulSnapshot, tally: &mut Tally) {
         let problem =
             Problem::new(Severity::Info, message).with_value("kinds", counted(&snapshot.enterprise));
         tally.add_problem(
-            problem.with_remedy("Restore it to Enterprise servers of the version that wrote it."),
+            problem.with_remedy(Fix::new("Restore it to Enterprise servers of the version that wrote it.")),
         );
     }
     if snapshot.oldest_reader().is_some() {
@@ -77,7 +83,9 @@ fn check_record_types(snapshot: &ConsulSnapshot, tally: &mut Tally) {
         let problem = Problem::new(Severity::Info, message)
             .with_value("kinds", counted(&snapshot.count_newer_records()));
         tally.add_problem(
-            problem.with_remedy("Restore it to servers of the version that wrote it, or of a later one."),
+            problem.with_remedy(Fix::new(
+                "Restore it to servers of the version that wrote it, or of a later one.",
+            )),
         );
     }
 }
@@ -94,10 +102,10 @@ fn check_missing_records(snapshot: &ConsulSnapshot, tally: &mut Tally) {
         let message = "none of the {tokens} ACL tokens in the snapshot has the policy global-management: after \
                     a restore there may be no token that can manage ACLs";
         let problem = Problem::new(Severity::Info, message).with_value("tokens", secrets.acl_tokens);
-        tally.add_problem(problem.with_remedy(
+        tally.add_problem(problem.with_remedy(Fix::new(
             "Make sure that a token in use can write ACLs. Otherwise you need the file acl-bootstrap-reset \
              in the leader's data directory after a restore.",
-        ));
+        )));
     }
 }
 

@@ -1,6 +1,6 @@
 use crate::checks::consul_snapshot::require_snapshot;
 use crate::facts::ConsulFiles;
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -18,9 +18,11 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::ConsulFile {
         judge,
-        remedy: "Do not rely on this snapshot. Check whether the keys still exist: `consul kv get -keys PREFIX`. If \
+        remedy: Fix::new(
+            "Do not rely on this snapshot. Check whether the keys still exist: `consul kv get -keys PREFIX`. If \
                  they do, take a new snapshot now. If not, restore an older snapshot to another cluster before \
                  Vault is sealed or restarted.",
+        ),
     }],
 };
 
@@ -40,10 +42,10 @@ fn judge(files: &ConsulFiles, _: &Policy) -> Outcome {
                 "Vault keeps its data under {prefix} ({keys} keys): a restore of this snapshot also restores \
                  Vault",
             )
-            .with_remedy(
+            .with_remedy(Fix::changing_members(
                 "Stop every Vault server before a restore, and have the unseal keys ready that were valid \
                  when the snapshot was taken.",
-            ),
+            )),
             missing => Problem::new(
                 Severity::Critical,
                 "Vault keeps its data under {prefix} ({keys} keys), but {missing} is missing: after a \

@@ -3,7 +3,7 @@ use crate::checks::zookeeper_helpers::{
     all_standalone, each_server_with_settings, missing_settings_severity,
 };
 use crate::facts::{CommonFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -21,9 +21,11 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Set -Dzookeeper.db.autocreate=false and -Dzookeeper.datadir.autocreate=false on existing servers. \
+        remedy: Fix::changing_members(
+            "Set -Dzookeeper.db.autocreate=false and -Dzookeeper.datadir.autocreate=false on existing servers. \
                  A new server then needs an empty file named `initialize` in dataLogDir (in dataDir if dataLogDir \
                  is not set).",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::each_server;
 use crate::facts::{CommonFacts, Observed, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -17,7 +17,9 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Set 4lw.commands.whitelist=srvr,mntr,conf,ruok in zoo.cfg and restart the servers one at a time (`quorate restart`).",
+        remedy: Fix::changing_members(
+            "Set 4lw.commands.whitelist=srvr,mntr,conf,ruok in zoo.cfg and restart the servers one at a time (`quorate restart`).",
+        ),
     }],
 };
 

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const LICENCE_WARN: Threshold = Threshold {
@@ -22,7 +22,10 @@ pub(super) const CHECK: Check = Check {
     runbook: Some("expired-certificates"),
     thresholds: &[LICENCE_WARN, LICENCE_CRITICAL],
     sources: &["Consul telemetry reference: consul.system.licenseExpiration"],
-    rules: &[Rule::Consul { judge, remedy: "Get a new licence and set license_path, or CONSUL_LICENSE." }],
+    rules: &[Rule::Consul {
+        judge,
+        remedy: Fix::new("Get a new licence and set license_path, or CONSUL_LICENSE."),
+    }],
 };
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_settings, missing_settings_severity};
 use crate::facts::{CommonFacts, EtcdFacts, Observed, ZookeeperConfig, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -21,13 +21,17 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge: judge_etcd,
-            remedy: "Write the settings that you want into the config file, remove the flags and variables, and restart the members one \
+            remedy: Fix::changing_members(
+                "Write the settings that you want into the config file, remove the flags and variables, and restart the members one \
                  at a time.",
+            ),
         },
         Rule::Zookeeper {
             judge,
-            remedy: "Move the setting to the JVM options (SERVER_JVMFLAGS=-Djute.maxbuffer=…). Use the same value on \
+            remedy: Fix::changing_members(
+                "Move the setting to the JVM options (SERVER_JVMFLAGS=-Djute.maxbuffer=…). Use the same value on \
                  every server and client, and restart the servers one at a time.",
+            ),
         },
     ],
 };
@@ -102,9 +106,9 @@ fn find_setting_differences(zookeeper: &ZookeeperFacts) -> Vec<Problem> {
         if values.len() > 1 {
             let problem = Problem::new(severity, "{key} differs between the servers: {values}");
             let problem = problem.with_value("key", key).with_value("values", describe_values(&values));
-            problems.push(problem.with_remedy(
+            problems.push(problem.with_remedy(Fix::changing_members(
                 "Set the same value on every server, and restart the changed servers one at a time.",
-            ));
+            )));
         }
     }
     problems
@@ -129,7 +133,7 @@ fn find_quorum_rule_difference(zookeeper: &ZookeeperFacts) -> Option<Problem> {
     }
     let problem = Problem::new(Severity::Critical, "the servers use different quorum rules: {rules}");
     Some(problem.with_value("rules", describe_values(&rules)).with_remedy(
-        "Set the same group.N and weight.N lines on every server, and restart the changed servers one at a time.",
+        Fix::changing_members("Set the same group.N and weight.N lines on every server, and restart the changed servers one at a time."),
     ))
 }
 

@@ -1,7 +1,7 @@
 use super::need_settings;
 use crate::checks::versions::release::Release;
 use crate::facts::{CommonFacts, EtcdFacts, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -15,8 +15,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://github.com/etcd-io/etcd/issues/15402", "etcd CHANGELOG-3.5: 3.5.8"],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Under heavy read load, set --listen-client-http-urls to a separate address for HTTP (health, \
+        remedy: Fix::new(
+            "Under heavy read load, set --listen-client-http-urls to a separate address for HTTP (health, \
                  metrics, gateway), and change your monitoring to that address.",
+        ),
     }],
 };
 

@@ -1,7 +1,7 @@
 use crate::checks::versions::release::Release;
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember, ZookeeperStartFiles};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::start::zookeeper::settings::{
     find_old_election, find_several_addresses, find_start_refusals, is_observer,
@@ -22,8 +22,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Correct the file now, while the server is running. Then restart only this server and check that it \
+        remedy: Fix::changing_members(
+            "Correct the file now, while the server is running. Then restart only this server and check that it \
                  follows the leader.",
+        ),
     }],
 };
 

@@ -3,7 +3,7 @@ mod zookeeper;
 
 use super::need_settings;
 use crate::facts::{CommonFacts, EtcdFacts, EtcdVars, etcd_variable};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -25,16 +25,22 @@ pub(in crate::checks) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Remove the flag from the unit file or manifest, and restart the members one at a time (`quorate restart`).",
+            remedy: Fix::changing_members(
+                "Remove the flag from the unit file or manifest, and restart the members one at a time (`quorate restart`).",
+            ),
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Remove the setting from zoo.cfg (or from the JVM options) and restart the servers one at a time (`quorate restart`).",
+            remedy: Fix::changing_members(
+                "Remove the setting from zoo.cfg (or from the JVM options) and restart the servers one at a time (`quorate restart`).",
+            ),
         },
         Rule::Consul {
             judge: consul::judge,
-            remedy: "Remove the setting from the configuration of every server, and restart the servers one at a \
+            remedy: Fix::changing_members(
+                "Remove the setting from the configuration of every server, and restart the servers one at a \
                      time.",
+            ),
         },
     ],
 };
@@ -48,7 +54,7 @@ struct UnsafeFlag {
     /// Whether the harm comes with the next start.
     spoils_restart: bool,
     /// Where it is not enough, or not safe, to remove the flag.
-    remedy: Option<&'static str>,
+    remedy: Option<Fix>,
 }
 
 /// Which value is wrong.
@@ -67,10 +73,12 @@ const fn unsafe_flag(
     UnsafeFlag { name, wrong, severity, because, spoils_restart: false, remedy: None }
 }
 
-const LEAVE_V2: &str = "Keep the flag while clients use the v2 API: without it they get 404, and their keys stay. First \
+const LEAVE_V2: Fix = Fix::changing_members(
+    "Keep the flag while clients use the v2 API: without it they get 404, and their keys stay. First \
                         move these clients and their keys to the v3 API, and delete the v2 keys. Then remove the flag. \
                         Before the upgrade, check the data of each member: `quorate check --snapshot DATA_DIR --only \
-                        upgrade-gate`.";
+                        upgrade-gate`.",
+);
 
 /// Only flags that were given: a default is never a finding.
 const UNSAFE_FLAGS: &[UnsafeFlag] = &[
@@ -216,12 +224,11 @@ fn check_equal_timeouts(
     if values.windows(2).any(|pair| pair[0].1 != pair[1].1) {
         let each: Vec<String> = values.iter().map(|(member, value)| format!("{member} {value} ms")).collect();
         let problem = Problem::new(Severity::Warning, "--{flag} differs between members: {each}");
-        tally.add_problem(
-            problem
-                .with_value("flag", flag)
-                .with_value("each", each)
-                .with_remedy("Start all members with the same --election-timeout and --heartbeat-interval."),
-        );
+        tally.add_problem(problem.with_value("flag", flag).with_value("each", each).with_remedy(
+            Fix::changing_members(
+                "Start all members with the same --election-timeout and --heartbeat-interval.",
+            ),
+        ));
     }
 }
 
@@ -234,7 +241,7 @@ fn lists_only_itself(vars: &EtcdVars) -> bool {
 fn describe_founder(member: &str) -> Problem {
     Problem::new(Severity::Info, "its --initial-cluster lists only itself: without its data, it would start an empty cluster of its own")
         .on_member(member)
-        .with_remedy("Never empty its data directory by hand: use `quorate member replace`. Or add --initial-cluster-state=existing.")
+        .with_remedy(Fix::changing_members("Never empty its data directory by hand: use `quorate member replace`. Or add --initial-cluster-state=existing."))
 }
 
 /// 3.4 and 3.5 have a flag, 3.6 has a feature gate and the old flag.
@@ -250,10 +257,10 @@ fn has_corruption_check(vars: &EtcdVars) -> bool {
 fn missing_corruption_check(members: Vec<String>) -> Problem {
     Problem::new(Severity::Info, "{members} do not compare their data with the other members at startup")
         .with_value("members", members)
-        .with_remedy(
+        .with_remedy(Fix::new(
             "Consider --feature-gates=InitialCorruptCheck=true (3.6 and later) or \
              --experimental-initial-corrupt-check=true (3.4, 3.5).",
-        )
+        ))
 }
 
 #[cfg(test)]
@@ -359,8 +366,8 @@ mod tests {
         };
         let remedy = problems[0].remedy.expect("a remedy");
         assert!(
-            remedy.starts_with("Keep the flag while clients") && remedy.contains("upgrade-gate"),
-            "{remedy}"
+            remedy.text.starts_with("Keep the flag while clients") && remedy.text.contains("upgrade-gate"),
+            "{remedy:?}"
         );
     }
 }

@@ -1,18 +1,24 @@
 use crate::facts::parse_alarm;
 use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member, Quota};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
-const REMEDY: &str = "NOSPACE: `quorate defrag` saves a snapshot, compacts, defragments and disarms. \
+const REMEDY: Fix = Fix::changing_members(
+    "NOSPACE: `quorate defrag` saves a snapshot, compacts, defragments and disarms. \
                       CORRUPT: the member that the alarm names may have the only right data. Replace \
-                      no member before you have compared them (`quorate runbook show etcd-data-divergence`), then disarm.";
+                      no member before you have compared them (`quorate runbook show etcd-data-divergence`), then disarm.",
+);
 
-const MAKE_ROOM: &str = "`quorate defrag` saves a snapshot, compacts, defragments and disarms. Set --auto-compaction-retention, so \
-                         that the history does not fill the quota again.";
+const MAKE_ROOM: Fix = Fix::new(
+    "`quorate defrag` saves a snapshot, compacts, defragments and disarms. Set --auto-compaction-retention, so \
+                         that the history does not fill the quota again.",
+);
 
-const ONLY_DISARM: &str = "Every database uses less than half of its quota again, so only the alarm is left: `etcdctl alarm disarm`. \
-                           Set --auto-compaction-retention, so that the history does not fill the quota again.";
+const ONLY_DISARM: Fix = Fix::new(
+    "Every database uses less than half of its quota again, so only the alarm is left: `etcdctl alarm disarm`. \
+                           Set --auto-compaction-retention, so that the history does not fill the quota again.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "alarms",
@@ -30,6 +36,9 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Etcd { judge, remedy: REMEDY }, Rule::EtcdFile { judge: judge_file, remedy: REMEDY }],
 };
 
+/// etcd's words, among the errors of its status.
+const NO_LEADER: &str = "no leader";
+
 /// One alarm: the member it is about (hex id; empty when the server does not name one) and its type.
 type AlarmKey = (String, String);
 
@@ -41,8 +50,8 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
         for error in &status.errors {
             match parse_alarm(error) {
                 Some(alarm) => alarms.entry(alarm).or_default().push(member.label()),
-                // These are etcd's words, and leader-agreement reports them.
-                None if error.contains("no leader") => {}
+                // leader-agreement reports this.
+                None if error.contains(NO_LEADER) => {}
                 None => _ = other.insert(error),
             }
         }
@@ -94,8 +103,8 @@ fn judge_file(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome
             .with_value("alarm", alarm.alarm.as_str())
             .with_value("member", files.member_label(&alarm.member));
         tally.add_problem(problem.with_remedy(
-            "After a restore: check that the cause is gone (NOSPACE: free disk space and quota; CORRUPT: all members \
-             have the same data), then run `etcdctl alarm disarm`. Until then a NOSPACE alarm blocks every write.",
+            Fix::new("After a restore: check that the cause is gone (NOSPACE: free disk space and quota; CORRUPT: all members \
+             have the same data), then run `etcdctl alarm disarm`. Until then a NOSPACE alarm blocks every write."),
         ));
     }
     tally.into_outcome()
@@ -123,8 +132,8 @@ fn alarm_problem(id: &str, kind: String, common: &CommonFacts) -> Problem {
              member or from before a restore",
         )
         .with_remedy(
-            "Check that the current members have free space and the same data (`quorate check --deep`), then run \
-             `etcdctl alarm disarm`. The alarm blocks the cluster even though its member is gone.",
+            Fix::new("Check that the current members have free space and the same data (`quorate check --deep`), then run \
+             `etcdctl alarm disarm`. The alarm blocks the cluster even though its member is gone."),
         ),
     };
     problem.with_value("alarm", kind).with_value("id", id).with_value("means", means)

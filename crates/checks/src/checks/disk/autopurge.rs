@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -17,8 +17,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Set autopurge.purgeInterval=24 (hours) and autopurge.snapRetainCount=5 in zoo.cfg and restart the \
+        remedy: Fix::changing_members(
+            "Set autopurge.purgeInterval=24 (hours) and autopurge.snapRetainCount=5 in zoo.cfg and restart the \
                  servers one at a time (`quorate restart`). Until then, run zkCleanup.sh -n 5.",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use super::percentile::{self, LatencyLimits};
 use crate::facts::{CommonFacts, EtcdFacts};
-use crate::finding::{Check, Family, Outcome, Rule};
+use crate::finding::{Check, Family, Fix, Outcome, Rule};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -36,8 +36,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Move the data directory to a faster disk, move other disk writers elsewhere, and defragment a file \
+        remedy: Fix::new(
+            "Move the data directory to a faster disk, move other disk writers elsewhere, and defragment a file \
                  that is mostly free pages (`quorate defrag`). Measure the disk with `quorate probe disk DIR`.",
+        ),
     }],
 };
 

@@ -2,7 +2,7 @@ use crate::checks::consul_helpers::judge_leader_metrics;
 use crate::checks::vault_helpers::judge_active_metrics;
 use crate::checks::zookeeper_helpers::each_serving_server;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMetrics, VaultFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const LATENCY_WARN: Threshold = Threshold {
@@ -37,19 +37,25 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Zookeeper {
             judge,
-            remedy: "Find the slow part: `quorate check --only wal-fsync,raft-lag,linearizable-read` and `quorate \
+            remedy: Fix::new(
+                "Find the slow part: `quorate check --only wal-fsync,raft-lag,linearizable-read` and `quorate \
                      probe commit TARGET`. For ZooKeeper, also look for long pauses in the garbage collection log.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Find out which part is slow: `quorate check --only wal-fsync,raft-lag,linearizable-read`, \
+            remedy: Fix::new(
+                "Find out which part is slow: `quorate check --only wal-fsync,raft-lag,linearizable-read`, \
                      `quorate probe commit TARGET`.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Find out which part is slow: `quorate check --only wal-fsync,raft-lag`, `quorate probe commit \
+            remedy: Fix::new(
+                "Find out which part is slow: `quorate check --only wal-fsync,raft-lag`, `quorate probe commit \
                     TARGET`. If the disk of the active server is fast, measure those of the others with `quorate probe \
                     disk DIR`.",
+            ),
         },
     ],
 };

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Observed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const BACKLOG_WARN: Threshold = Threshold {
@@ -28,8 +28,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Start all members with --auto-compaction-mode=periodic --auto-compaction-retention=1h. In \
+        remedy: Fix::changing_members(
+            "Start all members with --auto-compaction-mode=periodic --auto-compaction-retention=1h. In \
                  Kubernetes the apiserver compacts: check its log and its --etcd-compaction-interval.",
+        ),
     }],
 };
 
@@ -115,7 +117,7 @@ fn compacts_automatically(etcd: &EtcdFacts, common: &CommonFacts) -> Observed<bo
         match vars.flag_value("auto-compaction-retention") {
             Some(retention) if !is_zero_retention(retention) => return Observed::Known(true),
             Some(_) => {}
-            None => unseen = vars.unread_settings().map(Reason::from).or(unseen),
+            None => unseen = vars.unread_settings().or(unseen),
         }
     }
     unseen.map_or(Observed::Known(false), Observed::unknown)

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -18,8 +18,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Stop the server and move dataDir to a permanent directory. Put the log on its own device: set \
+        remedy: Fix::changing_members(
+            "Stop the server and move dataDir to a permanent directory. Put the log on its own device: set \
                  dataLogDir.",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::facts::Quota;
 use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -35,8 +35,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Give free pages back with `quorate defrag`; --compact also frees the history of keys. If the data itself \
+        remedy: Fix::new(
+            "Give free pages back with `quorate defrag`; --compact also frees the history of keys. If the data itself \
                  has grown, raise --quota-backend-bytes to the same value on all members, at most 8 GiB.",
+        ),
     }],
 };
 
@@ -95,8 +97,8 @@ fn compare_quotas(quotas: &[(String, Quota)], policy: &Policy, tally: &mut Tally
         tally.add_problem(
             Problem::new(Severity::Warning, "members have different quotas: {quotas}")
                 .with_value("quotas", each)
-                .with_remedy("Set the same --quota-backend-bytes on all members: the member with the lowest quota stops \
-                         all writes."),
+                .with_remedy(Fix::new("Set the same --quota-backend-bytes on all members: the member with the lowest quota stops \
+                         all writes.")),
         );
     }
     let largest = policy.value(&LARGEST_QUOTA);
@@ -111,9 +113,9 @@ fn compare_quotas(quotas: &[(String, Quota)], policy: &Policy, tally: &mut Tally
             .with_value("quota", Value::Bytes(*bytes))
             .with_value("members", too_large.iter().map(|(member, _)| member.clone()).collect::<Vec<_>>())
             .with_value("largest", Value::Bytes(largest as u64))
-            .with_remedy(
+            .with_remedy(Fix::changing_members(
                 "Keep --quota-backend-bytes at 8 GiB or less: larger files make restarts and recovery slow.",
-            ),
+            )),
         );
     }
 }

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, EtcdFacts, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const SPREAD_WARN: Threshold = Threshold {
@@ -27,9 +27,11 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Compare the data with `quorate check --deep`. On an idle cluster, write a key first: etcd updates \
+        remedy: Fix::new(
+            "Compare the data with `quorate check --deep`. On an idle cluster, write a key first: etcd updates \
                  this number at its next commit. If the data is the same, look for a stuck compaction or a long \
                  read on the larger member.",
+        ),
     }],
 };
 

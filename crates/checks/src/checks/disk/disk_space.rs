@@ -1,6 +1,8 @@
 use crate::checks::NO_LOCAL_DISK;
 use crate::facts::{CommonFacts, DataDir, DirAccess, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{
+    Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value,
+};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -19,8 +21,10 @@ const CRITICAL: Threshold = Threshold {
 /// snapshot.
 const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
-const REMEDY: &str = "Delete files outside the data directory: old log files, packages, core dumps. Delete nothing \
-                      in the data directory, unless a finding names it. Or move the data to a larger disk, one member at a time.";
+const REMEDY: Fix = Fix::new(
+    "Delete files outside the data directory: old log files, packages, core dumps. Delete nothing \
+                      in the data directory, unless a finding names it. Or move the data to a larger disk, one member at a time.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "disk-space",
@@ -38,8 +42,10 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Remove old snapshots and logs with `zkCleanup.sh -n 5`, and never by hand. Delete files outside the \
+            remedy: Fix::changing_members(
+                "Remove old snapshots and logs with `zkCleanup.sh -n 5`, and never by hand. Delete files outside the \
                      data directory: old log files, packages, core dumps. Or move the data to a larger disk, one server at a time.",
+            ),
         },
         Rule::Common { judge, remedy: Remedy::same(REMEDY) },
     ],

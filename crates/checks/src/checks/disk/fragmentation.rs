@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, EtcdFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const IN_USE_WARN: Threshold = Threshold {
@@ -25,8 +25,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://etcd.io/docs/v3.6/op-guide/maintenance/#defragmentation"],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Run `quorate defrag`: it takes one member at a time, the leader last. A member does not answer during \
+        remedy: Fix::new(
+            "Run `quorate defrag`: it takes one member at a time, the leader last. A member does not answer during \
                  its turn.",
+        ),
     }],
 };
 

@@ -1,7 +1,7 @@
 use super::wal_fsync::SLOW_LOG_DISK;
 use crate::checks::consul_helpers::{counter, recreate_if_others_serve};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulLocalFacts, ConsulMetrics};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const BATCH_WARN: Threshold = Threshold {
@@ -33,9 +33,11 @@ const SPREAD_MIN_SIZE: u64 = 100 << 20;
 
 /// For a server whose log is unusable. Remove it from raft first: a voter without its log can elect a leader that
 /// lacks committed entries.
-const RECREATE_LOG: &str = "Stop this server and remove it from raft: `consul operator raft remove-peer -id ID` (a voter \
+const RECREATE_LOG: Fix = Fix::changing_members(
+    "Stop this server and remove it from raft: `consul operator raft remove-peer -id ID` (a voter \
                     without its log must not vote). Move its whole raft directory away, not only part of it, and \
-                    keep it. Then start the server: it joins again.";
+                    keep it. Then start the server: it joins again.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "log-store",
@@ -50,7 +52,10 @@ pub(super) const CHECK: Check = Check {
         "Consul agent/consul/server.go setupRaft: when raft.db exists, the WAL is not used",
         "files are read on members with host = { local = true } in the config file",
     ],
-    rules: &[Rule::Consul { judge, remedy: "Measure the disk of that server: `quorate probe disk DIR`." }],
+    rules: &[Rule::Consul {
+        judge,
+        remedy: Fix::new("Measure the disk of that server: `quorate probe disk DIR`."),
+    }],
 };
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
@@ -72,14 +77,14 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
 }
 
 /// Findings from the metrics of the log store.
-fn metrics_problems(metrics: &ConsulMetrics, policy: &Policy, recreate_log: &'static str) -> Vec<Problem> {
+fn metrics_problems(metrics: &ConsulMetrics, policy: &Policy, recreate_log: Fix) -> Vec<Problem> {
     let mut problems = Vec::new();
     // Entries that the WAL truncated at its end (1.15 and later): a leader wrote them without a majority.
     let cut = counter(metrics, "raft.wal.tail_truncations");
     if cut > 0 {
         let message = "{cut} entries at the end of its log were discarded in the last 10 s: a previous leader wrote them \
                        but had no majority";
-        let remedy = "Check for leader changes: `quorate check --only leader-churn`.";
+        let remedy = Fix::new("Check for leader changes: `quorate check --only leader-churn`.");
         problems.push(Problem::new(Severity::Info, message).with_value("cut", cut).with_remedy(remedy));
     }
     let failures = counter(metrics, "raft.logstore.verifier.read_checksum_failures")
@@ -100,10 +105,9 @@ fn metrics_problems(metrics: &ConsulMetrics, policy: &Policy, recreate_log: &'st
     if freelist as f64 > policy.value(&FREELIST_WARN) {
         let message = "BoltDB writes its free list of {freelist} at every commit";
         let problem = Problem::new(Severity::Warning, message).with_value("freelist", Value::Bytes(freelist));
-        problems.push(
-            problem
-                .with_remedy("Set raft_boltdb.NoFreelistSync = true in its configuration, and restart it."),
-        );
+        problems.push(problem.with_remedy(Fix::changing_members(
+            "Set raft_boltdb.NoFreelistSync = true in its configuration, and restart it.",
+        )));
     }
     problems
 }
@@ -126,7 +130,7 @@ fn raft_file_problems(
     local: &ConsulLocalFacts,
     metrics: Option<&ConsulMetrics>,
     policy: &Policy,
-    recreate_log: &'static str,
+    recreate_log: Fix,
 ) -> Vec<Problem> {
     let mut problems = Vec::new();
     if let (Some(wal), Some(db)) = (&local.wal, local.raft_db) {
@@ -151,9 +155,9 @@ fn raft_file_problems(
         let message = "its raft.db has {size}, of which {free} is free pages: the file never shrinks";
         let problem = Problem::new(Severity::Warning, message).with_value("size", Value::Bytes(size));
         problems.push(problem.with_value("free", Value::Bytes(free)).with_remedy(
-            "Lower raft_trailing_logs if it was raised, and check that snapshots are taken (`quorate check --only \
+            Fix::changing_members("Lower raft_trailing_logs if it was raised, and check that snapshots are taken (`quorate check --only \
              raft-snapshots`). Then the file grows no more. To make it smaller, replace the servers one at a time: see the \
-             runbook consul-replace-member.",
+             runbook consul-replace-member."),
         ));
     }
     problems
@@ -175,7 +179,7 @@ fn size_spread_problem(consul: &ConsulFacts, facts: &CommonFacts, policy: &Polic
         .with_value("other", least.label());
     Some(
         problem
-            .with_remedy("Check that it takes snapshots: `quorate check --only raft-snapshots`.")
+            .with_remedy(Fix::new("Check that it takes snapshots: `quorate check --only raft-snapshots`."))
             .on_member(most.label()),
     )
 }

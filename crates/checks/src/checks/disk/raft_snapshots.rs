@@ -3,7 +3,7 @@ use crate::facts::{
     CommonFacts, ConsulFacts, ConsulMember, Observed, RaftSnapshot, RaftSnapshotsDir, Reason,
 };
 use crate::finding::{
-    Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value, each_member,
+    Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value, each_member,
 };
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -37,10 +37,12 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Consul { judge, remedy: RECREATE }],
 };
 
-const RECREATE: &str = "Save a backup from the leader first (`quorate snapshot save`). Then, while the other servers are \
+const RECREATE: Fix = Fix::changing_members(
+    "Save a backup from the leader first (`quorate snapshot save`). Then, while the other servers are \
                         healthy, stop this server and remove it from raft: `consul operator raft remove-peer -id ID` (a \
                         voter without its log must not vote). Move its whole raft directory away, not only part of it. \
-                        Then start the server: it joins again.";
+                        Then start the server: it joins again.",
+);
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let tally =
@@ -67,14 +69,14 @@ fn overdue_problem(native: &ConsulMember, policy: &Policy) -> Option<Problem> {
     let problem = Problem::new(Severity::Warning, message)
         .with_value("since", since)
         .with_value("threshold", threshold);
-    Some(problem.with_remedy(
+    Some(problem.with_remedy(Fix::new(
         "Look for \"failed to take snapshot\" in its log. Check the free disk space, and the permissions of \
          raft/snapshots in its data directory.",
-    ))
+    )))
 }
 
 /// `repair`: the remedy for a damaged newest snapshot.
-fn judge_snapshots_dir(dir: &RaftSnapshotsDir, repair: &'static str, policy: &Policy, tally: &mut Tally) {
+fn judge_snapshots_dir(dir: &RaftSnapshotsDir, repair: Fix, policy: &Policy, tally: &mut Tally) {
     for (at, snapshot) in dir.finished.iter().enumerate() {
         match &snapshot.damage {
             Observed::Known(None) => {}
@@ -99,8 +101,8 @@ fn judge_snapshots_dir(dir: &RaftSnapshotsDir, repair: &'static str, policy: &Po
             .with_value("bytes", Value::Bytes(begun.bytes))
             .with_value("idle", Value::Millis(begun.idle_seconds * 1000.0));
         tally.add_problem(problem.with_remedy(
-            "Raft never deletes it. Check that the disk has free space, then delete only this directory; the server can \
-             keep running.",
+            Fix::new("Raft never deletes it. Check that the disk has free space, then delete only this directory; the server can \
+             keep running."),
         ));
     }
     if let Some(newest) = dir.finished.first() {
@@ -113,7 +115,7 @@ fn judge_snapshots_dir(dir: &RaftSnapshotsDir, repair: &'static str, policy: &Po
     }
 }
 
-fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool, repair: &'static str) -> Problem {
+fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool, repair: Fix) -> Problem {
     let (severity, message) = match newest {
         true => (
             Severity::Critical,
@@ -130,8 +132,8 @@ fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool, repair: 
         return problem.with_remedy(repair).with_prohibitions([Prohibition::Restart]);
     }
     problem.with_remedy(
-        "No action is needed for this file: raft deletes it after the next snapshots and starts from the newest one. \
-         Check the disk: the same fault can damage other files.",
+        Fix::new("No action is needed for this file: raft deletes it after the next snapshots and starts from the newest one. \
+         Check the disk: the same fault can damage other files."),
     )
 }
 
@@ -212,6 +214,8 @@ mod tests {
             _ => None,
         };
         assert_eq!(remedy(&damaged), Some(RECREATE));
-        assert!(remedy(&damaged.stop_member("n3")).is_some_and(|remedy| remedy.starts_with("Do not stop")));
+        assert!(
+            remedy(&damaged.stop_member("n3")).is_some_and(|remedy| remedy.text.starts_with("Do not stop"))
+        );
     }
 }

@@ -2,7 +2,7 @@ mod files;
 
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperMember, ZookeeperSnapshot};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const SHARE_WARN: Threshold = Threshold {
@@ -22,8 +22,10 @@ const MIN_WINDOW_SECONDS: f64 = 300.0;
 /// `zookeeper.snapCount`: the largest number of transactions between two snapshots.
 const DEFAULT_SNAP_COUNT: u64 = 100_000;
 
-const REMEDY: &str = "Look for snapshot errors in the server's log, and check the free space and the speed of the \
-                      disk of dataDir. If snapshots are slow, put the log on its own disk (dataLogDir).";
+const REMEDY: Fix = Fix::new(
+    "Look for snapshot errors in the server's log, and check the free space and the speed of the \
+                      disk of dataDir. If snapshots are slow, put the log on its own disk (dataLogDir).",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "server-snapshots",

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, DiskWriter};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, format_bytes};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally, format_bytes};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -26,10 +26,10 @@ pub(in crate::checks) const CHECK: Check = Check {
     ],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Give the member a disk of its own, or move these programs to another disk. Until then, slow them down: `ionice -c 3 \
              -p PID`, or IOWriteBandwidthMax in their units.",
-        ),
+        )),
     }],
 };
 

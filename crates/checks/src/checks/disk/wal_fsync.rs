@@ -3,7 +3,7 @@ mod zookeeper;
 
 use super::percentile::{self, LatencyLimits};
 use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, Window};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{FSYNC_P99_WARN, Limit, Policy, Threshold};
 
 pub(super) use consul::SLOW_LOG_DISK;
@@ -46,19 +46,25 @@ pub(in crate::checks) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Put the log on its own SSD (--wal-dir), move other disk writers elsewhere, and measure the \
+            remedy: Fix::new(
+                "Put the log on its own SSD (--wal-dir), move other disk writers elsewhere, and measure the \
                      disk with `quorate probe disk DIR`. Run this check again with `--window 30s` under load.",
+            ),
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Put the transaction log on its own device (dataLogDir), keep other writers off that device, \
+            remedy: Fix::new(
+                "Put the transaction log on its own device (dataLogDir), keep other writers off that device, \
                      and measure it: `quorate probe disk DIR`.",
+            ),
         },
         Rule::Consul { judge: consul::judge, remedy: SLOW_LOG_DISK },
         Rule::Vault {
             judge: consul::judge_vault,
-            remedy: "Put the path of the storage on its own SSD, move other disk writers and the audit log elsewhere, and \
+            remedy: Fix::new(
+                "Put the path of the storage on its own SSD, move other disk writers and the audit log elsewhere, and \
                     measure the disk with `quorate probe disk DIR`.",
+            ),
         },
     ],
 };

@@ -1,6 +1,6 @@
 use crate::address::Address;
 use crate::facts::{CommonFacts, Endpoint, Member, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 
 pub(super) const CHECK: Check = Check {
     slug: "advertised-urls",
@@ -17,17 +17,23 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge: |_, facts, _| judge(facts, |_| true),
-            remedy: "Set --advertise-client-urls to a URL that clients can reach, and restart that member. Behind a \
+            remedy: Fix::changing_members(
+                "Set --advertise-client-urls to a URL that clients can reach, and restart that member. Behind a \
                      tunnel or NAT the URL may be correct, and unreachable only from this machine.",
+            ),
         },
         Rule::Zookeeper {
             judge: |zookeeper, facts, _| judge(facts, |url| is_in_member_list(zookeeper, url)),
-            remedy: "Correct the client address (after the `;` in the server.N line) on every server.",
+            remedy: Fix::new(
+                "Correct the client address (after the `;` in the server.N line) on every server.",
+            ),
         },
         Rule::Consul {
             judge: |_, facts, _| judge(facts, |_| true),
-            remedy: "Set advertise_addr to an address that the other servers can reach, and restart that server: it \
+            remedy: Fix::changing_members(
+                "Set advertise_addr to an address that the other servers can reach, and restart that server: it \
                      keeps its node id.",
+            ),
         },
     ],
 };
@@ -103,7 +109,7 @@ fn check_url(facts: &CommonFacts, member: &Member, url: &str) -> Option<Problem>
         }
         (None, Some(_)) if member.reachable && facts.workload.as_ref().is_some_and(|all| !all.has_url(url)) => Some(
             Problem::new(Severity::Info, "advertises {url}, which quorate has not tried, because it is not the address of a pod or container")
-                .with_remedy("Make sure that clients reach this member at that URL."),
+                .with_remedy(Fix::new("Make sure that clients reach this member at that URL.")),
         ),
         (None, Some(trouble)) if member.reachable => {
             let message = "advertises {url}, which fails from this machine ({trouble}), although the member \

@@ -1,7 +1,7 @@
 use crate::baseline::compare_members;
 use crate::checks::baseline_helpers::judge_by_baseline;
 use crate::facts::CommonFacts;
-use crate::finding::{Check, Family, Outcome, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -16,9 +16,9 @@ pub(super) const CHECK: Check = Check {
     sources: &["the file in clusters.NAME.baseline of the config file, and the member list of the cluster"],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Find out who made this change. If it was intended, record it: `quorate baseline save`. If not, see the runbook.",
-        ),
+        )),
     }],
 };
 

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub(super) const CHECK: Check = Check {
     sources: &["Consul agent/consul/server_serf.go maybeBootstrap"],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Set the same bootstrap_expect in the configuration of every server.",
+        remedy: Fix::new("Set the same bootstrap_expect in the configuration of every server."),
     }],
 };
 
@@ -31,9 +31,9 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         // A single server with bootstrap_expect = 1 reports bootstrap too.
         if settings.bootstrap && voters > 1 {
             let message = "started with bootstrap: if it loses its data, it creates a cluster of its own";
-            tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(
+            tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(Fix::changing_members(
                 "Remove bootstrap from its configuration. bootstrap_expect creates a cluster safely.",
-            ));
+            )));
         }
     });
     // Gossip may know the value of servers that do not answer quorate.
@@ -54,7 +54,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
             let message = "bootstrap_expect is {expect}, but there are {voters} voters";
             let problem = Problem::new(Severity::Info, message).with_value("expect", *expect);
             tally.add_problem(problem.with_value("voters", voters).with_remedy(
-                "Set bootstrap_expect to the number of servers. Consul uses it if the cluster must be created again.",
+                Fix::new("Set bootstrap_expect to the number of servers. Consul uses it if the cluster must be created again."),
             ));
         }
         tally.add_evidence("bootstrap_expect", *expect);

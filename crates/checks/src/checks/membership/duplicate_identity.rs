@@ -3,7 +3,7 @@ use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, GossipServer, ProcessComparison, Reason,
     compare_processes,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,18 +23,22 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Stop the copy now and keep its data directory. Then, while a quorum serves, remove the member and add it \
+            remedy: Fix::changing_members(
+                "Stop the copy now and keep its data directory. Then, while a quorum serves, remove the member and add it \
                      again with an empty data directory. Do not keep its log: either process may have confirmed \
                      entries.",
+            ),
         },
         Rule::Consul { judge: judge_consul, remedy: NEW_NODE_ID },
     ],
 };
 
 /// Where no other member has the data.
-const ONLY_MEMBER: &str = "Stop both processes and keep both data directories: no other member has their data. `quorate inspect \
+const ONLY_MEMBER: Fix = Fix::changing_members(
+    "Stop both processes and keep both data directories: no other member has their data. `quorate inspect \
                            --survivors DIR DIR` compares them. Start the member again on the one that has what you need; what \
-                           was written to the other one since the copy is only there.";
+                           was written to the other one since the copy is only there.",
+);
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     let mut by_identity: BTreeMap<(&str, &str), Vec<&EtcdMember>> = BTreeMap::new();
@@ -134,7 +138,7 @@ fn find_shared_names<'a>(
             .with_value("name", name)
             .with_value("servers", servers.into_values().map(str::to_owned).collect::<Vec<_>>())
             .with_prohibitions([Prohibition::MemberChange])
-            .with_remedy("Give the server whose `node_name` has changed its own name again, and restart it. Keep its data.")
+            .with_remedy(Fix::changing_members("Give the server whose `node_name` has changed its own name again, and restart it. Keep its data."))
     })
 }
 

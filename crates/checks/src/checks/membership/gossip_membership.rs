@@ -2,7 +2,7 @@ use crate::checks::consul_pools::{find_separated, separation_problems};
 use crate::facts::{
     CommonFacts, ConsulFacts, ConsulMember, GossipServer, Member, Reason, ReasonKind, Role, TroubleKind,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
 use std::collections::BTreeMap;
@@ -59,8 +59,10 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     tally.into_outcome()
 }
 
-const WAIT_FOR_NEW_ID: &str = "A server with its name runs under a new node id, as after the loss of its data directory. The \
-    leader replaces the old entry within about a minute: check again. If the entry stays: `quorate member remove {id}`.";
+const WAIT_FOR_NEW_ID: Fix = Fix::new(
+    "A server with its name runs under a new node id, as after the loss of its data directory. The \
+    leader replaces the old entry within about a minute: check again. If the entry stays: `quorate member remove {id}`.",
+);
 
 /// Differences between raft and gossip, each with the servers that report it.
 #[derive(Default)]
@@ -129,33 +131,43 @@ impl GossipDifferences {
                 .with_value("raft", raft)
                 .with_value("gossip", gossip)
                 .with_prohibitions([Prohibition::Removal(id)]);
-            problems.push(problem.with_remedy(
+            problems.push(problem.with_remedy(Fix::changing_members(
                 "Do not remove the server: it keeps its vote. The leader writes the new address into raft's \
                  configuration.",
-            ));
+            )));
         }
         problems
     }
 }
 
-const JOIN_IT: &str = "It may be running: do not remove it. Join it: `consul join ADDRESS`, with the address of its gossip port \
-                       (8301). It keeps its vote.";
+const JOIN_IT: Fix = Fix::changing_members(
+    "It may be running: do not remove it. Join it: `consul join ADDRESS`, with the address of its gossip port \
+                       (8301). It keeps its vote.",
+);
 
-const START_IT: &str = "Start that server with its own data directory. If it runs at a new address, join it: `consul join \
-                        ADDRESS`. It keeps its vote.";
+const START_IT: Fix = Fix::changing_members(
+    "Start that server with its own data directory. If it runs at a new address, join it: `consul join \
+                        ADDRESS`. It keeps its vote.",
+);
 
-const START_OR_REMOVE: &str = "Start that server with its own data directory, or join it if it runs at a new address: \
+const START_OR_REMOVE: Fix = Fix::changing_members(
+    "Start that server with its own data directory, or join it if it runs at a new address: \
                                `consul join ADDRESS`. Only if it is gone for good, remove it: `consul operator raft \
-                               remove-peer -id=ID`.";
+                               remove-peer -id=ID`.",
+);
 
-const WAIT_FOR_LEADER: &str =
-    "If the server has just joined, wait: the leader adds it within seconds. Otherwise check its log.";
+const WAIT_FOR_LEADER: Fix = Fix::new(
+    "If the server has just joined, wait: the leader adds it within seconds. Otherwise check its log.",
+);
 
-const NEEDS_LEADER: &str = "The next leader adds it. First get a leader: see quorum-lost.";
+const NEEDS_LEADER: Fix =
+    Fix::new("The next leader adds it. First get a leader: see quorum-lost.").referring_to("quorum-lost");
 
-const DEREGISTER_OLD_NODE: &str = "The server came back with a new node id under its old name. While a quorum serves, \
+const DEREGISTER_OLD_NODE: Fix = Fix::changing_members(
+    "The server came back with a new node id under its old name. While a quorum serves, \
                         remove the old entry: PUT {\"Node\":\"NAME\"} to /v1/catalog/deregister. The server \
-                        registers itself again within a minute.";
+                        registers itself again within a minute.",
+);
 
 /// The node id that the catalog has for this server's name, if it is another server's id.
 fn other_registered_id(native: &ConsulMember) -> Option<&str> {

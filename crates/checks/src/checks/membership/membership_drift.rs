@@ -3,13 +3,15 @@ use crate::facts::{
     CommonFacts, Endpoint, EtcdDatabase, EtcdFiles, ListedMember, Member, MembershipDriftKind,
     MembershipView, Observed, Reason,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
-const REMEDY: &str = "Check again in a minute: a membership change may be in progress. If the difference stays, do not \
-                      add or remove members: see the runbook.";
+const REMEDY: Fix = Fix::changing_members(
+    "Check again in a minute: a membership change may be in progress. If the difference stays, do not \
+                      add or remove members: see the runbook.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "membership-drift",
@@ -30,14 +32,14 @@ pub(super) const CHECK: Check = Check {
             judge,
             remedy: Remedy {
                 etcd: REMEDY,
-                zookeeper: "Make the server.N lines the same in every zoo.cfg, and restart the servers that differ, \
+                zookeeper: Fix::changing_members("Make the server.N lines the same in every zoo.cfg, and restart the servers that differ, \
                             one at a time. A server's own line may keep 0.0.0.0: never copy that address to the \
-                            others. If you use reconfiguration, look for a leftover zoo.cfg.dynamic.next.",
-                consul: "Check again in a minute: a membership change may be in progress. If the difference stays, \
+                            others. If you use reconfiguration, look for a leftover zoo.cfg.dynamic.next."),
+                consul: Fix::changing_members("Check again in a minute: a membership change may be in progress. If the difference stays, \
                          compare `consul operator raft list-peers -stale` on each server. Do not add or remove \
-                         servers until then.",
-                vault: "Check again in a minute: a membership change may be in progress. If the difference stays, the \
-                    servers follow different active ones: see split-brain.",
+                         servers until then."),
+                vault: Fix::new("Check again in a minute: a membership change may be in progress. If the difference stays, the \
+                    servers follow different active ones: see split-brain.").referring_to("split-brain"),
             },
         },
         Rule::EtcdFile { judge: judge_file, remedy: REMEDY },
@@ -87,11 +89,15 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     tally.into_outcome()
 }
 
-const LEARNER_CATCHES_UP: &str = "Check again in a minute: a member without a vote reports old lists while it catches up. If \
-                                  the difference stays, see the runbook.";
+const LEARNER_CATCHES_UP: Fix = Fix::new(
+    "Check again in a minute: a member without a vote reports old lists while it catches up. If \
+                                  the difference stays, see the runbook.",
+);
 
-const STOP_UNLISTED_SERVER: &str = "If it was removed, stop it and remove its address from the clients' configuration. \
-                        If it should be a member, check its log to see why it does not join.";
+const STOP_UNLISTED_SERVER: Fix = Fix::changing_members(
+    "If it was removed, stop it and remove its address from the clients' configuration. \
+                        If it should be a member, check its log to see why it does not join.",
+);
 
 fn not_a_member_problem(url: &str) -> Problem {
     let message = "the server at {url} is not a member: it was removed, or has never joined";
@@ -101,16 +107,24 @@ fn not_a_member_problem(url: &str) -> Problem {
 /// What to do about a server that receives the data but has no vote.
 const ADD_FOLLOWER: Remedy = Remedy {
     etcd: STOP_UNLISTED_SERVER,
-    zookeeper: "Add it to the member list before you restart it: without this it does not start again. See the runbook, \
+    zookeeper: Fix::changing_members(
+        "Add it to the member list before you restart it: without this it does not start again. See the runbook, \
                 step 5. If the listed voters stop, it stops serving too.",
-    consul: "Add it as a server: stop it, and start it again with the addresses of the others in `retry_join`.",
-    vault: "It was removed, and still forwards requests. Stop it. It can join again with an empty data \
+    ),
+    consul: Fix::changing_members(
+        "Add it as a server: stop it, and start it again with the addresses of the others in `retry_join`.",
+    ),
+    vault: Fix::changing_members(
+        "It was removed, and still forwards requests. Stop it. It can join again with an empty data \
                     directory: `quorate runbook show vault-replace-member`.",
+    ),
 };
 
 /// Servers without data must not become a majority.
-const CORRECT_LISTS: &str = "If it was removed, stop it. If it should be a member, make the server.N lines the same in every \
-                             zoo.cfg. The server that has the data must start first: see the runbook, step 6.";
+const CORRECT_LISTS: Fix = Fix::changing_members(
+    "If it was removed, stop it. If it should be a member, make the server.N lines the same in every \
+                             zoo.cfg. The server that has the data must start first: see the runbook, step 6.",
+);
 
 fn unlisted_problem(facts: &CommonFacts, server: &Member) -> Problem {
     let url = server.endpoint.clone().unwrap_or_default();

@@ -2,7 +2,9 @@ use crate::address::Address;
 use crate::checks::moved_voters::find_address_change;
 use crate::checks::way_out::NEW_ADDRESSES;
 use crate::facts::{CommonFacts, EtcdFacts, Facts, Member, NativeFacts, Reason, TroubleKind};
-use crate::finding::{Basis, Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
+use crate::finding::{
+    Basis, Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally,
+};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -22,20 +24,30 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Whole {
         judge,
         remedy: Remedy {
-            etcd: "Correct the URL while a quorum serves: `quorate member update MEMBER --peer-urls=URL`.",
-            zookeeper: "Correct the server's line in the zoo.cfg of the other servers (or use `reconfig`) while a \
+            etcd: Fix::new(
+                "Correct the URL while a quorum serves: `quorate member update MEMBER --peer-urls=URL`.",
+            ),
+            zookeeper: Fix::changing_members(
+                "Correct the server's line in the zoo.cfg of the other servers (or use `reconfig`) while a \
                         quorum serves, then restart them one at a time. In its own zoo.cfg the line must be an \
                         address of its machine, or 0.0.0.0.",
-            consul: "Give each server its own advertise_addr and restart it: it joins again with the same node id.",
-            vault: "Give each server a cluster_addr at which the others reach it. A member keeps the address with which \
+            ),
+            consul: Fix::changing_members(
+                "Give each server its own advertise_addr and restart it: it joins again with the same node id.",
+            ),
+            vault: Fix::changing_members(
+                "Give each server a cluster_addr at which the others reach it. A member keeps the address with which \
                     it has joined, so replace it: `quorate runbook show vault-replace-member`.",
+            ),
         },
     }],
 };
 
-const CORRECT_LONE_ADDRESS: &str = "Correct that before you add a server, which would connect to the listed address: stop it, \
+const CORRECT_LONE_ADDRESS: Fix = Fix::changing_members(
+    "Correct that before you add a server, which would connect to the listed address: stop it, \
     write its node id and its cluster_addr into raft/peers.json, start it and unseal it. `quorate runbook show \
-    vault-stuck-quorum` has that file.";
+    vault-stuck-quorum` has that file.",
+);
 
 fn judge(all: &Facts, _: &Policy) -> Outcome {
     let facts = &all.common;

@@ -1,9 +1,11 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulFiles, ConsulPeersFile, VaultFacts, VaultFiles};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 
-const REMEDY: &str = "Read the file, keep a copy elsewhere, and remove it from raft/ before that server starts \
-                      again.";
+const REMEDY: Fix = Fix::changing_members(
+    "Read the file, keep a copy elsewhere, and remove it from raft/ before that server starts \
+                      again.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "recovery-file",

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Member};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -19,9 +19,9 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "The cluster needs no change. Give quorate the own address of each member as its endpoints.",
-        ),
+        )),
     }],
 };
 

@@ -3,7 +3,7 @@ mod foreign_servers;
 mod zookeeper;
 
 use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Reason, VaultFacts, VaultState};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use foreign_servers::add_foreign_servers;
 use std::collections::BTreeMap;
@@ -27,17 +27,21 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge: |etcd, facts, policy| add_foreign_servers(judge_etcd(etcd, facts, policy), facts),
-            remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which cluster has \
+            remedy: Fix::changing_members(
+                "If both clusters are meant to exist, only correct the addresses. Otherwise decide which cluster has \
                      the data that you want to keep. Stop the members of the other cluster \
                      before clients write to it, keep their data directories, and correct the addresses.",
+            ),
         },
         Rule::Zookeeper {
             judge: |native, facts, policy| {
                 add_foreign_servers(zookeeper::judge(native, facts, policy), facts)
             },
-            remedy: "If both ensembles are meant to exist, only correct the addresses. Otherwise \
+            remedy: Fix::changing_members(
+                "If both ensembles are meant to exist, only correct the addresses. Otherwise \
                      decide which ensemble has the data that you want to keep. Stop the servers of the other \
                      ensemble before clients write to it, and keep their data directories.",
+            ),
         },
         Rule::Consul {
             judge: |native, facts, policy| add_foreign_servers(consul::judge(native, facts, policy), facts),
@@ -45,9 +49,11 @@ pub(super) const CHECK: Check = Check {
         },
         Rule::Vault {
             judge: |vault, facts, policy| add_foreign_servers(judge_vault(vault, facts, policy), facts),
-            remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which has the data \
+            remedy: Fix::changing_members(
+                "If both clusters are meant to exist, only correct the addresses. Otherwise decide which has the data \
                     that you want to keep. Save a snapshot of the other, stop its servers before clients write to it, \
                     and keep their data directories. After a recovery, `quorate recover status` names the old servers.",
+            ),
         },
     ],
 };

@@ -1,6 +1,5 @@
 //! The values of published charts that make the change of a remedy. `helm upgrade` would undo a change of the StatefulSet itself.
 
-use crate::checks::comes_after;
 use crate::facts::{CommonFacts, KnownChart};
 use crate::finding::{Finding, Status};
 
@@ -149,7 +148,7 @@ pub fn name_chart_value(finding: &Finding, facts: &CommonFacts) -> Option<String
     let (_, text) = values.into_iter().flatten().find(|(checks, _)| checks.contains(&finding.check.slug))?;
     let quorum = crate::quorum::assess_quorum(facts);
     let is_whole = quorum.state.is_serving() && quorum.serving == quorum.voters;
-    (is_whole && finding.status != Status::Unknown && comes_after(finding.remedy?).is_none())
+    (is_whole && finding.status != Status::Unknown && finding.remedy?.comes_after().is_none())
         .then(|| format!("In {name}, {}.", text.replace('@', prefix)))
 }
 

@@ -1,6 +1,6 @@
 use super::{NO_STATEFUL_SET, STATEFUL_SETS, judge_set};
 use crate::facts::CommonFacts;
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -15,9 +15,9 @@ pub(super) const CHECK: Check = Check {
     sources: &[STATEFUL_SETS],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::changing_members(
             "Keep the claims: set both values of persistentVolumeClaimRetentionPolicy to Retain. No pod restarts.",
-        ),
+        )),
     }],
 };
 

@@ -1,6 +1,6 @@
 use super::judge_replicas;
 use crate::facts::{CommonFacts, Observed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use crate::quorum::failure_tolerance;
 use jiff::Timestamp;
@@ -16,9 +16,9 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://kubernetes.io/docs/tasks/run-application/configure-pdb/"],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Give these pods one PodDisruptionBudget with `maxUnavailable: 1`, which selects no other pods.",
-        ),
+        )),
     }],
 };
 

@@ -1,6 +1,6 @@
 use super::{STATEFUL_SETS, judge_set};
 use crate::facts::{Facts, NewVolumes, QuorumNeed, Reason, ServerContainer, Workload};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::list_serving_voters;
 use jiff::Timestamp;
@@ -16,24 +16,31 @@ pub(super) const CHECK: Check = Check {
     sources: &[STATEFUL_SETS],
     rules: &[Rule::Whole {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::changing_members(
             "Do not restart or delete the pods with the old volumes, and do not scale to 0. `quorate recover plan` shows how the cluster gets their data back.",
-        ),
+        )),
     }],
 };
 
-const COMPARE: &str =
-    "Check that the cluster has your data. If it does not, stop its clients, and see the runbook.";
+const COMPARE: Fix = Fix::changing_members(
+    "Check that the cluster has your data. If it does not, stop its clients, and see the runbook.",
+);
 
-const RESTORE: &str = "Stop its clients, and restore a backup: `quorate recover plan --snapshot FILE` shows how. Keep the old \
-    volume: an earlier snapshot file on it can serve as one.";
+const RESTORE: Fix = Fix::changing_members(
+    "Stop its clients, and restore a backup: `quorate recover plan --snapshot FILE` shows how. Keep the old \
+    volume: an earlier snapshot file on it can serve as one.",
+);
 
-const COMPARE_AND_PLAN: &str = "Check that the cluster has your data. If it does not, stop its clients, keep the old volumes, \
-    and see `quorate recover plan`.";
+const COMPARE_AND_PLAN: Fix = Fix::changing_members(
+    "Check that the cluster has your data. If it does not, stop its clients, keep the old volumes, \
+    and see `quorate recover plan`.",
+);
 
-const HURRY: &str = "Recover now: `quorate recover run`, with --assume-dead for the pods on new volumes. \
+const HURRY: Fix = Fix::changing_members(
+    "Recover now: `quorate recover run`, with --assume-dead for the pods on new volumes. \
     The liveness probe restarts the pods with the old volumes within minutes, and \
-    some entry scripts then delete the data. Do not restart or delete those pods.";
+    some entry scripts then delete the data. Do not restart or delete those pods.",
+);
 
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
     let now = facts.taken_at;

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, DataStorage, Reason, ServerContainer};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -17,10 +17,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::changing_members(
             "Save a snapshot now: `quorate snapshot save`. Then put the data on a claim or a named volume. Each member starts \
              empty after that change, so replace them one at a time.",
-        ),
+        )),
     }],
 };
 

@@ -1,6 +1,6 @@
 use super::judge_replicas;
 use crate::facts::{CommonFacts, Observed, QuorumNeed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -19,11 +19,19 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Probe /livez (before 3.5.12: /health?serializable=true) on a port of --listen-metrics-urls. The change restarts the pods.",
-            zookeeper: "Probe with `ruok`, or only open the client port. The change restarts the pods.",
-            consul: "Only open the HTTP port, or remove the probe. The change restarts the pods.",
-            vault: "Only open the port of the API, or remove the probe: each restart seals the server again. The change \
+            etcd: Fix::changing_members(
+                "Probe /livez (before 3.5.12: /health?serializable=true) on a port of --listen-metrics-urls. The change restarts the pods.",
+            ),
+            zookeeper: Fix::changing_members(
+                "Probe with `ruok`, or only open the client port. The change restarts the pods.",
+            ),
+            consul: Fix::changing_members(
+                "Only open the HTTP port, or remove the probe. The change restarts the pods.",
+            ),
+            vault: Fix::changing_members(
+                "Only open the port of the API, or remove the probe: each restart seals the server again. The change \
                     restarts the pods.",
+            ),
         },
     }],
 };

@@ -1,6 +1,6 @@
 use super::judge_replicas;
 use crate::facts::{CommonFacts, Member};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::quorum::{have_quorum, majority_size};
 use jiff::Timestamp;
@@ -18,10 +18,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Give the pods a required podAntiAffinity with the topology key kubernetes.io/hostname. You need a node for each \
              voter that can attach its volume.",
-        ),
+        )),
     }],
 };
 

@@ -1,6 +1,6 @@
 use super::{NO_STATEFUL_SET, STATEFUL_SETS, judge_replicas};
 use crate::facts::{CommonFacts, Observed, QuorumNeed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -15,10 +15,10 @@ pub(super) const CHECK: Check = Check {
     sources: &[STATEFUL_SETS],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Set `podManagementPolicy: Parallel`. The field cannot be changed in place: the runbook creates the StatefulSet again, \
              and keeps its pods running.",
-        ),
+        )),
     }],
 };
 

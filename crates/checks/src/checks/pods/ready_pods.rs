@@ -1,6 +1,6 @@
 use super::judge_set;
 use crate::facts::CommonFacts;
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use crate::quorum::assess_quorum;
 use jiff::Timestamp;
@@ -16,10 +16,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#conditions"],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::changing_members(
             "Restart no pod. If they have just started, wait for the initial delay of their readiness probe. Otherwise see why it \
              fails: `{describe}`.",
-        ),
+        )),
     }],
 };
 

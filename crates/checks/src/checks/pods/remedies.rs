@@ -3,19 +3,26 @@
 use super::empty_members;
 use crate::checks::quorum::quorum_lost::offers_recovery;
 use crate::facts::CommonFacts;
-use crate::finding::{Finding, Severity, Status};
+use crate::finding::{Finding, Fix, Severity, Status};
 
 /// To start the empty members completes the loss: they outvote the one with the data.
-pub(in crate::checks) const USE_OLD_VOLUMES: &str = "Recover from the old volumes: see empty-members.";
+pub(in crate::checks) const USE_OLD_VOLUMES: Fix =
+    Fix::after("empty-members", "Recover from the old volumes: see empty-members.");
 
-const RECOVER_CONTAINERS: &str = "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
-    delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate recover run`.";
+const RECOVER_CONTAINERS: Fix = Fix::changing_members(
+    "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
+    delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate recover run`.",
+);
 
-const ASK_OWNER: &str = "Do not restart or delete a pod that has its old volume. If members serve without your data, stop their clients. \
-    quorate recovers only StatefulSets: save what is left, and follow the procedure of your operator (`quorate runbook show pods`).";
+const ASK_OWNER: Fix = Fix::changing_members(
+    "Do not restart or delete a pod that has its old volume. If members serve without your data, stop their clients. \
+    quorate recovers only StatefulSets: save what is left, and follow the procedure of your operator (`quorate runbook show pods`).",
+);
 
-const GO_TO_NODE: &str = "A static pod is repaired on its node. Run quorate there, with sudo: its check reads the log and the files, and \
-    names the next command.";
+const GO_TO_NODE: Fix = Fix::new(
+    "A static pod is repaired on its node. Run quorate there, with sudo: its check reads the log and the files, and \
+    names the next command.",
+);
 
 /// Checks whose remedies start, add or replace members.
 const BRING_BACK: [&str; 7] = [

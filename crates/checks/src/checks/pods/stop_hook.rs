@@ -1,6 +1,6 @@
 use super::judge_replicas;
 use crate::facts::{CommonFacts, Observed};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -15,9 +15,9 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/"],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::changing_members(
             "Save a snapshot, then remove the hook from the StatefulSet. The old pods still run it once. Never scale to 0.",
-        ),
+        )),
     }],
 };
 
@@ -35,7 +35,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         Observed::Unknown(why) => Outcome::from_problem(
             Problem::new(Severity::Info, "the preStop hook may remove the member from the cluster: {why}")
                 .with_value("why", why.as_str())
-                .with_remedy("Read it. If it leaves the member list alone, pass `--skip stop-hook`.")
+                .with_remedy(Fix::new(
+                    "Read it. If it leaves the member list alone, pass `--skip stop-hook`.",
+                ))
                 .with_prohibitions([Prohibition::Restart]),
         ),
     })

@@ -160,6 +160,6 @@ fn no_remedy_starts_empty_members_or_scales_the_stateful_set() {
     };
     let emptied = remedies([1, 1, YEAR_HOURS]);
     assert_eq!(emptied("quorum-lost"), super::remedies::USE_OLD_VOLUMES);
-    assert!(emptied("empty-members").starts_with("Do not restart"));
-    assert!(remedies([YEAR_HOURS; 3])("quorum-lost").contains("do not scale to 0"));
+    assert!(emptied("empty-members").text.starts_with("Do not restart"));
+    assert!(remedies([YEAR_HOURS; 3])("quorum-lost").text.contains("do not scale to 0"));
 }

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, VaultFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::quorum;
 
@@ -16,11 +16,16 @@ pub(super) const CHECK: Check = Check {
         "Vault /v1/sys/storage/raft/autopilot/state and configuration",
     ],
     rules: &[
-        Rule::Consul { judge, remedy: "Check the settings: `consul operator autopilot get-config`." },
+        Rule::Consul {
+            judge,
+            remedy: Fix::new("Check the settings: `consul operator autopilot get-config`."),
+        },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Unless it will come back, remove it with `quorate member remove`. If servers are often replaced by \
+            remedy: Fix::changing_members(
+                "Unless it will come back, remove it with `quorate member remove`. If servers are often replaced by \
                     new ones, see `quorate runbook show vault-membership-drift`.",
+            ),
         },
     ],
 };
@@ -34,9 +39,9 @@ fn list_departures<'a>(
     let severity = if voters < 3 || voters.is_multiple_of(2) { Severity::Warning } else { Severity::Info };
     consul.departed.iter().filter(|server| !facts.machines.contains_key(&server.name)).map(move |server| {
         let message = "{server} was a voter at {seen_at}, and is no member now; {voters} voters are left";
-        let remedy = "Autopilot removes a server that is down. Unless it was retired, or `quorate recover plan` finds two \
+        let remedy = Fix::changing_members("Autopilot removes a server that is down. Unless it was retired, or `quorate recover plan` finds two \
                       histories, start it: it joins again by itself. If it does not start, `quorate inspect LOGFILE` says why. \
-                      This finding ends when another server joins, or after a day.";
+                      This finding ends when another server joins, or after a day.");
         Problem::new(severity, message)
             .with_value("server", server.name.as_str())
             .with_value("seen_at", server.seen_at.strftime("%F %H:%M UTC").to_string())
@@ -55,8 +60,10 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if !config.cleanup_dead_servers {
         let message = "autopilot does not remove dead servers: each one counts in the quorum until it is \
                     removed by hand";
-        let remedy = "Run `consul operator autopilot set-config -cleanup-dead-servers=true -min-quorum=N`, \
-                      where N is the number of servers that must stay.";
+        let remedy = Fix::new(
+            "Run `consul operator autopilot set-config -cleanup-dead-servers=true -min-quorum=N`, \
+                      where N is the number of servers that must stay.",
+        );
         let is_missed = quorum::list_serving_voters(facts).count() < facts.voters().count();
         let severity = if is_missed { Severity::Warning } else { Severity::Info };
         tally.add_problem(Problem::new(severity, message).with_remedy(remedy));
@@ -65,20 +72,20 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
                     voters are left";
         let problem =
             Problem::new(Severity::Info, message).with_value("fewest", 2_u64).with_value("voters", voters);
-        tally.add_problem(problem.with_remedy(
+        tally.add_problem(problem.with_remedy(Fix::new(
             "Set min_quorum to the number of servers that must stay: `consul operator autopilot set-config \
              -min-quorum=N`.",
-        ));
+        )));
     } else if facts.unconfirmed_membership_reason().is_none() && config.min_quorum > voters && voters > 0 {
         let message = "min_quorum is {min_quorum}, but there are only {voters} voters: autopilot removes no \
                     dead server";
         let problem = Problem::new(Severity::Info, message)
             .with_value("min_quorum", config.min_quorum)
             .with_value("voters", voters);
-        tally.add_problem(problem.with_remedy(
+        tally.add_problem(problem.with_remedy(Fix::changing_members(
             "Add the missing servers, or lower min_quorum: `consul operator autopilot set-config \
              -min-quorum=N`.",
-        ));
+        )));
     }
     tally.add_evidence("min_quorum", config.min_quorum);
     tally.into_outcome()

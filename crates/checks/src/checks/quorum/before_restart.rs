@@ -1,6 +1,6 @@
 use crate::checks::{ProhibitingProblem, Prohibitions};
 use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, Quorum, QuorumState};
 use jiff::Timestamp;
@@ -26,7 +26,9 @@ pub(in crate::checks) const CHECK: Check = Check {
                 member"],
     rules: &[Rule::Common {
         judge: judge_not_requested,
-        remedy: Remedy::same("Start the missing voters, wait until they have caught up, then check again."),
+        remedy: Remedy::same(Fix::changing_members(
+            "Start the missing voters, wait until they have caught up, then check again.",
+        )),
     }],
 };
 
@@ -111,8 +113,10 @@ pub(in crate::checks) struct RestartJudgement<'a> {
 }
 
 /// A running server still shows a flag or a certificate that was replaced in its files.
-const CORRECT_CAUSE: &str = "Correct the cause first: see the other findings. If you have corrected it in a file that the \
-                             server reads only at its start, this check cannot see that.";
+const CORRECT_CAUSE: Fix = Fix::changing_members(
+    "Correct the cause first: see the other findings. If you have corrected it in a file that the \
+                             server reads only at its start, this check cannot see that.",
+);
 
 /// Judges the restart of one member. A critical finding forbids it; a warning allows it with care.
 pub(in crate::checks) fn judge_restart<'a>(
@@ -202,7 +206,9 @@ fn judge_quorum_during_restart(facts: &Facts, member: &Member, policy: &Policy) 
         _ if member.role.is_inactive() => {
             return Outcome::Clear(vec![("it", "is sealed: its restart does not reduce the quorum".into())]);
         }
-        QuorumState::Unknown => return Outcome::unknown(quorum.why, Severity::Critical),
+        QuorumState::Unknown => {
+            return Outcome::unknown(quorum.explain_unknown(&facts.common), Severity::Critical);
+        }
         _ if !member.reachable => return judge_silent_member(facts, member, &quorum, policy),
         QuorumState::Lost => "quorum is lost, and this member still answers: start the lost voters first",
         _ if !member.voter => return Outcome::Clear(vec![("it", "is not a voter".into())]),
@@ -318,7 +324,7 @@ fn judge_other_voters(facts: &Facts, member: &Member, quorum: &Quorum, policy: &
         .with_value("asks", facts.common.votes.describe_quorum(quorum.voters))
         .on_member(member.label());
     Outcome::from_problem(if have_quorum {
-        problem.with_remedy(facts.common.backend.profile().words.restart_leader)
+        problem.with_remedy(Fix::changing_members(facts.common.backend.profile().words.restart_leader))
     } else {
         problem.with_value("late", late.iter().map(|m| m.label()).collect::<Vec<_>>())
     })

@@ -1,5 +1,5 @@
 use crate::facts::{BootStart, CommonFacts, Observed, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -15,7 +15,7 @@ pub(in crate::checks) const CHECK: Check = Check {
         "`systemctl show` on each `host` of the config file, for the member's unit or the kubelet",
         "the restart policy of a container of Docker or podman",
     ],
-    rules: &[Rule::Common { judge, remedy: Remedy::same("Enable the service of the member.") }],
+    rules: &[Rule::Common { judge, remedy: Remedy::same(Fix::new("Enable the service of the member.")) }],
 };
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
@@ -31,7 +31,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                     .on_member(member.label())
                     .with_value("why", manual.why.as_str())
                     .with_value("fix", manual.advise(&boot.host))
-                    .with_remedy("{fix}"),
+                    .with_remedy(Fix::new("{fix}")),
             ),
             // The user of a monitoring system often may not log in to the hosts. That must not fail its checks.
             Observed::Unknown(why) => {

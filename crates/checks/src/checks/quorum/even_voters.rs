@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Reason, VoteRule, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
 use crate::quorum;
@@ -21,20 +21,26 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Add one server, or make one server an observer (server.N=…:observer). `quorate size` shows how \
+            remedy: Fix::changing_members(
+                "Add one server, or make one server an observer (server.N=…:observer). `quorate size` shows how \
                      many failures each size tolerates.",
+            ),
         },
         Rule::Common {
             judge,
             remedy: Remedy {
-                consul: "Add one server, or remove one while all voters serve. `quorate size` shows how many \
+                consul: Fix::changing_members(
+                    "Add one server, or remove one while all voters serve. `quorate size` shows how many \
                          failures each size tolerates.",
-                vault: "Add one server, or remove one while all voters serve. `quorate size` shows how many failures each \
+                ),
+                vault: Fix::changing_members(
+                    "Add one server, or remove one while all voters serve. `quorate size` shows how many failures each \
                     size tolerates.",
-                ..Remedy::same(
+                ),
+                ..Remedy::same(Fix::changing_members(
                     "Add one voter (add it as a learner, then promote it), or remove one while all voters serve. \
                      `quorate size` shows how many failures each size tolerates.",
-                )
+                ))
             },
         },
     ],
@@ -49,7 +55,7 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, policy: &Pol
     let message = "an oracle ({path}) can let half of the voters continue. quorate cannot ask the oracle: when only \
                    half of the voters serve, it reports quorum as lost";
     Outcome::from_problem(Problem::new(Severity::Info, message).with_value("path", path).with_remedy(
-        "Make sure that the oracle lets only one half continue: if both halves continue, there are two ensembles.",
+        Fix::new("Make sure that the oracle lets only one half continue: if both halves continue, there are two ensembles."),
     ))
 }
 
@@ -68,15 +74,15 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             )
             .with_value("voters", voters)
             .with_remedy(match facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::AsLearner {
-                true => "A third member is listed as a learner. Once it runs, give it a vote: `quorate member promote`.",
+                true => Fix::new("A third member is listed as a learner. Once it runs, give it a vote: `quorate member promote`."),
                 false if facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::ByGossip => {
-                    "A third server is listed without a vote. If it has just joined, wait until autopilot promotes it. Otherwise add a \
-                     voter: `quorate member add`."
+                    Fix::changing_members("A third server is listed without a vote. If it has just joined, wait until autopilot promotes it. Otherwise add a \
+                     voter: `quorate member add`.")
                 }
                 false => match facts.backend.profile().members.joining {
-                    JoinMethod::AsLearner => "Add a third voter now, while both voters serve: `quorate member add --peer-urls=PEER_URL`.",
-                    JoinMethod::ByNumber => "Add a third voter now, while both voters serve: `quorate member add --peer-urls=HOST:2888,HOST:3888`.",
-                    JoinMethod::ByGossip | JoinMethod::ByRequest => "Add a third voter now, while both voters serve: `quorate member add`.",
+                    JoinMethod::AsLearner => Fix::changing_members("Add a third voter now, while both voters serve: `quorate member add --peer-urls=PEER_URL`."),
+                    JoinMethod::ByNumber => Fix::changing_members("Add a third voter now, while both voters serve: `quorate member add --peer-urls=HOST:2888,HOST:3888`."),
+                    JoinMethod::ByGossip | JoinMethod::ByRequest => Fix::changing_members("Add a third voter now, while both voters serve: `quorate member add`."),
                 },
             }),
         ),

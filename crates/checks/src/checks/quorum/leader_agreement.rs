@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Member};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
 use jiff::Timestamp;
@@ -23,14 +23,22 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Check the network between the members' peer ports, and the members' clocks. Start with the \
+            etcd: Fix::changing_members(
+                "Check the network between the members' peer ports, and the members' clocks. Start with the \
                    members that differ.",
-            zookeeper: "Check the network between the servers' quorum and election ports (2888, 3888), and the \
+            ),
+            zookeeper: Fix::changing_members(
+                "Check the network between the servers' quorum and election ports (2888, 3888), and the \
                         servers' clocks. Start with the servers that differ.",
-            consul: "Check the network between the servers' RPC ports (8300), and the servers' clocks. Start with \
+            ),
+            consul: Fix::changing_members(
+                "Check the network between the servers' RPC ports (8300), and the servers' clocks. Start with \
                      the servers that differ.",
-            vault: "Check the network between the servers' cluster ports (8201). Nothing between them may end TLS. Start \
+            ),
+            vault: Fix::changing_members(
+                "Check the network between the servers' cluster ports (8201). Nothing between them may end TLS. Start \
                     with the servers that differ.",
+            ),
         },
     }],
 };

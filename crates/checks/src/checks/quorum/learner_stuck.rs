@@ -3,7 +3,7 @@ mod zookeeper;
 
 use crate::checks::is_listed_as_voter;
 use crate::facts::{CommonFacts, EtcdFacts, Member, RaftProgress, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const READY_PERCENT: Threshold = Threshold {
@@ -29,23 +29,31 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Check the learner's log and its connection to the leader. If it cannot catch up, remove it and \
+            remedy: Fix::changing_members(
+                "Check the learner's log and its connection to the leader. If it cannot catch up, remove it and \
                      add it again with an empty data directory.",
+            ),
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Check the observer's log and its connection to the leader's quorum port (2888), then restart \
+            remedy: Fix::changing_members(
+                "Check the observer's log and its connection to the leader's quorum port (2888), then restart \
                      it.",
+            ),
         },
         Rule::Consul {
             judge: consul::judge,
-            remedy: "Check its log, its disk and its connection to the leader. `consul operator autopilot state` \
+            remedy: Fix::new(
+                "Check its log, its disk and its connection to the leader. `consul operator autopilot state` \
                      shows why it is not a voter.",
+            ),
         },
         Rule::Vault {
             judge: |vault, facts, policy| consul::judge_non_voters(&vault.health, facts, policy, |_| false),
-            remedy: "Unseal it, and check that the active server reaches its cluster port (8201). `vault operator raft \
+            remedy: Fix::new(
+                "Unseal it, and check that the active server reaches its cluster port (8201). `vault operator raft \
                     autopilot state` shows why it is not a voter.",
+            ),
         },
     ],
 };
@@ -73,8 +81,8 @@ fn judge_learner(etcd: &EtcdFacts, facts: &CommonFacts, learner: &Member, ready:
         let message = "the member list calls it a voter, but it has no vote: `member update` of etcd before 3.5.31 and 3.6.12 \
                        does this to a learner";
         return tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(
-            "It can no longer be promoted. While a quorum serves, remove it, add it again with an empty data directory, and \
-             promote it.",
+            Fix::changing_members("It can no longer be promoted. While a quorum serves, remove it, add it again with an empty data directory, and \
+             promote it."),
         ));
     }
     let missing = match etcd.find_learner_progress(facts, &learner.id) {
@@ -111,8 +119,9 @@ fn progress_problem(progress: &RaftProgress, leads: u64, ready: f64) -> Problem 
         .with_value("percent", Value::Percent(percent))
         .with_value("ready", Value::Percent(ready));
     if severity == Severity::Info {
-        problem
-            .with_remedy("Promote it: `quorate member promote`. If it is meant to stay a learner, leave it.")
+        problem.with_remedy(Fix::changing_members(
+            "Promote it: `quorate member promote`. If it is meant to stay a learner, leave it.",
+        ))
     } else {
         problem
     }

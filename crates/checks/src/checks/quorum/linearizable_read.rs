@@ -1,5 +1,5 @@
 use crate::facts::{BackendKind, CommonFacts, QuorumRead, Reason, ReasonKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, QuorumState};
 use jiff::Timestamp;
@@ -32,14 +32,22 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Check the member's connection to the leader, and the disks: `quorate check --only \
+            etcd: Fix::new(
+                "Check the member's connection to the leader, and the disks: `quorate check --only \
                    peer-network,wal-fsync`.",
-            zookeeper: "Check the server's connection to the leader, its GC pauses and the disks: `quorate check \
+            ),
+            zookeeper: Fix::new(
+                "Check the server's connection to the leader, its GC pauses and the disks: `quorate check \
                         --only wal-fsync,raft-lag`.",
-            consul: "Check the server's connection to the leader's RPC port (8300), and the disks: `quorate check \
+            ),
+            consul: Fix::new(
+                "Check the server's connection to the leader's RPC port (8300), and the disks: `quorate check \
                      --only wal-fsync,raft-lag,raft-saturation`.",
-            vault: "Check the server's connection to the cluster port (8201) of the active one, and the disk and the \
+            ),
+            vault: Fix::new(
+                "Check the server's connection to the cluster port (8201) of the active one, and the disk and the \
                     audit devices there: `quorate diagnose`.",
+            ),
         },
     }],
 };
@@ -65,14 +73,14 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     tally.into_outcome()
 }
 
-fn advise_on_refusal(backend: BackendKind) -> &'static str {
+fn advise_on_refusal(backend: BackendKind) -> Fix {
     match backend {
-        BackendKind::Vault => {
+        BackendKind::Vault => Fix::new(
             "A recovery does not help. After `internal error`, check the audit devices of the active server: Vault answers no \
-             request that it cannot log, as on a full disk. After a rate limit, find the client that uses it up."
-        }
+             request that it cannot log, as on a full disk. After a rate limit, find the client that uses it up.",
+        ),
         BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => {
-            "A recovery does not help. The log of the server says more."
+            Fix::new("A recovery does not help. The log of the server says more.")
         }
     }
 }

@@ -2,12 +2,11 @@
 macro_rules! loss_remedy {
     ($start:literal) => {
         LossRemedy {
-            start: $start,
-            log_in_first: concat!(
+            start: $crate::finding::Fix::changing_members($start),
+            log_in_first: $crate::finding::Fix::changing_members(concat!(
                 "Log in to the voters that cannot be reached first. If they run, they may serve without this one: \
-                 repair the network, and recover nothing. ",
-                $start
-            ),
+                 repair the network, and recover nothing. ",$start
+            )),
         }
     };
 }
@@ -19,7 +18,7 @@ use crate::facts::{
     BackendKind, CommonFacts, EndpointOrigin, Member, MembershipSource, Reachability, Role, ServerActivity,
     Trouble, TroubleKind,
 };
-use crate::finding::{Basis, Check, Family, Gap, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Basis, Check, Family, Fix, Gap, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
 use crate::quorum::{self, Quorum, QuorumState};
@@ -55,28 +54,35 @@ pub(super) const CHECK: Check = Check {
 
 const LOSS: &str = "{why}. No write can succeed.";
 
-const START_ADDED_VOTER: &str = "A voter was added, and has never started. Start it, and no data is lost: see unstarted-member. It \
-    cannot be removed without a quorum. If it can never start, `quorate recover run` shows the plan and asks first.";
+const START_ADDED_VOTER: Fix = Fix::changing_members("A voter was added, and has never started. Start it, and no data is lost: see unstarted-member. It \
+    cannot be removed without a quorum. If it can never start, `quorate recover run` shows the plan and asks first.").referring_to("unstarted-member");
 
-const VOTER_CANNOT_JOIN: &str = "A voter was added, and cannot join, because the others are listed at loopback. Make the quorum \
-    without it: `quorate recover run` shows the plan and asks first. Then correct the URL, see peer-urls, and add the member again.";
+const VOTER_CANNOT_JOIN: Fix = Fix::changing_members(
+    "A voter was added, and cannot join, because the others are listed at loopback. Make the quorum \
+    without it: `quorate recover run` shows the plan and asks first. Then correct the URL, see peer-urls, and add the member again.",
+);
 
-const RESTORE_ONTO_NEW_HOSTS: &str = "If the old voters still run, repair the network or the addresses, and recover nothing. If their \
+const RESTORE_ONTO_NEW_HOSTS: Fix = Fix::new(
+    "If the old voters still run, repair the network or the addresses, and recover nothing. If their \
     disks are in the new hosts: `quorate recover run`. If they are lost, restore a backup: `quorate recover run --snapshot FILE`. Both \
-    show the plan and ask first.";
+    show the plan and ask first.",
+);
 
-const FIND_HOSTS: &str = "Check the addresses, and try from another machine: the cluster may serve, and only this one be cut off. If \
+const FIND_HOSTS: Fix = Fix::changing_members(
+    "Check the addresses, and try from another machine: the cluster may serve, and only this one be cut off. If \
     the servers are stopped, start them. If their hosts are lost for good, put new ones into the config file, and restore a backup: \
-    `quorate recover run --snapshot FILE` shows the plan and asks first.";
+    `quorate recover run --snapshot FILE` shows the plan and asks first.",
+);
 
-const NOTHING_TO_RECOVER: &str =
-    "The cluster has never had a leader, so there is nothing to recover: see unstarted-member.";
+const NOTHING_TO_RECOVER: Fix =
+    Fix::new("The cluster has never had a leader, so there is nothing to recover: see unstarted-member.")
+        .referring_to("unstarted-member");
 
 /// What to do about a lost quorum.
 struct LossRemedy {
-    start: &'static str,
+    start: Fix,
     /// The same where voters that only this machine cannot reach may be serving.
-    log_in_first: &'static str,
+    log_in_first: Fix,
 }
 
 const START_LOST_MEMBERS: LossRemedy = loss_remedy!(
@@ -98,12 +104,14 @@ const START_AND_UNSEAL: LossRemedy = loss_remedy!(
                     run` shows the plan and asks first."
 );
 
-const CONNECT_UNSEALED: &str = "Enough voters are unsealed, and have their data. `quorate inspect LOGFILE` says why none stays \
+const CONNECT_UNSEALED: Fix = Fix::new(
+    "Enough voters are unsealed, and have their data. `quorate inspect LOGFILE` says why none stays \
     active. Each must reach the others at the addresses that `quorate inspect DATA_DIR` lists. If those have changed, \
-    `quorate recover run` shows the plan and asks first.";
+    `quorate recover run` shows the plan and asks first.",
+);
 
 /// Whether this remedy of the check offers a recovery.
-pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {
+pub(in crate::checks) fn offers_recovery(remedy: Fix) -> bool {
     let losses = [START_LOST_MEMBERS, START_LOST_VOTERS, consul::START_LOST_SERVERS, START_AND_UNSEAL];
     [START_ADDED_VOTER, VOTER_CANNOT_JOIN, RECOVER_FROM_SURVIVORS, RESTORE_ONTO_NEW_HOSTS].contains(&remedy)
         || losses.iter().any(|loss| [loss.start, loss.log_in_first].contains(&remedy))
@@ -174,7 +182,10 @@ fn judge_quorum(facts: &CommonFacts, quorum: Quorum) -> Outcome {
             let remedy = has_no_contact(facts).then_some(FIND_HOSTS);
             Outcome::Judged {
                 problems: Vec::new(),
-                gaps: vec![Gap { remedy, ..Gap::new(None, quorum.why, Severity::Critical) }],
+                gaps: vec![Gap {
+                    remedy,
+                    ..Gap::new(None, quorum.explain_unknown(facts), Severity::Critical)
+                }],
             }
         }
         _ => Outcome::Clear(vec![("serving", Value::from(quorum.serving)), ("voters", quorum.voters.into())]),
@@ -338,7 +349,10 @@ mod tests {
         let split = find_problem(TroubleKind::ConnectTimeout, TroubleKind::HostUnreachable);
         assert_eq!(split.basis, Some(Basis::Inferred));
         let remedy = split.remedy.expect("a remedy");
-        assert!(remedy.starts_with("Log in to") && remedy.ends_with(START_LOST_MEMBERS.start), "{remedy}");
+        assert!(
+            remedy.text.starts_with("Log in to") && remedy.text.ends_with(START_LOST_MEMBERS.start.text),
+            "{remedy:?}"
+        );
         // n3 alone is no quorum.
         let lost = find_problem(TroubleKind::ConnectionRefused, TroubleKind::ConnectTimeout);
         assert_eq!((lost.basis, lost.remedy), (None, Some(START_LOST_MEMBERS.start)));

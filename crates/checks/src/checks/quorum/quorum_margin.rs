@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Member, Observed, Role, Trouble, TroubleKind};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
 use jiff::Timestamp;
@@ -20,15 +20,23 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, `quorate member replace` removes the member \
+            etcd: Fix::changing_members(
+                "Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, `quorate member replace` removes the member \
                    first, then adds its replacement as a learner.",
-            zookeeper: "Start the missing voter with its own dataDir and myid; `quorate inspect LOGFILE` says why it stopped. If its disk is lost, \
+            ),
+            zookeeper: Fix::changing_members(
+                "Start the missing voter with its own dataDir and myid; `quorate inspect LOGFILE` says why it stopped. If its disk is lost, \
                         `quorate member replace` lets it copy the data from the leader.",
-            consul: "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, remove the server (`quorate \
+            ),
+            consul: Fix::changing_members(
+                "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, remove the server (`quorate \
                      member replace`), start a replacement with an empty data directory, and wait \
                      until it is a voter.",
-            vault: "Start the missing server on its own disk, and unseal it; `quorate inspect LOGFILE` says why it \
+            ),
+            vault: Fix::changing_members(
+                "Start the missing server on its own disk, and unseal it; `quorate inspect LOGFILE` says why it \
                     stopped. If the disk is lost, `quorate member replace` removes the server and lets it join again.",
+            ),
         },
     }],
 };
@@ -85,7 +93,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             return Outcome::Clear(margin.into_iter().collect());
         }
         (QuorumState::Lost, _) => return Outcome::NotApplicable("quorum is lost: see quorum-lost".into()),
-        (QuorumState::Unknown, _) => return Outcome::unknown(quorum.why, Severity::Warning),
+        (QuorumState::Unknown, _) => {
+            return Outcome::unknown(quorum.explain_unknown(facts), Severity::Warning);
+        }
     };
     let problem = Problem::new(Severity::Warning, message)
         .with_value("why", quorum.why)
@@ -136,25 +146,36 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     Outcome::from_problem(problem.with_remedy(remedy).with_prohibitions(prohibitions))
 }
 
-pub(super) const WAIT_FOR_DEFRAGMENTATION: &str = "Wait: a member that is being defragmented answers again when its file is \
-    written. Do not restart, remove or recover it. If it takes long, end clients that read a snapshot from it.";
+pub(super) const WAIT_FOR_DEFRAGMENTATION: Fix = Fix::changing_members(
+    "Wait: a member that is being defragmented answers again when its file is \
+    written. Do not restart, remove or recover it. If it takes long, end clients that read a snapshot from it.",
+);
 
 const ASK_ALL: &str = "Give the client address of every voter, or run the check on the machine of the leader";
 
-const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be running: do not remove them. Give \
+const VOTER_NOT_ASKED: Fix = Fix::changing_members(
+    "The missing voters could not be asked, and may be running: do not remove them. Give \
                                the client address of every voter, separated by commas or in the config file, or run \
-                               the check on their machines.";
+                               the check on their machines.",
+);
 
-const TLS_FAILS: &str = "The missing voter is running, but TLS between this machine and it fails. Check the scheme of its \
-                         endpoint, and the certificates of both sides.";
+const TLS_FAILS: Fix = Fix::new(
+    "The missing voter is running, but TLS between this machine and it fails. Check the scheme of its \
+                         endpoint, and the certificates of both sides.",
+);
 
-const VOTER_IS_EMPTY: &str = "The missing voter runs without its data: see seal.";
+const VOTER_IS_EMPTY: Fix =
+    Fix::new("The missing voter runs without its data: see seal.").referring_to("seal");
 
-const VOTER_HANGS: &str = "The missing voter accepts connections and does not answer: it may be paused, or wait for its \
-                           disk or memory. Look at its process and its log. If it stays silent, restart it on its own disk.";
+const VOTER_HANGS: Fix = Fix::changing_members(
+    "The missing voter accepts connections and does not answer: it may be paused, or wait for its \
+                           disk or memory. Look at its process and its log. If it stays silent, restart it on its own disk.",
+);
 
-const MISSING_VOTER_RUNS: &str = "The missing voter is running: do not remove it, and do not empty its data directory. Check \
-                                  its log, and its network to the other voters.";
+const MISSING_VOTER_RUNS: Fix = Fix::changing_members(
+    "The missing voter is running: do not remove it, and do not empty its data directory. Check \
+                                  its log, and its network to the other voters.",
+);
 
 #[cfg(test)]
 mod tests {
@@ -180,7 +201,7 @@ mod tests {
             [TroubleKind::PlaintextOnTls, TroubleKind::WrongCa]
                 .map(advise)
                 .iter()
-                .all(|text| text.contains(TLS_FAILS))
+                .all(|text| text.contains(TLS_FAILS.text))
         );
         assert!(!advise(TroubleKind::ConnectionRefused).contains("may be running"));
     }

@@ -1,6 +1,6 @@
 use crate::checks::consul_helpers::runs_enterprise;
 use crate::facts::{CommonFacts, ConsulFacts, Reason, RedundancyZone};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -19,8 +19,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Start another server in the zone that lacks one, with the zone's node_meta. See `consul operator \
+        remedy: Fix::changing_members(
+            "Start another server in the zone that lacks one, with the zone's node_meta. See `consul operator \
                  autopilot state`.",
+        ),
     }],
 };
 

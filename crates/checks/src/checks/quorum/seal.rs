@@ -1,6 +1,6 @@
 use super::start_failure::{DataLoss, find_data_loss};
 use crate::facts::{CommonFacts, Member, Role, VaultFacts, VaultServer, VaultState, format_unseal_command};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
 use std::collections::BTreeMap;
@@ -21,46 +21,70 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Vault {
         judge,
-        remedy: "Unseal it: each key holder runs `vault operator unseal` with its address.",
+        remedy: Fix::new("Unseal it: each key holder runs `vault operator unseal` with its address."),
     }],
 };
 
 /// The remedy of what only follows from sealed voters.
-pub(in crate::checks) const FOLLOWS: &str =
-    "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them.";
+pub(in crate::checks) const FOLLOWS: Fix = Fix::after(
+    "seal",
+    "Unseal the sealed voters, and no data is lost: see seal. Do not recover or replace them.",
+);
 
-const UNSEAL: &str = "Each key holder runs `{unseal}`, and enters a key.";
+const UNSEAL: Fix = Fix::new("Each key holder runs `{unseal}`, and enters a key.");
 /// A server that has lost its data and waits to join is sealed too. Only its unseal shows the difference.
-const UNSEAL_AND_CHECK: &str =
-    "Each key holder runs `{unseal}`, and enters a key. Then run `quorate check` again.";
-const UNSEAL_JOINER: &str = "Each key holder runs `{unseal}`, and enters a key. If they have done that, the active server does not \
+const UNSEAL_AND_CHECK: Fix =
+    Fix::new("Each key holder runs `{unseal}`, and enters a key. Then run `quorate check` again.");
+const UNSEAL_JOINER: Fix = Fix::changing_members(
+    "Each key holder runs `{unseal}`, and enters a key. If they have done that, the active server does not \
                     reach its `cluster_addr`. Open that port; or stop the server, run `quorate member remove`, correct the \
-                    setting, and run `quorate member add`.";
-const READ_PEERS_FILE: &str = "Its unseal forces the member list of that file. Unless you are recovering the cluster by hand, move \
-                    the file out of raft/ first. Then each key holder runs `{unseal}`.";
-const MIGRATE: &str = "If the seal is meant to change, each key holder runs `{unseal} -migrate`. \
-                    Otherwise put the earlier `seal` back into its settings, and start it again.";
-const REPAIR_SEAL: &str = "Its log says why its {seal} seal fails: `quorate inspect LOGFILE`. Recovery keys are no substitute \
-                    for that service. If it was sealed by hand, restart it.";
-const REPAIR_SERVICE: &str = "Stop no server. The log of the active one says why: the network, an expired token or role, or a key \
+                    setting, and run `quorate member add`.",
+);
+const READ_PEERS_FILE: Fix = Fix::new(
+    "Its unseal forces the member list of that file. Unless you are recovering the cluster by hand, move \
+                    the file out of raft/ first. Then each key holder runs `{unseal}`.",
+);
+const MIGRATE: Fix = Fix::changing_members(
+    "If the seal is meant to change, each key holder runs `{unseal} -migrate`. \
+                    Otherwise put the earlier `seal` back into its settings, and start it again.",
+);
+const REPAIR_SEAL: Fix = Fix::changing_members(
+    "Its log says why its {seal} seal fails: `quorate inspect LOGFILE`. Recovery keys are no substitute \
+                    for that service. If it was sealed by hand, restart it.",
+);
+const REPAIR_SERVICE: Fix = Fix::changing_members(
+    "Stop no server. The log of the active one says why: the network, an expired token or role, or a key \
                     that was disabled. If the repair needs other settings, start with one standby, and go on only after it is unsealed. \
-                    After the repair, `quorate backup` makes Vault test the seal again.";
-const REPLACE: &str = "Never run `vault operator init` on it: that makes a second cluster. If its disk is only not mounted, \
-                    mount it. Otherwise give it the data of the others: `quorate runbook show vault-replace-member`.";
-const INITIALIZE: &str = "If this cluster has had data, do not initialize it again: find its disks or its other servers, or \
+                    After the repair, `quorate backup` makes Vault test the seal again.",
+);
+const REPLACE: Fix = Fix::new(
+    "Never run `vault operator init` on it: that makes a second cluster. If its disk is only not mounted, \
+                    mount it. Otherwise give it the data of the others: `quorate runbook show vault-replace-member`.",
+);
+const INITIALIZE: Fix = Fix::new(
+    "If this cluster has had data, do not initialize it again: find its disks or its other servers, or \
                     restore a backup with `quorate recover run --snapshot FILE`. If it is new, run `vault operator init` once, on one \
-                    server, and let the others join.";
-const RECOVER: &str = "Too few voters have their data for a quorum. If its disk is only not mounted, mount it. Otherwise call the \
+                    server, and let the others join.",
+);
+const RECOVER: Fix = Fix::new(
+    "Too few voters have their data for a quorum. If its disk is only not mounted, mount it. Otherwise call the \
                     key holders, and recover from the voters that are left: `quorate recover run` shows the plan and asks first. \
-                    Never initialize it: that makes a second cluster.";
-const RESTORE: &str = "No voter has its data. If their disks are only not mounted, mount them. Otherwise call the key holders, and \
+                    Never initialize it: that makes a second cluster.",
+);
+const RESTORE: Fix = Fix::changing_members(
+    "No voter has its data. If their disks are only not mounted, mount them. Otherwise call the key holders, and \
                     restore a backup: `quorate recover run --snapshot FILE` shows the plan and asks first. Do not initialize a \
-                    server: that makes an empty cluster.";
-const KEEP_SEALED: &str = "Do not unseal a former member. Old servers that are a majority of the old list serve as a second \
+                    server: that makes an empty cluster.",
+);
+const KEEP_SEALED: Fix = Fix::changing_members(
+    "Do not unseal a former member. Old servers that are a majority of the old list serve as a second \
                     cluster; after a recovery by hand, they can overwrite this one. Stop it, and disable its start; `quorate member \
-                    add` sets its data aside, and lets it join. Unseal only a new server that has started with an empty data directory.";
-const RETIRE: &str = "Stop it. It can join again only with an empty data directory: `quorate runbook show \
-                    vault-replace-member`.";
+                    add` sets its data aside, and lets it join. Unseal only a new server that has started with an empty data directory.",
+);
+const RETIRE: Fix = Fix::changing_members(
+    "Stop it. It can join again only with an empty data directory: `quorate runbook show \
+                    vault-replace-member`.",
+);
 
 fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let severity =
@@ -118,7 +142,7 @@ fn describe_failed_services(services: &BTreeMap<String, bool>) -> Option<Problem
 }
 
 /// For a server that is not initialized. `None` if the others can give it their data.
-pub(super) fn advise_without_data(facts: &CommonFacts) -> Option<&'static str> {
+pub(super) fn advise_without_data(facts: &CommonFacts) -> Option<Fix> {
     let is_empty = |server: &Member| server.role == Role::Uninitialized;
     match find_data_loss(facts) {
         Some(DataLoss::Majority) => Some(RECOVER),
@@ -229,8 +253,8 @@ mod tests {
             format!("{:?}", sample.run_check(&CHECK))
         };
         assert!(advise(|_, _| ()).contains("vault operator unseal -address=http"));
-        assert!(advise(|server, _| server.has_peers_file = Some(true)).contains(READ_PEERS_FILE));
-        assert!(advise(|_, facts| facts.members[2].voter = false).contains(UNSEAL_JOINER));
+        assert!(advise(|server, _| server.has_peers_file = Some(true)).contains(READ_PEERS_FILE.text));
+        assert!(advise(|_, facts| facts.members[2].voter = false).contains(UNSEAL_JOINER.text));
         let in_pod = advise(|server, facts| {
             server.endpoint = "http://v-2:8200".into();
             facts.members[2].endpoint = Some(server.endpoint.clone());

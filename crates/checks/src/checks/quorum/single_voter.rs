@@ -1,6 +1,6 @@
 use super::even_voters::explain_no_voters;
 use crate::facts::{CommonFacts, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -18,16 +18,24 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Add two voters, one after the other (add each as a learner, then promote it). Or make sure that \
+            etcd: Fix::changing_members(
+                "Add two voters, one after the other (add each as a learner, then promote it). Or make sure that \
                    backups are taken and that a restore was tested.",
-            zookeeper: "Add two servers: put the same three server.N lines in every zoo.cfg, restart the existing \
+            ),
+            zookeeper: Fix::changing_members(
+                "Add two servers: put the same three server.N lines in every zoo.cfg, restart the existing \
                         server, then start the new servers one at a time. Never start both new servers while the \
                         existing one is down or standalone: they would elect a leader without data. Or make sure \
                         that backups are taken and that a restore was tested.",
-            consul: "Add two servers, one after the other: wait until each one is a voter. Or make sure that \
+            ),
+            consul: Fix::changing_members(
+                "Add two servers, one after the other: wait until each one is a voter. Or make sure that \
                      snapshots are taken and that a restore was tested.",
-            vault: "Join and unseal two more servers, one after the other: wait until each one is a voter. Or make sure \
+            ),
+            vault: Fix::new(
+                "Join and unseal two more servers, one after the other: wait until each one is a voter. Or make sure \
                     that snapshots are taken and that a restore was tested.",
+            ),
         },
     }],
 };

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -17,16 +17,20 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Stop it before more clients write to it, and keep its data directory: the ensemble does not have \
+        remedy: Fix::changing_members(
+            "Stop it before more clients write to it, and keep its data directory: the ensemble does not have \
                  these writes. Then give it the same server.N lines as the others, and start it with a new data \
                  directory that contains only its own myid.",
+        ),
     }],
 };
 
 /// An empty server must not start where no other server is known to have the data.
-const KEEP_ALL_DATA: &str = "Keep all data directories, and start no server with an empty one: each server may have the \
+const KEEP_ALL_DATA: Fix = Fix::changing_members(
+    "Keep all data directories, and start no server with an empty one: each server may have the \
                              only copy of its clients' data. Decide which data you want to keep, then follow the \
-                             runbook, step 4.";
+                             runbook, step 4.",
+);
 
 fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     // A standalone server always serves.

@@ -3,14 +3,14 @@ mod obstacles;
 #[cfg(test)]
 mod tests;
 
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::causes::LastStep;
 use crate::checks::next_start::judge_next_start;
 use crate::facts::{
     CommonFacts, ConsulFacts, Member, MemberMachine, MembershipSource, Observed, Reason, Role, ServerActivity,
 };
-use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
+use crate::finding::{Check, Family, Finding, Fix, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
 use crate::quorum::{self, QuorumState};
-use crate::quote::{command_line, shell_join};
 use crate::start::{StartFault, StartProblem};
 use diagnosis::{Diagnosis, diagnose, diagnose_datacenter};
 
@@ -31,18 +31,21 @@ pub(in crate::checks) const CHECK: Check = Check {
     ],
 };
 
-const REMEDY: &str = "Apply the fix that the finding gives for its cause, then start the server.";
+const REMEDY: Fix =
+    Fix::changing_members("Apply the fix that the finding gives for its cause, then start the server.");
 
 /// The remedy of what only follows from the causes.
-pub(in crate::checks) const FOLLOWS: &str = "This follows from start-failure: apply its fix.";
+pub(in crate::checks) const FOLLOWS: Fix =
+    Fix::after("start-failure", "This follows from start-failure: apply its fix.");
 
 /// It may also be the restored cluster, and the others its old members.
 const SERVES_ALONE: &str = "Decide which cluster has the data that you want to keep: run quorate on the machines of the other \
     members too. If it is theirs, save a snapshot of this member, stop it, and replace it from there. If it is this one, stop the \
     other members, and keep their data.";
 
-const MAY_NEED_RECOVERY: &str =
-    "If too few other voters can start: `quorate recover run` shows the plan and asks first.";
+const MAY_NEED_RECOVERY: Fix = Fix::changing_members(
+    "If too few other voters can start: `quorate recover run` shows the plan and asks first.",
+);
 
 /// In the evidence of a member that must not start.
 const UNSAFE_START: &str = "unsafe_start";
@@ -154,10 +157,9 @@ fn describe(
             .iter()
             .all(|run| !run.is_recovery && !run.stopped.iter().any(|held| held == name))
     {
-        found.fix.extend(
-            advise_after_ended_run(name, machine, start.as_ref(), facts)
-                .map(|next| format!(" If that run has ended: {next}")),
-        );
+        if let Some(next) = advise_after_ended_run(name, machine, start.as_ref(), facts) {
+            found.fix = found.fix.and("If that run has ended:").and(next);
+        }
     }
     let loss = find_data_loss(facts);
     let is_uninitialized =
@@ -165,7 +167,7 @@ fn describe(
     if is_uninitialized && found.id == "join-peer-sealed" {
         // Its log cannot tell a peer that is sealed from one that has no data either.
         if let Some(fix) = super::seal::advise_without_data(facts) {
-            found.fix = fix.to_owned();
+            found.fix = fix.into();
         }
     }
     if let Some(repair) = found.repair.take().filter(|_| loss.is_some() && found.then == LastStep::Replace) {
@@ -176,34 +178,33 @@ fn describe(
         member.other_cluster_id.is_some() && (member.name == name || member.name.is_empty())
     };
     if found.id == "cluster-id-mismatch" && facts.members.iter().any(is_stranger) {
-        super::unstarted_member::LEAVE_OTHER_CLUSTER.clone_into(&mut found.fix);
+        found.fix = super::unstarted_member::LEAVE_OTHER_CLUSTER.into();
     }
     if machine.is_called_by_other_cluster {
         "It takes writes as a cluster of its own, while members of another cluster count it as their peer."
             .clone_into(&mut found.summary);
-        SERVES_ALONE.clone_into(&mut found.fix);
+        found.fix = SERVES_ALONE.into();
     }
     let is_uncompared = machine.start.as_ref().is_some_and(|start| start.is_history_unread);
     let last_step = match found.then {
         LastStep::Start if is_uncompared => describe_guarded_start(name, facts),
         LastStep::Start => describe_start(machine, found.fix.is_empty()),
         LastStep::Replace => describe_replacement(name, machine, facts),
-        LastStep::Nothing => String::new(),
+        LastStep::Nothing => Advice::default(),
     };
     let needs_recovery = is_uninitialized && loss.is_some();
     let is_on_machine = !found.fix.is_empty() && !needs_recovery || found.then == LastStep::Start;
     let user = if machine.uses_sudo { " as root" } else { "" };
     let is_on_machine = is_on_machine && !(is_uncompared && found.fix.is_empty());
-    let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}{user}:"));
+    let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}{user}:").into());
     let comparison =
         (found.then == LastStep::Start && !is_uncompared && may_meet_other_history(machine, facts))
-            .then(|| COMPARE_DISKS.to_owned());
-    let steps: Vec<String> = comparison
+            .then(|| Advice::from(COMPARE_DISKS));
+    let steps = comparison
         .into_iter()
         .chain(place)
         .chain([found.fix, last_step])
-        .filter(|step| !step.is_empty())
-        .collect();
+        .fold(Advice::default(), Advice::and);
     let message = match (&found.line, found.is_known) {
         (Some(_), true) => "{what} Log: {log_line}",
         (Some(_), false) => "{what} Last error: {last_error}",
@@ -213,9 +214,9 @@ fn describe(
         .on_member(name)
         .with_value("cause", found.id)
         .with_value("what", found.summary)
-        .with_value("fix", steps.join(" "))
+        .with_value("fix", steps)
         .with_value("cure", name_cure(found.then, found.is_known))
-        .with_remedy("{fix}");
+        .with_remedy(Fix::new("{fix}"));
     if is_harmful {
         problem = problem.with_value(UNSAFE_START, "yes");
     }
@@ -238,7 +239,7 @@ fn advise_after_ended_run(
     machine: &MemberMachine,
     start: Option<&StartProblem>,
     facts: &CommonFacts,
-) -> Option<String> {
+) -> Option<Advice> {
     // A learner that has never started has no name.
     let find = |name: &str| facts.members.iter().find(|member| member.name == name);
     let member = find(name).or_else(|| find(""))?;
@@ -250,11 +251,8 @@ fn advise_after_ended_run(
         _ if needs_data || member.name != name || start.is_some_and(|problem| problem.fault.is_harmful()) => {
             None
         }
-        true => Some(format!(
-            "`{}`.",
-            shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")])
-        )),
-        false => Some("`quorate runbook show unfinished-run`.".to_owned()),
+        true => Some(advice!("`quorate restart --members={name}`.", name)),
+        false => Some("`quorate runbook show unfinished-run`.".into()),
     }
 }
 
@@ -286,7 +284,7 @@ fn fit_to_start(found: &mut Diagnosis, problem: &StartProblem, machine: &MemberM
     if fault.is_harmful() {
         found.summary = format!("It must not start: {why}. {}", found.summary).trim_end().to_owned();
         (found.fix, found.then) =
-            (format!("Do not start it yet. {instead} Then check again."), LastStep::Nothing);
+            (advice!("Do not start it yet. {instead} Then check again.", instead), LastStep::Nothing);
     } else {
         (found.summary, found.fix) = (format!("It would not come back: {why}."), instead.clone());
     }
@@ -301,7 +299,7 @@ fn name_cure(then: LastStep, is_known: bool) -> &'static str {
     }
 }
 
-fn describe_start(machine: &MemberMachine, is_only_step: bool) -> String {
+fn describe_start(machine: &MemberMachine, is_only_step: bool) -> Advice {
     let start = if is_only_step { "Start it" } else { "Then start it again" };
     match &machine.service {
         Some(service) => match &service.start_line {
@@ -309,18 +307,19 @@ fn describe_start(machine: &MemberMachine, is_only_step: bool) -> String {
                 let is_running = machine.activity.known() == Some(&ServerActivity::Running);
                 match service.stop_line.as_ref().filter(|_| is_running) {
                     _ if line.len() > LONGEST_COMMAND || line.contains('`') => {
-                        format!("{start}, with `service` of the config file.")
+                        format!("{start}, with `service` of the config file.").into()
                     }
-                    Some(stop) => format!("Then stop it with `{stop}`, and start it again: `{line}`."),
-                    None => format!("{start}: `{line}`."),
+                    Some(stop) => format!("Then stop it with `{stop}`, and start it again: `{line}`.").into(),
+                    None => format!("{start}: `{line}`.").into(),
                 }
             }
-            None if machine.container.is_some() => format!(
-                "{start}: its pod has no volume that lasts, or a hook, so see `quorate runbook show pods` first."
+            None if machine.container.is_some() => advice!(
+                "{start}: its pod has no volume that lasts, or a hook, so see `quorate runbook show pods` first.",
+                start
             ),
-            None => "Its service starts it again within 5 minutes.".to_owned(),
+            None => "Its service starts it again within 5 minutes.".into(),
         },
-        None => format!("{start}."),
+        None => format!("{start}.").into(),
     }
 }
 
@@ -337,13 +336,14 @@ fn may_meet_other_history(machine: &MemberMachine, facts: &CommonFacts) -> bool 
 }
 
 /// These commands have the time to compare its log with those of the others.
-fn describe_guarded_start(name: &str, facts: &CommonFacts) -> String {
+fn describe_guarded_start(name: &str, facts: &CommonFacts) -> Advice {
     let command = match quorum::assess_quorum(facts).state.is_serving() {
-        true => shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")]),
-        false => "quorate recover plan".to_owned(),
+        true => QuorateCommand::new("restart").with("--members", [name]),
+        false => QuorateCommand::new("recover plan"),
     };
-    format!(
-        "Do not start it by hand yet: its log could not be compared with those of the others. Run `{command}`."
+    advice!(
+        "Do not start it by hand yet: its log could not be compared with those of the others. Run {command}.",
+        command
     )
 }
 
@@ -357,36 +357,34 @@ fn describe_stop(machine: &MemberMachine) -> String {
 }
 
 /// Only the other members can give it new data.
-fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts) -> String {
+fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts) -> Advice {
     let is_listed = facts.members.iter().any(|member| member.name == name || member.name.is_empty());
     match quorum::assess_quorum(facts).state {
         state if machine.container.is_some() && !state.is_serving() => {
-            "Keep all volumes, and do not scale to 0: `quorate runbook show pods`.".to_owned()
+            "Keep all volumes, and do not scale to 0: `quorate runbook show pods`.".into()
         }
-        _ if machine.container.is_some() => "It needs new data from the other members: `quorate runbook show pods`.".to_owned(),
+        _ if machine.container.is_some() => "It needs new data from the other members: `quorate runbook show pods`.".into(),
         state if state.is_serving() && is_listed => {
             let member = facts.members.iter().find(|member| member.name == name);
             let nameless: Vec<&Member> = facts.members.iter().filter(|member| member.name.is_empty()).collect();
             let command = match (member, nameless.as_slice()) {
-                (None, [only]) => command_line(&command_line("quorate member replace --name", &[name]), &[&only.id]),
-                _ => command_line("quorate member replace", &[name]),
+                (None, [only]) => advice!("`quorate member replace --name {name} {id}`", name, id = only.id),
+                _ => advice!("`quorate member replace {name}`", name),
             };
             // The command refuses a member that answers.
             let give = match member {
                 Some(member) if member.reachable => format!("{} Then give", describe_stop(machine)),
                 _ => "Give".to_owned(),
             };
-            format!("{give} it new data from the other members: `{command}`. Its old data is kept.")
+            advice!("{give} it new data from the other members: {command}. Its old data is kept.", give, command)
         }
-        state if state.is_serving() => format!("It is not a member of the cluster that serves. To add it with new data: `quorate runbook show {}-replace-member`.", facts.backend.name()),
-        QuorumState::Lost => format!(
-            "Keep its files, and do not start it with an empty data directory.{} {}",
-            if facts.backend.profile().members.can_adopt_empty_history { " Empty voters can outvote those with data." } else { "" },
-            find_data_loss(facts).map_or(MAY_NEED_RECOVERY, DataLoss::remedy)
-        ),
+        state if state.is_serving() => advice!("It is not a member of the cluster that serves. To add it with new data: `quorate runbook show {name}-replace-member`.", name = facts.backend.name()),
+        QuorumState::Lost => Advice::from("Keep its files, and do not start it with an empty data directory.")
+.and(if facts.backend.profile().members.can_adopt_empty_history { "Empty voters can outvote those with data." } else { "" })
+.and(find_data_loss(facts).map_or(MAY_NEED_RECOVERY, DataLoss::remedy)),
         _ => "Keep its files. It needs new data, which only a quorum can give it: first find out whether there is one, see \
               quorum-lost."
-            .to_owned(),
+            .into(),
     }
 }
 

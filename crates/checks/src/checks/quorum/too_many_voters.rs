@@ -1,6 +1,6 @@
 use super::even_voters::explain_no_voters;
 use crate::facts::{CommonFacts, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -25,12 +25,20 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Remove voters one at a time, until 5 or 7 are left, while all voters serve.",
-            zookeeper: "Change voters to observers (server.N=…:observer), one at a time, until 5 or 7 voters are \
+            etcd: Fix::changing_members(
+                "Remove voters one at a time, until 5 or 7 are left, while all voters serve.",
+            ),
+            zookeeper: Fix::new(
+                "Change voters to observers (server.N=…:observer), one at a time, until 5 or 7 voters are \
                         left.",
-            consul: "Remove servers one at a time (`consul leave` on each), until 5 are left. Use client agents or \
+            ),
+            consul: Fix::changing_members(
+                "Remove servers one at a time (`consul leave` on each), until 5 are left. Use client agents or \
                      read replicas to serve reads.",
-            vault: "Remove servers one at a time with `quorate member remove`, until 5 are left.",
+            ),
+            vault: Fix::changing_members(
+                "Remove servers one at a time with `quorate member remove`, until 5 are left.",
+            ),
         },
     }],
 };

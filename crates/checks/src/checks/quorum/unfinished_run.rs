@@ -1,9 +1,8 @@
-use crate::advice::{Advice, QuorateCommand};
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::facts::{CommonFacts, Member, OpenRun};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{QuorumState, assess_quorum, have_quorum};
-use crate::quote::shell_join;
 use jiff::Timestamp;
 
 pub(in crate::checks) const CHECK: Check = Check {
@@ -19,7 +18,7 @@ pub(in crate::checks) const CHECK: Check = Check {
     ],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same("Continue the run with `quorate recover resume`, or roll it back."),
+        remedy: Remedy::same(Fix::new("Continue the run with `quorate recover resume`, or roll it back.")),
     }],
 };
 
@@ -46,11 +45,8 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
         let mut problem = Problem::new(severity, message)
             .with_value("work", run.work.as_str())
             .with_value("run", run.id.as_str())
-            .with_value(
-                "fix",
-                advise_to_repair_first(run, facts).unwrap_or_else(|| advise_to_end_run(run).to_string()),
-            )
-            .with_remedy("{fix}");
+            .with_value("fix", advise_to_repair_first(run, facts).unwrap_or_else(|| advise_to_end_run(run)))
+            .with_remedy(Fix::new("{fix}"));
         problem.values.extend(run.operator.as_deref().map(|operator| ("operator", operator.into())));
         let age = run.last_step_at.map(|at| now.duration_since(at).as_secs().max(0) as f64);
         problem.values.extend(age.map(|seconds| ("age", Value::Seconds(seconds))));
@@ -60,15 +56,16 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
 }
 
 /// Upkeep does not go on while a voter is missing that it has not stopped itself.
-fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> {
+fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<Advice> {
     let missing = facts.voters().filter(|voter| !voter.reachable).map(Member::label);
     let others: Vec<String> = missing.filter(|name| !run.stopped.contains(name)).collect();
-    let rollback = format!("`quorate recover rollback {}`", shell_join(&[format!("--run={}", run.id)]));
+    let rollback = QuorateCommand::on_run("rollback", &run.id);
     let is_held = |name: &String| facts.list_open_runs().iter().any(|other| other.stopped.contains(name));
     if !run.is_recovery && !run.stopped.is_empty() && others.iter().any(is_held) {
-        return Some(format!(
-            "Run {} and another one each wait for a member that the other has stopped. End it: {rollback}.",
-            run.id
+        return Some(advice!(
+            "Run {id} and another one each wait for a member that the other has stopped. End it: {rollback}.",
+            id = run.id,
+            rollback
         ));
     }
     let can_vote = |voter: &&Member| {
@@ -79,17 +76,21 @@ fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> 
     let helps = !have_quorum(facts, answering())
         && have_quorum(facts, answering().chain(facts.voters().filter(can_vote)));
     let rescue = match facts.voters().filter(can_vote).map(Member::label).collect::<Vec<_>>().join(" and ") {
-        _ if !helps => String::new(),
+        _ if !helps => Advice::default(),
         held => {
-            format!(" If that takes long, the quorum needs {held}, which the run has stopped: {rollback}.")
+            advice!(
+                "If that takes long, the quorum needs {held}, which the run has stopped: {rollback}.",
+                held,
+                rollback
+            )
         }
     };
     (!run.is_recovery && !others.is_empty()).then(|| {
-        format!(
-            "Run {} cannot go on without {}: bring that back first, and check again.{rescue}",
-            run.id,
-            others.join(" and ")
-        )
+        let (id, others) = (&run.id, others.join(" and "));
+        Advice::from(format!(
+            "Run {id} cannot go on without {others}: bring that back first, and check again."
+        ))
+        .and(rescue)
     })
 }
 

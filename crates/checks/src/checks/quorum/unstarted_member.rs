@@ -1,6 +1,6 @@
 use crate::address::Address;
 use crate::facts::{CommonFacts, Member, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::profile::JoinMethod;
 use crate::quorum;
@@ -22,34 +22,49 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Start it with --initial-cluster-state=existing and the peer URL that it was added with. Or \
+            etcd: Fix::changing_members(
+                "Start it with --initial-cluster-state=existing and the peer URL that it was added with. Or \
                    remove it while a quorum serves: `quorate member remove`.",
-            zookeeper: "Start the server with its own myid and the same server.N lines as the others. Or \
+            ),
+            zookeeper: Fix::changing_members(
+                "Start the server with its own myid and the same server.N lines as the others. Or \
                         remove its line from every zoo.cfg while a quorum serves.",
-            consul: "Start the server with its own data directory. Or remove it while a quorum serves: `consul \
+            ),
+            consul: Fix::changing_members(
+                "Start the server with its own data directory. Or remove it while a quorum serves: `consul \
                      operator raft remove-peer -id=ID`.",
-            vault: "Start the server with its own data directory, and unseal it. Or remove it while a quorum serves: \
+            ),
+            vault: Fix::changing_members(
+                "Start the server with its own data directory, and unseal it. Or remove it while a quorum serves: \
                     `quorate member remove`.",
+            ),
         },
     }],
 };
 
 /// etcd reads its `--initial-cluster` flags only while it has no data.
-pub(super) const LEAVE_OTHER_CLUSTER: &str = "If that machine now serves another cluster on purpose, as after a recovery, leave it \
+pub(super) const LEAVE_OTHER_CLUSTER: Fix = Fix::changing_members(
+    "If that machine now serves another cluster on purpose, as after a recovery, leave it \
     alone, and take it off this list with `quorate member remove`. Otherwise stop its server, and rename its data directory: \
     the id of that cluster is in it. Then start it with an empty data directory and --initial-cluster-state=existing. If it \
-    has served in this cluster before, `quorate member replace` must come first.";
+    has served in this cluster before, `quorate member replace` must come first.",
+);
 
 /// A member counts as started only once a leader has stored its name.
-const FORM_CLUSTER: &str = "The cluster has never had a leader, and has no data. Start all members with the same --initial-cluster. \
-    If they run, open the peer port between them: `quorate inspect LOGFILE` shows which connection fails.";
+const FORM_CLUSTER: Fix = Fix::changing_members(
+    "The cluster has never had a leader, and has no data. Start all members with the same --initial-cluster. \
+    If they run, open the peer port between them: `quorate inspect LOGFILE` shows which connection fails.",
+);
 
-const CORRECT_URLS_FIRST: &str =
-    "It cannot join while the other members are listed at loopback: see peer-urls.";
+const CORRECT_URLS_FIRST: Fix =
+    Fix::new("It cannot join while the other members are listed at loopback: see peer-urls.")
+        .referring_to("peer-urls");
 
-const START_ADDED_MEMBER: &str = "Start it with an empty data directory, a --name=NAME that no other member has, --initial-advertise-peer-urls={peer}, \
+const START_ADDED_MEMBER: Fix = Fix::changing_members(
+    "Start it with an empty data directory, a --name=NAME that no other member has, --initial-advertise-peer-urls={peer}, \
     --initial-cluster-state=existing and --initial-cluster={initial_cluster}. Or remove it while a quorum serves: `quorate member \
-    remove`. Next time, add a member as a learner: that does not change the quorum.";
+    remove`. Next time, add a member as a learner: that does not change the quorum.",
+);
 
 /// Whether the quorum is lost only because voters were added that never started.
 pub(super) fn explains_loss(facts: &CommonFacts) -> bool {

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Member, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::Policy;
 use crate::quorum;
 use jiff::Timestamp;
@@ -20,12 +20,12 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            consul: "Place the servers so that no zone holds a majority of the voters.",
-            vault: "Place the servers so that no zone holds a majority of the voters.",
-            ..Remedy::same(
+            consul: Fix::new("Place the servers so that no zone holds a majority of the voters."),
+            vault: Fix::new("Place the servers so that no zone holds a majority of the voters."),
+            ..Remedy::same(Fix::changing_members(
                 "Spread the voters over at least three zones, so that no zone holds more voters than the cluster \
                  can lose: add a voter in another zone, then remove one from the full zone.",
-            )
+            ))
         },
     }],
 };

@@ -2,12 +2,14 @@
 //! outvote the member that has it.
 
 use crate::facts::{EtcdMember, EtcdStatus};
-use crate::finding::{Prohibition, Value, format_bytes};
+use crate::finding::{Fix, Prohibition, Value, format_bytes};
 
-pub(super) const COMPARE_ETCD_COPIES: &str = "Keep the data of every member: the majority may be wrong, for example if its \
+pub(super) const COMPARE_ETCD_COPIES: Fix = Fix::changing_members(
+    "Keep the data of every member: the majority may be wrong, for example if its \
     members started empty. If you can, stop writing. Save all copies (`quorate snapshot save TARGET DIR --all-members`) and \
     compare them (`quorate snapshot diff FILE FILE`). Give up a copy only if another one has all that you need of it: see the \
-    runbook.";
+    runbook.",
+);
 
 /// A new member, and a member that was away for long, receive the leader's copy.
 pub(super) const KEEP_COPIES: [Prohibition; 2] = [Prohibition::MemberChange, Prohibition::AnyStop];

@@ -5,7 +5,7 @@ use crate::facts::{
     CommonFacts, DIGEST_MISMATCHES, EtcdFacts, HashComparison, MemberHash, Observed, Reason, ReasonKind,
     ZookeeperFacts, ZookeeperMember, ZookeeperSrvr,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -27,9 +27,11 @@ pub(super) const CHECK: Check = Check {
         Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES },
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Copy the data directories of this server and of the leader, and compare their nodes: the majority \
+            remedy: Fix::changing_members(
+                "Copy the data directories of this server and of the leader, and compare their nodes: the majority \
                      may be wrong. Only if the leader has all that you need, start this server with a data directory \
                      that contains only its myid, while the others serve: see the runbook.",
+            ),
         },
     ],
 };
@@ -185,13 +187,17 @@ fn confirms_leader(follower: &ZookeeperMember) -> bool {
     follower.digest_matches_again || has_compared && follower.metric(DIGEST_MISMATCHES) == Some(0.0)
 }
 
-const NO_REPAIR: &str = "No repair is needed. This can happen when a server receives a snapshot during writes. Its log shows \
-                         when it was: look for `First digest mismatch`.";
+const NO_REPAIR: Fix = Fix::new(
+    "No repair is needed. This can happen when a server receives a snapshot during writes. Its log shows \
+                         when it was: look for `First digest mismatch`.",
+);
 
 /// The leader itself may be wrong.
-const KEEP_ALL_COPIES: &str = "Copy the data of all servers before you change anything, and start no server without its data. \
+const KEEP_ALL_COPIES: Fix = Fix::changing_members(
+    "Copy the data of all servers before you change anything, and start no server without its data. \
                                This server may have the right data: it has more nodes than the leader, or the leader or \
-                               too many servers report differences too. Ask the owners of the data which copy is right.";
+                               too many servers report differences too. Ask the owners of the data which copy is right.",
+);
 
 /// Whether a majority of the servers that serve, the leader among them, has seen no difference.
 fn leader_and_majority_agree(zookeeper: &ZookeeperFacts) -> bool {
@@ -321,7 +327,9 @@ mod tests {
             sentence.contains("n1: 100 keys, 8 MiB, revision 1000") && sentence.contains("n3: 2500 keys"),
             "{sentence}"
         );
-        assert!(problems[0].remedy.is_some_and(|remedy| remedy.starts_with("Keep the data of every member")));
+        assert!(
+            problems[0].remedy.is_some_and(|remedy| remedy.text.starts_with("Keep the data of every member"))
+        );
 
         let mut sample = zookeeper_ensemble(3);
         sample.zookeeper_metrics_mut("n3").insert(DIGEST_MISMATCHES.into(), 2.0);

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -28,10 +28,12 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Find the voter that delays the election: its host name must resolve, and its ports 2888 and 3888 \
+        remedy: Fix::new(
+            "Find the voter that delays the election: its host name must resolve, and its ports 2888 and 3888 \
                  must answer or refuse at once (a port that does neither costs 5 s: zookeeper.cnxTimeout). If the \
                  election itself is short, the servers synchronise slowly: check the disk and the size of the \
                  data.",
+        ),
     }],
 };
 

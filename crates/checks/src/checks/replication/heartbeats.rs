@@ -1,7 +1,7 @@
 use super::window::WindowText;
 use crate::checks::consul_helpers::judge_leader_metrics;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdCounters, EtcdFacts, Reason, Window};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const RATE_WARN: Threshold = Threshold {
@@ -34,13 +34,17 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Check the disk and CPU of that member: `quorate check --only \
+            remedy: Fix::new(
+                "Check the disk and CPU of that member: `quorate check --only \
                      wal-fsync,backend-commit`. Large range requests also cause slow applies.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Check the leader's disk, CPU, GC pauses and network: `quorate check --only \
+            remedy: Fix::new(
+                "Check the leader's disk, CPU, GC pauses and network: `quorate check --only \
                      wal-fsync,raft-saturation,memory,peer-network`.",
+            ),
         },
     ],
 };

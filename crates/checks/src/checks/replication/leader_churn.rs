@@ -4,7 +4,7 @@ use crate::checks::zookeeper_helpers::{each_server_with_metrics, metric_growth, 
 use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, Reason, TermGrowth, VaultFacts, Window, ZookeeperFacts,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -33,24 +33,32 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Check the leader's fsync latency and CPU, and the round-trip times between the members. The \
+            remedy: Fix::new(
+                "Check the leader's fsync latency and CPU, and the round-trip times between the members. The \
                      election timeout must be well above both: `quorate check --only \
                      wal-fsync,peer-network,heartbeats`.",
+            ),
         },
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Check the leader's disk and GC pauses, and the network between the quorum ports (2888): a \
+            remedy: Fix::new(
+                "Check the leader's disk and GC pauses, and the network between the quorum ports (2888): a \
                      follower disconnects after syncLimit × tickTime.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Check the leader's disk and CPU, and the network between the RPC ports (8300). raft_multiplier \
+            remedy: Fix::new(
+                "Check the leader's disk and CPU, and the network between the RPC ports (8300). raft_multiplier \
                      = 1 needs fast disks and a fast network.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Check the disk and CPU of the active server, and the network between the cluster ports (8201). \
+            remedy: Fix::new(
+                "Check the disk and CPU of the active server, and the network between the cluster ports (8201). \
                     `quorate diagnose` reads the cause of each election in the logs.",
+            ),
         },
     ],
 };

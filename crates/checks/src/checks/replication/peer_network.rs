@@ -3,7 +3,7 @@ use crate::checks::consul_helpers::judge_leader_metrics;
 use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdMetrics, EtcdWindow, Histogram, Member, Window,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const FAILURES_WARN: Threshold = Threshold {
@@ -47,14 +47,18 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Check the network between the peer ports of the two members: firewalls, routes, MTU, \
+            remedy: Fix::new(
+                "Check the network between the peer ports of the two members: firewalls, routes, MTU, \
                      certificates. If the distance cannot change, raise --heartbeat-interval and --election-timeout \
                      on every member.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Check the network between the RPC ports (8300) of the two servers: firewalls, routes, MTU. If \
+            remedy: Fix::new(
+                "Check the network between the RPC ports (8300) of the two servers: firewalls, routes, MTU. If \
                      the distance cannot change, raise performance.raft_multiplier on every server.",
+            ),
         },
     ],
 };

@@ -1,7 +1,7 @@
 use super::window::WindowText;
 use crate::checks::zookeeper_helpers::each_serving_server;
 use crate::facts::{CommonFacts, EtcdFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const PENDING_WARN: Threshold = Threshold {
@@ -27,8 +27,10 @@ const PENDING_SYNCS_WARN: Threshold = Threshold {
     source: "zabbix template \"Zookeeper by HTTP\": {$ZOOKEEPER.PENDING_SYNCS.MAX.WARN} = 10",
 };
 
-const REMEDY: &str = "Check the leader's disk, and the voters that answer late: `quorate check --only \
-                      quorum-margin,wal-fsync,raft-lag,leader-churn`.";
+const REMEDY: Fix = Fix::new(
+    "Check the leader's disk, and the voters that answer late: `quorate check --only \
+                      quorum-margin,wal-fsync,raft-lag,leader-churn`.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "proposals",

@@ -4,7 +4,7 @@ mod zookeeper;
 use crate::facts::{
     CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, RaftProgress, Reason, VaultFacts,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::{Limit, Policy, Threshold};
 
 const APPLY_WARN: Threshold = Threshold {
@@ -49,23 +49,31 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Check the disk and CPU of the member that is behind, and its connection to the leader: \
+            remedy: Fix::new(
+                "Check the disk and CPU of the member that is behind, and its connection to the leader: \
                      `quorate check --only wal-fsync,backend-commit,peer-network`.",
+            ),
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Check the disk, the heap and the GC pauses of the server that is behind: `quorate check --only \
+            remedy: Fix::new(
+                "Check the disk, the heap and the GC pauses of the server that is behind: `quorate check --only \
                      wal-fsync`.",
+            ),
         },
         Rule::Consul {
             judge: consul::judge,
-            remedy: "Check the disk and CPU of the server that is behind, and its connection to the leader: \
+            remedy: Fix::new(
+                "Check the disk and CPU of the server that is behind, and its connection to the leader: \
                      `quorate check --only wal-fsync,commit-latency,raft-saturation`.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Check the disk and CPU of the server that is behind, and its connection to the cluster port (8201) \
+            remedy: Fix::new(
+                "Check the disk and CPU of the server that is behind, and its connection to the cluster port (8201) \
                     of the active one.",
+            ),
         },
     ],
 };

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const SATURATION_WARN: Threshold = Threshold {
@@ -21,8 +21,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Use faster CPUs, or reduce the load: fewer blocking queries, and health checks that change less \
+        remedy: Fix::new(
+            "Use faster CPUs, or reduce the load: fewer blocking queries, and health checks that change less \
                  often.",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::consul_helpers::judge_leader_metrics;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMetrics};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const RESTORE_FACTOR: Threshold = Threshold {
@@ -23,8 +23,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Raise raft_trailing_logs (reloadable since 1.10) until the oldest log entry is at least twice as \
+        remedy: Fix::new(
+            "Raise raft_trailing_logs (reloadable since 1.10) until the oldest log entry is at least twice as \
                  old as a restore takes.",
+        ),
     }],
 };
 

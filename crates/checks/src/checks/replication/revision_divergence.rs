@@ -4,7 +4,7 @@ use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, EtcdStatus, Member, Reason, RememberedPosition,
     VaultFacts, ZookeeperFacts,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -36,10 +36,12 @@ pub(super) const CHECK: Check = Check {
     ],
 };
 
-const RESTORE_LOST_DATA: &str = "If this was not intended, stop the clients, and do not start a server that still has the old data. \
+const RESTORE_LOST_DATA: Fix = Fix::changing_members(
+    "If this was not intended, stop the clients, and do not start a server that still has the old data. \
     If there is one, recover from it: `quorate recover run --assume-dead=NAMES`, with the names of the empty servers. Otherwise \
     restore a backup: `quorate recover run --snapshot FILE --replace-data`. If it was intended, accept it: \
-    `quorate check --accept-data-loss`.";
+    `quorate check --accept-data-loss`.",
+);
 
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     compare_positions(facts, "zxid", zookeeper.remembered, zookeeper.find_leader_position(facts), |zxid| {
@@ -286,10 +288,10 @@ fn lost_revision_problem(etcd: &EtcdFacts, facts: &CommonFacts) -> Option<Proble
         .with_value("seen_at", Value::Time(remembered.seen_at))
         .with_value("now", latest.revision);
     Some(problem.with_remedy(
-        "If this was not intended, stop writing and keep every member's data directory. A backup brings the data \
+        Fix::changing_members("If this was not intended, stop writing and keep every member's data directory. A backup brings the data \
          back: `quorate recover run --snapshot FILE --replace-data`. If it was intended, restart every client that watches, because it \
          holds a revision that no longer exists, and accept the loss: `quorate check --accept-data-loss`. Give each new cluster its own \
-         --initial-cluster-token.",
+         --initial-cluster-token."),
     ))
 }
 

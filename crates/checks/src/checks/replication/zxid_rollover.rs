@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::severity_above;
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -25,7 +25,7 @@ pub(super) const CHECK: Check = Check {
     sources: &["ZOOKEEPER-1277", "ZooKeeper Leader.propose: zxid & 0xffffffff == 0xffffffff"],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Restart the leader at a quiet time: a new epoch starts at 0.",
+        remedy: Fix::changing_members("Restart the leader at a quiet time: a new epoch starts at 0."),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, Observed, Reason, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -25,8 +25,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Find the client that does not close its connections, or raise maxClientCnxns in zoo.cfg on all \
+        remedy: Fix::changing_members(
+            "Find the client that does not close its connections, or raise maxClientCnxns in zoo.cfg on all \
                  servers and restart them one at a time (`quorate restart`).",
+        ),
     }],
 };
 

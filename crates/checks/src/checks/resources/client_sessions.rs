@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
 const EXPIRED_WARN: Threshold = Threshold {
@@ -30,10 +30,12 @@ pub(super) const CHECK: Check = Check {
     sources: &["ZooKeeper ServerMetrics: stale_sessions_expired, connection_drop_count (3.6 and later)"],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Compare the times with JVM pauses on servers and clients, and with fsync latency: `quorate check \
+        remedy: Fix::new(
+            "Compare the times with JVM pauses on servers and clients, and with fsync latency: `quorate check \
                  --only jvm,wal-fsync,leader-churn`. Raise session timeouts that are shorter than a few seconds: \
                  they expire at every pause. A session whose login was refused expires too: look for \
                  `closing session` in the log.",
+        ),
     }],
 };
 

@@ -1,7 +1,7 @@
 //! What clients leave in an etcd member: both cost memory, and work at every write or election.
 
 use crate::facts::{CommonFacts, EtcdFacts, EtcdMetrics};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WATCHERS_WARN: Threshold = Threshold {
@@ -31,8 +31,10 @@ pub(super) const WATCHERS: Check = Check {
     sources: &["etcd_debugging_mvcc_watcher_total, etcd_debugging_mvcc_slow_watcher_total"],
     rules: &[Rule::Etcd {
         judge: judge_watchers,
-        remedy: "Find the clients with most connections or full queues on that machine: `ss -tn sport = :2379`. Correct them: \
+        remedy: Fix::new(
+            "Find the clients with most connections or full queues on that machine: `ss -tn sport = :2379`. Correct them: \
                  they must cancel their watches, and read their events.",
+        ),
     }],
 };
 
@@ -48,8 +50,10 @@ pub(super) const LEASES: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge: judge_leases,
-        remedy: "Let clients share one lease between their keys, and revoke those that they do not need. `etcdctl lease list` and \
+        remedy: Fix::new(
+            "Let clients share one lease between their keys, and revoke those that they do not need. `etcdctl lease list` and \
                  `etcdctl lease timetolive --keys ID` show whose they are.",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
 use crate::facts::{CommonFacts, EtcdFacts, Observed, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -9,8 +9,10 @@ const WARN: Threshold = Threshold {
     source: "etcd server/etcdserver/metrics.go: the server logs a warning above 80 %",
 };
 
-const REMEDY: &str = "Raise the open files limit of the service (systemd: LimitNOFILE=65536) and restart the \
-                      member. Look for clients that do not close their connections.";
+const REMEDY: Fix = Fix::changing_members(
+    "Raise the open files limit of the service (systemd: LimitNOFILE=65536) and restart the \
+                      member. Look for clients that do not close their connections.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "file-descriptors",

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::shared_unknown_reason;
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const HEAP_WARN: Threshold = Threshold {
@@ -35,8 +35,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Raise -Xmx (zkEnv.sh: ZK_SERVER_HEAP), but keep it below the machine's memory. Check the size of \
+        remedy: Fix::new(
+            "Raise -Xmx (zkEnv.sh: ZK_SERVER_HEAP), but keep it below the machine's memory. Check the size of \
                  the tree (`quorate check --only store-size`) and the garbage collection log.",
+        ),
     }],
 };
 
@@ -66,7 +68,7 @@ fn find_oversized_heap(member: &ZookeeperMember) -> Option<Problem> {
     let problem = Problem::new(Severity::Warning, message)
         .with_value("max_heap", Value::Bytes(heap))
         .with_value("limit", Value::Bytes(limit))
-        .with_remedy("Set -Xmx (zkEnv.sh: ZK_SERVER_HEAP) to at most three quarters of the memory limit, or raise the limit.");
+        .with_remedy(Fix::new("Set -Xmx (zkEnv.sh: ZK_SERVER_HEAP) to at most three quarters of the memory limit, or raise the limit."));
     (heap >= limit).then_some(problem)
 }
 
@@ -77,8 +79,8 @@ fn swap_problem(member: &ZookeeperMember, policy: &Policy) -> Option<Problem> {
     let message = "{swapped} of its memory is swapped to disk: access to it is slow";
     let problem = Problem::new(Severity::Warning, message).with_value("swapped", Value::Bytes(bytes));
     Some(problem.with_remedy(
-        "Set -Xmx below the free memory of the machine, move other processes to another machine, or turn off swap \
-         (vm.swappiness = 1, or swapoff).",
+        Fix::new("Set -Xmx below the free memory of the machine, move other processes to another machine, or turn off swap \
+         (vm.swappiness = 1, or swapoff)."),
     ))
 }
 

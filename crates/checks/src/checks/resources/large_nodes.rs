@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::severity_above;
 use crate::facts::{CommonFacts, Reason, ZookeeperFacts, ZookeeperFiles, ZookeeperLargeItem, ZookeeperTree};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -21,9 +21,11 @@ const REPLY_OVERHEAD: u64 = 88;
 /// The longest record of a log that a server with the default reads: the buffer, and as much again (extrasize).
 const LONGEST_RECORD: u64 = 2 * DEFAULT_MAX_BUFFER;
 
-const REMEDY: &str = "Split the value, or spread the children over several nodes, before they reach the limit. \
+const REMEDY: Fix = Fix::new(
+    "Split the value, or spread the children over several nodes, before they reach the limit. \
                       Avoid raising jute.maxbuffer: every server and every client needs the same value from then \
-                      on.";
+                      on.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "large-nodes",

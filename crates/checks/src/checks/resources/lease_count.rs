@@ -1,6 +1,6 @@
 use crate::checks::vault_helpers::judge_active_metrics;
 use crate::facts::{CommonFacts, Reason, VaultFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
 const WARN: Threshold = Threshold {
@@ -20,8 +20,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["Vault telemetry reference: vault.expire.num_leases"],
     rules: &[Rule::Vault {
         judge,
-        remedy: "Find the client that logs in for each request: `quorate diagnose -v` shows the busy mounts. Let it \
+        remedy: Fix::new(
+            "Find the client that logs in for each request: `quorate diagnose -v` shows the busy mounts. Let it \
                     keep its token, or give its role batch tokens or a shorter TTL.",
+        ),
     }],
 };
 

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, EtcdFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const USED_WARN: Threshold = Threshold {
@@ -37,13 +37,17 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge: judge_etcd,
-            remedy: "Raise the memory limit of its service or pod, or add memory, one machine at a time. Large lists, slow watchers and a \
+            remedy: Fix::changing_members(
+                "Raise the memory limit of its service or pod, or add memory, one machine at a time. Large lists, slow watchers and a \
   high --snapshot-count are what usually takes it.",
+            ),
         },
         Rule::Consul {
             judge,
-            remedy: "Add memory, one machine at a time. To find what uses it, save a snapshot (`quorate snapshot save`) \
+            remedy: Fix::changing_members(
+                "Add memory, one machine at a time. To find what uses it, save a snapshot (`quorate snapshot save`) \
                  and run `consul snapshot inspect -kvdetails FILE`.",
+            ),
         },
     ],
 };

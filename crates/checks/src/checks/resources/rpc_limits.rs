@@ -1,6 +1,6 @@
 use crate::checks::consul_helpers::counter;
 use crate::facts::{CommonFacts, ConsulFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -15,8 +15,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Find the client that sends most requests (metric consul.rpc.request, by method). If the load is \
+        remedy: Fix::new(
+            "Find the client that sends most requests (metric consul.rpc.request, by method). If the load is \
                  normal, raise limits.request_limits (1.15 and later), or limits.rpc_rate. For failed requests, check the network.",
+        ),
     }],
 };
 

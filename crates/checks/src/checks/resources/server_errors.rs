@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, metric_growth};
 use crate::facts::{CommonFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -14,8 +14,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["ZooKeeper ServerMetrics.java", "zookeeperMonitor.md"],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Read the server's log of that time. Find the client that reaches the limit, or raise the limit \
+        remedy: Fix::new(
+            "Read the server's log of that time. Find the client that reaches the limit, or raise the limit \
                  (globalOutstandingLimit, maxClientCnxns, jute.maxbuffer).",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::each_serving_server;
 use crate::facts::{CommonFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const NODES_WARN: Threshold = Threshold {
@@ -30,8 +30,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["zookeeperMonitor.md, alert rules"],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Find the largest part of the tree (znode counts by parent) and have its owner delete old data. \
+        remedy: Fix::new(
+            "Find the largest part of the tree (znode counts by parent) and have its owner delete old data. \
                  Raise -Xmx and initLimit before the tree reaches them.",
+        ),
     }],
 };
 
@@ -50,8 +52,10 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
         let watches = member.metric("watch_count").unwrap_or_default();
         if watches > policy.value(&WATCHES_WARN) {
             let problem = Problem::new(Severity::Warning, "it has {watches} watches");
-            let remedy = "Each watch takes heap. Have the applications watch fewer znodes, such as one parent with a persistent \
-                          recursive watch. Until then, raise -Xmx.";
+            let remedy = Fix::new(
+                "Each watch takes heap. Have the applications watch fewer znodes, such as one parent with a persistent \
+                          recursive watch. Until then, raise -Xmx.",
+            );
             tally.add_problem(problem.with_value("watches", watches as u64).with_remedy(remedy));
         }
         tally.keep_nearest(nodes as f64, vec![("znodes", nodes.into())]);

@@ -3,7 +3,7 @@ mod zookeeper;
 use super::listeners::{listeners_of_kind, severity_by_reach};
 use crate::checks::consul_helpers::listens_on_loopback_only;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Listener, ListenerKind, Member, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -23,17 +23,23 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Bind --listen-metrics-urls to loopback or to an address that only the metrics scraper can \
+            remedy: Fix::changing_members(
+                "Bind --listen-metrics-urls to loopback or to an address that only the metrics scraper can \
                      reach. Remove --enable-pprof.",
+            ),
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Set admin.serverAddress=127.0.0.1 or admin.enableServer=false. Set metricsProvider.httpHost to \
+            remedy: Fix::new(
+                "Set admin.serverAddress=127.0.0.1 or admin.enableServer=false. Set metricsProvider.httpHost to \
                      an address that only monitoring can reach.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Turn on ACLs, or serve the UI and profiling only from agents that only operators can reach.",
+            remedy: Fix::new(
+                "Turn on ACLs, or serve the UI and profiling only from agents that only operators can reach.",
+            ),
         },
     ],
 };
@@ -87,13 +93,13 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
         if settings.ui && open {
             let message = "the web UI is open to other machines, without access control";
             tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(
-                "Turn on access control (ACLs), or serve the UI only from agents that only operators can reach.",
+                Fix::new("Turn on access control (ACLs), or serve the UI only from agents that only operators can reach."),
             ));
         }
         if settings.enable_debug {
             let severity = if open { Severity::Warning } else { Severity::Info };
             let problem = Problem::new(severity, "profiling (/debug/pprof) is on (enable_debug)");
-            tally.add_problem(problem.with_remedy("Set enable_debug = false."));
+            tally.add_problem(problem.with_remedy(Fix::new("Set enable_debug = false.")));
         }
     });
     tally.into_outcome()

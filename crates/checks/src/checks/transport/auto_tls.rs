@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, EtcdFacts, EtcdVars, ListenerKind, Member};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -18,7 +18,7 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Replace --auto-tls and --peer-auto-tls with certificates from a CA.",
+        remedy: Fix::changing_members("Replace --auto-tls and --peer-auto-tls with certificates from a CA."),
     }],
 };
 

@@ -1,7 +1,7 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates};
 use crate::baseline::{find_first_use, list_leaves, to_date};
 use crate::facts::{CommonFacts, Observed};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -24,10 +24,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Common {
         judge,
-        remedy: Remedy::same(
+        remedy: Remedy::same(Fix::new(
             "Issue a new certificate with a new key, and install it on one member at a time. If your CA dates certificates \
              back, correct `since` of this one in the baseline.",
-        ),
+        )),
     }],
 };
 

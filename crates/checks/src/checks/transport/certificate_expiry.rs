@@ -1,6 +1,8 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
 use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, Reason, TroubleKind};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{
+    Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value,
+};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -38,13 +40,21 @@ pub(in crate::checks) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Renew the certificate and replace the file in place. etcd needs no restart: it reads the file \
+            etcd: Fix::changing_members(
+                "Renew the certificate and replace the file in place. etcd needs no restart: it reads the file \
                    again for each new connection.",
-            zookeeper: "Renew the certificate and replace the key store. Then restart the servers one at a time, \
+            ),
+            zookeeper: Fix::changing_members(
+                "Renew the certificate and replace the key store. Then restart the servers one at a time, \
                         unless they reload key stores (client.certReload=true, sslQuorumReloadCertFiles=true).",
-            consul: "Renew the certificate, replace the file, and make the agent read it again: `consul reload`.",
-            vault: "Renew the certificate, replace the file, and send SIGHUP to the server. It reads the file again, and \
+            ),
+            consul: Fix::changing_members(
+                "Renew the certificate, replace the file, and make the agent read it again: `consul reload`.",
+            ),
+            vault: Fix::changing_members(
+                "Renew the certificate, replace the file, and send SIGHUP to the server. It reads the file again, and \
                     stays unsealed.",
+            ),
         },
     }],
 };
@@ -198,7 +208,9 @@ const API_SERVER_MESSAGES: ExpiryMessages = ExpiryMessages {
     early: "the API server's client certificate {file} is not valid before {begins}",
 };
 
-const RENEW_FOR_API_SERVER: &str = "Renew it on that node, with kubeadm by `kubeadm certs renew apiserver-etcd-client`. Then restart its API server.";
+const RENEW_FOR_API_SERVER: Fix = Fix::changing_members(
+    "Renew it on that node, with kubeadm by `kubeadm certs renew apiserver-etcd-client`. Then restart its API server.",
+);
 
 fn check_expiry(
     certificate: &Certificate,

@@ -3,7 +3,7 @@ use crate::facts::{
     BackendKind, Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind,
 };
 use crate::finding::{
-    Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value, each_member,
+    Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Value, each_member,
 };
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -30,17 +30,25 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Issue a new certificate with every advertised host name and IP address as subject alternative \
+            etcd: Fix::new(
+                "Issue a new certificate with every advertised host name and IP address as subject alternative \
                    name, extendedKeyUsage serverAuth (peers: serverAuth and clientAuth), and a key of at least RSA \
                    2048 or ECDSA P-256, signed with SHA-256.",
-            zookeeper: "Issue a new certificate. Subject alternative names: every host in the server.N lines and \
+            ),
+            zookeeper: Fix::new(
+                "Issue a new certificate. Subject alternative names: every host in the server.N lines and \
                         every client address. Usages: serverAuth and clientAuth. Key: at least RSA 2048 or ECDSA \
                         P-256, signed with SHA-256.",
-            consul: "Issue a new certificate. Subject alternative names: the hosts that clients connect to, and \
+            ),
+            consul: Fix::new(
+                "Issue a new certificate. Subject alternative names: the hosts that clients connect to, and \
                      server.DATACENTER.DOMAIN. Usages: serverAuth and clientAuth. Key: at least RSA 2048 or ECDSA \
                      P-256, signed with SHA-256.",
-            vault: "Issue a new certificate. Subject alternative names: the hosts that clients connect to, and those in \
+            ),
+            vault: Fix::new(
+                "Issue a new certificate. Subject alternative names: the hosts that clients connect to, and those in \
                     api_addr and retry_join. Key: at least RSA 2048 or ECDSA P-256, signed with SHA-256.",
+            ),
         },
     }],
 };
@@ -122,8 +130,10 @@ fn find_faults(
     if breaks_gateway {
         let message = "the HTTP gateway (/v3/…) fails: it calls the server with the {listener} certificate, whose extended key usage \
                        lacks clientAuth";
-        let remedy = "If a client uses the HTTP API, as Patroni and APISIX do, issue the certificate of --cert-file with \
-                      extendedKeyUsage serverAuth and clientAuth. Clients of gRPC are not affected.";
+        let remedy = Fix::new(
+            "If a client uses the HTTP API, as Patroni and APISIX do, issue the certificate of --cert-file with \
+                      extendedKeyUsage serverAuth and clientAuth. Clients of gRPC are not affected.",
+        );
         problems.push(Problem::new(Severity::Info, message).with_remedy(remedy));
     }
     if leaf.key.starts_with("RSA") && f64::from(leaf.key_bits) < policy.value(&MIN_RSA_BITS) {

@@ -1,6 +1,6 @@
 use super::listeners::judge_listeners;
 use crate::facts::{CommonFacts, ListenerKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -21,12 +21,18 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Start etcd with --client-cert-auth --trusted-ca-file=CA and give each client a certificate from \
+            etcd: Fix::changing_members(
+                "Start etcd with --client-cert-auth --trusted-ca-file=CA and give each client a certificate from \
                    that CA.",
-            zookeeper: "Set up secureClientPort with ssl.clientAuth=need (the default), move the clients to it, \
+            ),
+            zookeeper: Fix::changing_members(
+                "Set up secureClientPort with ssl.clientAuth=need (the default), move the clients to it, \
                         then remove clientPort.",
-            consul: "Set tls.https.verify_incoming = true and give each client a certificate of that CA. ACLs with \
+            ),
+            consul: Fix::new(
+                "Set tls.https.verify_incoming = true and give each client a certificate of that CA. ACLs with \
                      default_policy = \"deny\" protect the API without client certificates too.",
+            ),
             // Each request needs a token.
             vault: Remedy::NO_RULE,
         },

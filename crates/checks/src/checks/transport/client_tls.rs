@@ -1,6 +1,6 @@
 use super::listeners::judge_listeners;
 use crate::facts::{CommonFacts, ListenerKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -23,16 +23,24 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Set --cert-file and --key-file, and use https:// in --listen-client-urls and \
+            etcd: Fix::changing_members(
+                "Set --cert-file and --key-file, and use https:// in --listen-client-urls and \
                    --advertise-client-urls. Then remove every http:// client listener.",
-            zookeeper: "Set up TLS on secureClientPort (serverCnxnFactory=…NettyServerCnxnFactory, \
+            ),
+            zookeeper: Fix::changing_members(
+                "Set up TLS on secureClientPort (serverCnxnFactory=…NettyServerCnxnFactory, \
                         ssl.keyStore.location, ssl.trustStore.location), move the clients to it, then remove \
                         clientPort and the client addresses in the server.N lines.",
-            consul: "Serve the API over TLS only: ports.http = -1, ports.https = 8501, tls.https.cert_file and \
+            ),
+            consul: Fix::new(
+                "Serve the API over TLS only: ports.http = -1, ports.https = 8501, tls.https.cert_file and \
                      key_file.",
-            vault: "Tokens, secrets and unseal keys cross this port. Remove tls_disable from the listener, set \
+            ),
+            vault: Fix::changing_members(
+                "Tokens, secrets and unseal keys cross this port. Remove tls_disable from the listener, set \
                     tls_cert_file and tls_key_file, and write https in api_addr and retry_join. Then restart and unseal \
                     one server at a time.",
+            ),
         },
     }],
 };

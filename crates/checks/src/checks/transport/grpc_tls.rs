@@ -1,6 +1,6 @@
 use super::listeners::listeners_of_kind;
 use crate::facts::{CommonFacts, ConsulFacts, ListenerKind};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -17,8 +17,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Set ports.grpc = -1 and ports.grpc_tls = 8503, with certificates in tls.grpc or tls.defaults. Move \
+        remedy: Fix::new(
+            "Set ports.grpc = -1 and ports.grpc_tls = 8503, with certificates in tls.grpc or tls.defaults. Move \
                  the proxies to the new port first.",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_settings, is_true, need_property};
 use crate::facts::{CommonFacts, ListenerKind, Member, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Prohibition, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -17,8 +17,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Set fips-mode=false (or accept the risk), keep ssl.hostnameVerification and \
+        remedy: Fix::changing_members(
+            "Set fips-mode=false (or accept the risk), keep ssl.hostnameVerification and \
                  ssl.quorum.hostnameVerification at true, and restart the servers one at a time.",
+        ),
     }],
 };
 
@@ -73,8 +75,8 @@ fn check_certificate_reload(member: &ZookeeperMember, facts: &CommonFacts, tally
         // The default of every version: worth knowing before the certificates expire.
         let message = "a renewed certificate is used only after a restart ({settings} off)";
         tally.add_problem(Problem::new(Severity::Info, message).with_value("settings", off).with_remedy(
-            "Set sslQuorumReloadCertFiles=true (3.5.5 and later) and client.certReload=true (3.7.2, 3.8.6, 3.9.0 and \
-             later).",
+            Fix::new("Set sslQuorumReloadCertFiles=true (3.5.5 and later) and client.certReload=true (3.7.2, 3.8.6, 3.9.0 and \
+             later)."),
         ));
     }
 }
@@ -101,9 +103,9 @@ fn check_stale_certificates(
             let problem = Problem::new(Severity::Critical, message)
                 .with_value("kind", kind.name())
                 .with_value("path", store.path.as_str())
-                .with_remedy(
+                .with_remedy(Fix::new(
                     "Put a valid certificate into the key store. Keep the server running until then.",
-                );
+                ));
             tally.add_problem(problem.with_prohibitions([Prohibition::Restart]));
         } else {
             let message =
@@ -112,10 +114,10 @@ fn check_stale_certificates(
                 .with_value("kind", kind.name())
                 .with_value("path", store.path.as_str())
                 .with_value("served_until", served.not_after.to_string());
-            tally.add_problem(problem.with_remedy(
+            tally.add_problem(problem.with_remedy(Fix::changing_members(
                 "Restart the servers one at a time. To reload certificates automatically, set \
                  sslQuorumReloadCertFiles=true and client.certReload=true.",
-            ));
+            )));
         }
     }
 }

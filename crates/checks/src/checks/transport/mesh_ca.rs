@@ -1,6 +1,6 @@
 use crate::checks::consul_helpers::counter;
 use crate::facts::{CommonFacts, ConsulFacts, Observed, Reason, ReasonKind};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const MESH_WARN: Threshold = Threshold {
@@ -25,7 +25,9 @@ pub(super) const CHECK: Check = Check {
     sources: &["Consul API reference: /v1/connect/ca/roots"],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Rotate the CA: `consul connect ca set-config`. Services get new certificates automatically.",
+        remedy: Fix::new(
+            "Rotate the CA: `consul connect ca set-config`. Services get new certificates automatically.",
+        ),
     }],
 };
 
@@ -95,7 +97,7 @@ mod tests {
         unread.consul_facts_mut().roots = Observed::unknown("no answer");
         assert_unknown(&CHECK, &unread, Severity::Warning);
         unread.consul_facts_mut().roots =
-            Observed::unknown("server-error: Connect must be enabled in order to …");
+            Observed::unknown(Reason::new(ReasonKind::MeshDisabled, "Connect must be enabled in order to …"));
         assert!(matches!(unread.run_check(&CHECK), Outcome::NothingToCheck(_)));
     }
 }

@@ -1,6 +1,6 @@
 use super::listeners::{judge_listeners, listeners_of_kind};
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, ListenerKind, Member};
-use crate::finding::{Check, Family, Outcome, Problem, Rule};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -20,12 +20,16 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Restart the members one at a time with --peer-client-cert-auth --peer-trusted-ca-file=CA. Use \
+            remedy: Fix::changing_members(
+                "Restart the members one at a time with --peer-client-cert-auth --peer-trusted-ca-file=CA. Use \
                      a CA that signs only peer certificates.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Set tls.internal_rpc.verify_incoming = true and restart the servers one at a time.",
+            remedy: Fix::changing_members(
+                "Set tls.internal_rpc.verify_incoming = true and restart the servers one at a time.",
+            ),
         },
     ],
 };

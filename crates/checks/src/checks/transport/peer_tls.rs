@@ -1,7 +1,7 @@
 use super::listeners::judge_listeners;
 use crate::checks::zookeeper_helpers::all_standalone;
 use crate::facts::{CommonFacts, ListenerKind, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -22,26 +22,30 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Set sslQuorum=true, ssl.quorum.keyStore.location and ssl.quorum.trustStore.location, in three \
+            remedy: Fix::changing_members(
+                "Set sslQuorum=true, ssl.quorum.keyStore.location and ssl.quorum.trustStore.location, in three \
                      rolling restarts with portUnification (zookeeperAdmin.md, \"Upgrading existing non-TLS \
                      cluster\").",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Nothing to do: Vault makes the certificates of its cluster port itself.",
+            remedy: Fix::new("Nothing to do: Vault makes the certificates of its cluster port itself."),
         },
         Rule::Common {
             judge,
             remedy: Remedy {
-                consul: "Turn on TLS between the agents in three steps, one agent at a time: first the certificates \
+                consul: Fix::new(
+                    "Turn on TLS between the agents in three steps, one agent at a time: first the certificates \
                          everywhere, then tls.internal_rpc.verify_outgoing = true everywhere, then \
                          tls.internal_rpc.verify_incoming = true.",
+                ),
                 // Its cluster port always has mutual TLS, with certificates that it makes itself.
                 vault: Remedy::NO_RULE,
-                ..Remedy::same(
+                ..Remedy::same(Fix::changing_members(
                     "Give each member --peer-cert-file and --peer-key-file, change its peer URL to https:// with \
                      `quorate member update MEMBER --peer-urls=URL`, and restart it before the next one.",
-                )
+                ))
             },
         },
     ],

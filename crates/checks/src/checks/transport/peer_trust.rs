@@ -1,10 +1,12 @@
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Member, PeerFiles, Reason, ZookeeperFacts};
-use crate::finding::{Check, Family, Gap, Outcome, Problem, Prohibition, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Gap, Outcome, Problem, Prohibition, Rule, Severity};
 use crate::policy::Policy;
 use crate::start::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
-const REMEDY: &str = "Do not restart it yet. Put the old files back, or change the CA in three rolling restarts: trust both CAs, use the \
-                      new certificates, drop the old CA.";
+const REMEDY: Fix = Fix::changing_members(
+    "Do not restart it yet. Put the old files back, or change the CA in three rolling restarts: trust both CAs, use the \
+                      new certificates, drop the old CA.",
+);
 
 pub(super) const CHECK: Check = Check {
     slug: "peer-trust",
@@ -83,7 +85,10 @@ fn judge_files<'a>(own: &Member, files: &'a PeerFiles, others: &[&TrustingPeer<'
     if let Some(why) = &files.unfit {
         let problem =
             problem("it cannot start with its TLS files for peers: {why}").with_value("why", why.as_str());
-        return Some(problem.with_remedy("Do not restart it yet. Put the right files in place."));
+        return Some(
+            problem
+                .with_remedy(Fix::changing_members("Do not restart it yet. Put the right files in place.")),
+        );
     }
     let Distrust { kind, peer, issuer, ca_file } = find_distrust(Some(own), files, others)?;
     let found = match kind {

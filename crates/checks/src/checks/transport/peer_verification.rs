@@ -1,6 +1,6 @@
 use super::listeners::listeners_of_kind;
 use crate::facts::{Certificate, CommonFacts, ConsulFacts, ListenerKind};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -14,8 +14,10 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://developer.hashicorp.com/consul/docs/security/encryption/mtls"],
     rules: &[Rule::Consul {
         judge,
-        remedy: "Set tls.internal_rpc.verify_outgoing and verify_server_hostname = true. The server certificates \
+        remedy: Fix::new(
+            "Set tls.internal_rpc.verify_outgoing and verify_server_hostname = true. The server certificates \
                  must contain the name server.DATACENTER.DOMAIN.",
+        ),
     }],
 };
 

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{all_standalone, is_true};
 use crate::facts::{CommonFacts, Observed, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -18,8 +18,10 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Allow the quorum and election ports (2888, 3888) in the firewall only between the servers. Require \
+        remedy: Fix::new(
+            "Allow the quorum and election ports (2888, 3888) in the firewall only between the servers. Require \
                  certificates (sslQuorum=true) or SASL (quorum.auth.serverRequireSasl=true) on them.",
+        ),
     }],
 };
 

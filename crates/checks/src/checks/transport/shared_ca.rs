@@ -1,6 +1,6 @@
 use super::listeners::listeners_of_kind;
 use crate::facts::{CommonFacts, ListenerKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -16,13 +16,19 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Use a CA that signs only peer certificates, or restrict them with --peer-cert-allowed-cn or \
+            etcd: Fix::new(
+                "Use a CA that signs only peer certificates, or restrict them with --peer-cert-allowed-cn or \
                    --peer-cert-allowed-hostname.",
-            zookeeper: "Sign the servers' certificates with a CA that signs nothing else \
+            ),
+            zookeeper: Fix::new(
+                "Sign the servers' certificates with a CA that signs nothing else \
                         (ssl.quorum.trustStore.location with only that CA), and keep \
                         ssl.quorum.hostnameVerification on.",
-            consul: "Keep verify_server_hostname on: it stops a client agent's certificate from being used as a \
+            ),
+            consul: Fix::new(
+                "Keep verify_server_hostname on: it stops a client agent's certificate from being used as a \
                      server's. Or sign the certificates of API clients with another CA.",
+            ),
             // It makes the certificates of its cluster port itself.
             vault: Remedy::NO_RULE,
         },

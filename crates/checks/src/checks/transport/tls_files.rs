@@ -2,7 +2,7 @@ use crate::facts::{
     CommonFacts, ConsulFacts, ConsulSettings, ListenerKind, Member, ServerActivity, StartTls, TlsKeyPair,
 };
 use crate::finding::{
-    Check, Family, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value, each_member,
+    Check, Family, Fix, Outcome, Problem, Prohibition, Remedy, Rule, Severity, Tally, Value, each_member,
 };
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -24,15 +24,18 @@ pub(in crate::checks) const CHECK: Check = Check {
     rules: &[
         Rule::Consul {
             judge,
-            remedy: "Issue a new certificate and key with the name server.DATACENTER.DOMAIN, replace both files, and \
+            remedy: Fix::changing_members(
+                "Issue a new certificate and key with the name server.DATACENTER.DOMAIN, replace both files, and \
                  run `consul reload` on one server at a time.",
+            ),
         },
         Rule::Common { judge: |facts, _, _| judge_hosts(facts), remedy: Remedy::same(REPAIR_FILES) },
     ],
 };
 
-const REPAIR_FILES: &str =
-    "Install a certificate with its own key, or put the old files back. Do not restart the server before.";
+const REPAIR_FILES: Fix = Fix::changing_members(
+    "Install a certificate with its own key, or put the old files back. Do not restart the server before.",
+);
 
 const NOT_READ: &str = "no server with TLS has `host`, `data_dir` and `service` in the config file";
 
@@ -141,7 +144,7 @@ fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettin
             .with_value("file", pair.cert_file.as_str())
             .with_value("served", Value::Time(served.not_after))
             .with_value("held", Value::Time(leaf.not_after));
-        tally.add_problem(problem.with_remedy("Reload the agent: `consul reload`."));
+        tally.add_problem(problem.with_remedy(Fix::new("Reload the agent: `consul reload`.")));
     }
 }
 

@@ -1,7 +1,7 @@
 use super::listeners::severity_by_reach;
 use crate::checks::NEEDS_DEEP;
 use crate::facts::{CommonFacts, Listener, Member, ReasonKind, WEAK_CIPHER};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 
@@ -23,12 +23,20 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Start etcd with --tls-min-version=TLS1.2 (3.4.25, 3.5.8 and later), or upgrade etcd. To turn off \
+            etcd: Fix::changing_members(
+                "Start etcd with --tls-min-version=TLS1.2 (3.4.25, 3.5.8 and later), or upgrade etcd. To turn off \
                    RC4 and 3DES, list the allowed ciphers: --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,…",
-            zookeeper: "Set ssl.enabledProtocols and ssl.quorum.enabledProtocols to TLSv1.2,TLSv1.3, and restart \
+            ),
+            zookeeper: Fix::changing_members(
+                "Set ssl.enabledProtocols and ssl.quorum.enabledProtocols to TLSv1.2,TLSv1.3, and restart \
                         the servers one at a time.",
-            consul: "Set tls.defaults.tls_min_version = \"TLSv1_2\", then reload or restart the agents.",
-            vault: "Remove tls_min_version from the listener, then restart and unseal one server at a time.",
+            ),
+            consul: Fix::changing_members(
+                "Set tls.defaults.tls_min_version = \"TLSv1_2\", then reload or restart the agents.",
+            ),
+            vault: Fix::changing_members(
+                "Remove tls_min_version from the listener, then restart and unseal one server at a time.",
+            ),
         },
     }],
 };

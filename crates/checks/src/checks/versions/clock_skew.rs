@@ -1,5 +1,5 @@
 use crate::facts::{ClockOffset, CommonFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -15,7 +15,7 @@ const CRITICAL: Threshold = Threshold {
     source: "our own: large enough for new certificates and tokens to be rejected",
 };
 
-const REMEDY: &str = "Check the time service on the member (`chronyc tracking`, `timedatectl`).";
+const REMEDY: Fix = Fix::new("Check the time service on the member (`chronyc tracking`, `timedatectl`).");
 
 pub(super) const CHECK: Check = Check {
     slug: "clock-skew",
@@ -58,9 +58,9 @@ fn judge_clocks(facts: &CommonFacts, policy: &Policy, at_worst: Severity) -> Out
         let (_, clock, severity) = wrong[0];
         let message = "the clocks of all members are {offset} {way} this machine's clock: probably this machine's clock \
                        is wrong";
-        tally.add_problem(skew_problem(severity, message, clock).with_remedy(
+        tally.add_problem(skew_problem(severity, message, clock).with_remedy(Fix::new(
             "Check the time service of the machine that runs quorate (`chronyc tracking`, `timedatectl`).",
-        ));
+        )));
     } else {
         for (member, clock, severity) in wrong {
             let message = "its clock is {offset} {way} this machine's clock";

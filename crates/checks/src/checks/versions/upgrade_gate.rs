@@ -1,5 +1,5 @@
 use crate::facts::{EtcdDatabase, EtcdFiles, EtcdFilesKind, MembershipDriftKind, Reason};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -16,16 +16,20 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::EtcdFile {
         judge,
-        remedy: "Upgrade every member to 3.5.26 or later (the upgrade guide asks for 3.5.32) and restart it: it \
+        remedy: Fix::changing_members(
+            "Upgrade every member to 3.5.26 or later (the upgrade guide asks for 3.5.32) and restart it: it \
                  repairs its stored membership. Then check the data directory of each member again before the \
                  upgrade to 3.6.",
+        ),
     }],
 };
 
-const REMOVE_V2_KEYS: &str = "Stay on 3.5. Move the clients of the v2 API and their keys to the v3 API. Then, with --enable-v2, \
+const REMOVE_V2_KEYS: Fix = Fix::changing_members(
+    "Stay on 3.5. Move the clients of the v2 API and their keys to the v3 API. Then, with --enable-v2, \
                               delete the v2 keys (`ETCDCTL_API=2 etcdctl rm --recursive /KEY`), let every member write a \
                               snapshot (--snapshot-count), and check again. Do not replace the member instead: a new member \
-                              receives the keys from the leader.";
+                              receives the keys from the leader.",
+);
 
 fn judge(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
     let is_other = database.cluster_version.as_deref().is_some_and(|version| !version.starts_with("3.5."));
@@ -167,6 +171,9 @@ mod tests {
             unreachable!("found")
         };
         let remedy = problems[0].remedy.expect("a remedy");
-        assert!(remedy.contains("Move the clients") && remedy.contains("receives the keys"), "{remedy}");
+        assert!(
+            remedy.text.contains("Move the clients") && remedy.text.contains("receives the keys"),
+            "{remedy:?}"
+        );
     }
 }

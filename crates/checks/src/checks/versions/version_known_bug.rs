@@ -6,7 +6,7 @@ use super::release::{
 use super::releases::{Bug, BugList, SystemReleases, known_releases};
 use crate::checks::consul_helpers::runs_enterprise;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, VaultFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -27,22 +27,30 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Take a snapshot, then upgrade to the newest patch release of the same release line, one member \
+            remedy: Fix::changing_members(
+                "Take a snapshot, then upgrade to the newest patch release of the same release line, one member \
                      at a time.",
+            ),
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Back up the data, then upgrade to the newest patch release of the same release line, one \
+            remedy: Fix::changing_members(
+                "Back up the data, then upgrade to the newest patch release of the same release line, one \
                      server at a time, the leader last.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Take a backup, read the upgrade notes, then upgrade to the newest release, one server at a time, the active one last.",
+            remedy: Fix::changing_members(
+                "Take a backup, read the upgrade notes, then upgrade to the newest release, one server at a time, the active one last.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Take a snapshot, then upgrade to the newest patch release of the same release line, one server \
+            remedy: Fix::changing_members(
+                "Take a snapshot, then upgrade to the newest patch release of the same release line, one server \
                      at a time, the leader last.",
+            ),
         },
     ],
 };
@@ -129,9 +137,11 @@ fn release_problem(
     if unfixed > 0 { problem.with_remedy(UPGRADE_TO_LATER_LINE) } else { problem }
 }
 
-const UPGRADE_TO_LATER_LINE: &str = "Back up the data, then upgrade to the newest patch release of a later release \
+const UPGRADE_TO_LATER_LINE: Fix = Fix::changing_members(
+    "Back up the data, then upgrade to the newest patch release of a later release \
                                      line, one minor version and one member at a time: this line will not get all \
-                                     fixes.";
+                                     fixes.",
+);
 
 #[cfg(test)]
 mod tests {

@@ -3,7 +3,7 @@ use super::release::{
     group_zookeeper_servers,
 };
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Observed, Reason, VaultFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
 
@@ -26,23 +26,31 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Finish the upgrade: upgrade every member to the newest version in the cluster, one at a time \
+            remedy: Fix::changing_members(
+                "Finish the upgrade: upgrade every member to the newest version in the cluster, one at a time \
                      (`quorate restart --command COMMAND`).",
+            ),
         },
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Finish the upgrade: upgrade every server to the newest version in the ensemble, one at a time, \
+            remedy: Fix::changing_members(
+                "Finish the upgrade: upgrade every server to the newest version in the ensemble, one at a time, \
                      the leader last.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Finish the upgrade: upgrade every server to the newest version in the datacenter, one at a \
+            remedy: Fix::changing_members(
+                "Finish the upgrade: upgrade every server to the newest version in the datacenter, one at a \
                      time, the leader last.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Finish the upgrade: upgrade the standbys one at a time, and the active server last. Never let an \
+            remedy: Fix::changing_members(
+                "Finish the upgrade: upgrade the standbys one at a time, and the active server last. Never let an \
                     older version become active again.",
+            ),
         },
     ],
 };
@@ -61,7 +69,7 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
         Some(target) => tally.add_problem(
             Problem::new(Severity::Warning, "a downgrade to {target} is in progress")
                 .with_value("target", target.as_str())
-                .with_remedy("Finish the downgrade, or cancel it: `etcdctl downgrade cancel`."),
+                .with_remedy(Fix::new("Finish the downgrade, or cancel it: `etcdctl downgrade cancel`.")),
         ),
         // A downgrade lowers the cluster version first.
         None => check_cluster_version(etcd, common, *oldest, &mut tally),
@@ -98,8 +106,8 @@ fn check_cluster_version(etcd: &EtcdFacts, common: &CommonFacts, oldest: Release
                 .with_value("cluster", format!("{}.{}", agreed.major, agreed.minor))
                 .with_value("oldest", oldest.to_string());
             tally.add_problem(problem.with_remedy(
-                "The cluster version stays behind only while a member with the older minor version is in the member \
-                 list: look for a member that does not answer, and check the leader's log.",
+                Fix::new("The cluster version stays behind only while a member with the older minor version is in the member \
+                 list: look for a member that does not answer, and check the leader's log."),
             ));
         }
         None => {
@@ -169,9 +177,9 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
                        protocol 3";
         let protocols: Vec<String> = protocols.iter().map(u64::to_string).collect();
         let problem = Problem::new(severity, message).with_value("protocols", protocols);
-        tally.add_problem(problem.with_remedy(
+        tally.add_problem(problem.with_remedy(Fix::changing_members(
             "Remove raft_protocol from the configuration of the servers, one server at a time.",
-        ));
+        )));
     }
     tally.add_evidence("version", newest.to_string());
     tally.into_outcome()

@@ -4,7 +4,7 @@ use super::release::{
 use super::releases::{Support, SystemReleases, known_releases};
 use crate::checks::consul_helpers::runs_enterprise;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, VaultFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -26,22 +26,30 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Take a snapshot, then upgrade one minor version at a time (3.4 → 3.5 → 3.6), one member at a \
+            remedy: Fix::changing_members(
+                "Take a snapshot, then upgrade one minor version at a time (3.4 → 3.5 → 3.6), one member at a \
                      time.",
+            ),
         },
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Back up the data, then upgrade to the newest patch release of a supported release line, one \
+            remedy: Fix::changing_members(
+                "Back up the data, then upgrade to the newest patch release of a supported release line, one \
                      server at a time, the leader last.",
+            ),
         },
         Rule::Vault {
             judge: judge_vault,
-            remedy: "Take a backup, read the upgrade notes, then upgrade to the newest release, one server at a time, the active one last.",
+            remedy: Fix::changing_members(
+                "Take a backup, read the upgrade notes, then upgrade to the newest release, one server at a time, the active one last.",
+            ),
         },
         Rule::Consul {
             judge: judge_consul,
-            remedy: "Take a snapshot, then upgrade one minor version at a time as the upgrade notes say: servers \
+            remedy: Fix::changing_members(
+                "Take a snapshot, then upgrade one minor version at a time as the upgrade notes say: servers \
                      before clients, one server at a time.",
+            ),
         },
     ],
 };
@@ -87,9 +95,9 @@ fn report_unsupported(
                 "{version} on {members} is newer than the versions that this program knows (as of {date})",
             )
             .with_value("date", known_releases().known_as_of.as_str())
-            .with_remedy(
+            .with_remedy(Fix::changing_members(
                 "Read its release notes for known bugs, and upgrade quorate when there is a newer version.",
-            ),
+            )),
             Support::Until(day) => {
                 Problem::new(Severity::Info, "{version} on {members} gets fixes until {date}")
                     .with_value("date", day)

@@ -1,12 +1,12 @@
 //! What follows from a fault of a machine or a network, whichever it is: waits, elections, lost sessions, and members that are out.
 
+use crate::advice::{Advice, advice};
 use crate::explain::answer::HarmKind;
 use crate::explain::evidence::{Evidence, Period, overlaps};
 use crate::explain::harm::{outage, waits};
 use crate::facts::BackendKind;
 use crate::facts::history::{Election, ElectionCause, SignKind};
 use crate::facts::{Member, Role};
-use crate::quote::command_line;
 use jiff::SignedDuration;
 use std::collections::BTreeSet;
 
@@ -88,7 +88,7 @@ pub(super) fn claim_absence(
 }
 
 /// First aid where the leader has a fault that a follower does not have.
-pub(super) fn move_leader(affected: &BTreeSet<&str>, evidence: &Evidence<'_>) -> Option<String> {
+pub(super) fn move_leader(affected: &BTreeSet<&str>, evidence: &Evidence<'_>) -> Option<Advice> {
     let followers =
         evidence.facts?.common.members.iter().filter(|member| member.role == Role::Follower && member.voter);
     let spare = followers
@@ -96,11 +96,8 @@ pub(super) fn move_leader(affected: &BTreeSet<&str>, evidence: &Evidence<'_>) ->
         .find(|name| !affected.contains(name.as_str()) && !name.starts_with('-'))?;
     affected.iter().find(|name| evidence.leads(name))?;
     match evidence.backend {
-        BackendKind::Etcd => Some(format!(
-            "Let another member lead: `{}`.",
-            command_line("quorate member lead", &[&spare.replace('`', "")])
-        )),
-        BackendKind::Vault => Some("Let another server lead: `vault operator step-down`.".to_owned()),
+        BackendKind::Etcd => Some(advice!("Let another member lead: `quorate member lead {spare}`.", spare)),
+        BackendKind::Vault => Some("Let another server lead: `vault operator step-down`.".into()),
         BackendKind::Zookeeper | BackendKind::Consul => None,
     }
 }

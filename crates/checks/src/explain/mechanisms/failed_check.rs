@@ -46,10 +46,12 @@ pub(super) fn quote_finding(mechanism: &str, failed: &FailedCheck, evidence: &Ev
         ))
     });
     // While voters are missing, a remedy can only point to that of another check.
-    let remedy = failed.remedy.as_deref().unwrap_or_default();
-    let first = evidence.failed.iter().find(|other| remedy.contains(&format!(": see {}.", other.check)));
+    let first = evidence.failed.iter().find(|other| Some(other.check) == failed.refers_to);
     Explanation {
-        first_aid: first.and_then(|first| first.remedy.as_deref()).unwrap_or(remedy).to_owned(),
+        first_aid: first
+            .and_then(|first| first.remedy.clone())
+            .or_else(|| failed.remedy.clone())
+            .unwrap_or_default(),
         ..explanation.absorbing(&[failed.check])
     }
 }

@@ -8,10 +8,10 @@ use super::streams::{CountingReader, HashingReader};
 use super::tar::{self, TarReader};
 use super::{META_FILE, SEALED_SUMS_FILE, STATE_FILE, SUMS_FILE};
 use crate::facts::ConsulChecksum;
+use crate::format::gzip::decode_gzip;
 use crate::format::sha256::Sha256;
 use crate::format::source::{Damage, Damages, Location, Source, SourceReader};
 use crate::value::format_hex;
-use flate2::bufread::MultiGzDecoder;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read};
@@ -49,7 +49,7 @@ pub(in crate::format) fn read_archive<S: Default>(
     let compressed = bytes.fill_buf().is_ok_and(|first| first.starts_with(&[0x1f, 0x8b]));
     let mut parts = ArchiveParts::default();
     let read = if compressed {
-        let mut plain = BufReader::with_capacity(CHUNK, MultiGzDecoder::new(bytes));
+        let mut plain = BufReader::with_capacity(CHUNK, decode_gzip(bytes));
         parts.read_files(&mut plain, reader)
     } else {
         parts.read_files(&mut bytes, reader)
@@ -87,7 +87,7 @@ pub(in crate::format) fn read_state_file<T>(
     let mut bytes = BufReader::with_capacity(CHUNK, SourceReader::new(source));
     let compressed = bytes.fill_buf().is_ok_and(|first| first.starts_with(&[0x1f, 0x8b]));
     let read = if compressed {
-        find_state_file(&mut BufReader::with_capacity(CHUNK, MultiGzDecoder::new(bytes)), read)
+        find_state_file(&mut BufReader::with_capacity(CHUNK, decode_gzip(bytes)), read)
     } else {
         find_state_file(&mut bytes, read)
     };

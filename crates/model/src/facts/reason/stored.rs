@@ -18,7 +18,7 @@ pub(super) enum StoredReason {
 }
 
 /// What the releases up to 0.4.0 wrote for each kind. These words are history: they do not follow the messages of today.
-const RELEASED_WORDS: [(&str, ReasonKind); 29] = [
+const RELEASED_WORDS: [(&str, ReasonKind); 30] = [
     ("no member ", ReasonKind::NobodyToAsk),
     ("no server ", ReasonKind::NobodyToAsk),
     ("no voter ", ReasonKind::NobodyToAsk),
@@ -33,6 +33,7 @@ const RELEASED_WORDS: [(&str, ReasonKind); 29] = [
     ("ACL not found", ReasonKind::UnknownToken),
     ("primary-dc-down", ReasonKind::PrimaryDatacenterDown),
     ("Connect must be enabled", ReasonKind::MeshDisabled),
+    ("Raft leader not found in server lookup mapping", ReasonKind::UntrackedLeader),
     ("it refuses requests", ReasonKind::RefusesRequests),
     ("is not in 4lw.commands.whitelist", ReasonKind::NotWhitelisted),
     ("no AdminServer answers", ReasonKind::NoAdminServer),

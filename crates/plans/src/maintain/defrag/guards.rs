@@ -1,7 +1,7 @@
 //! When a defragmentation would do harm, or would not help.
 
 use super::Defrag;
-use crate::advice::Advice;
+use crate::advice::{Advice, QuorateCommand, advice};
 use crate::facts::{EtcdDatabase, EtcdPrefix, Facts, Quota, parse_alarm};
 use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -201,9 +201,9 @@ impl Defrag<'_> {
                     "the learner {} cannot be defragmented, and would raise the alarm again",
                     learner.label()
                 ),
-                format!(
-                    "Give it a vote first, or remove it: `{}`.",
-                    crate::quote::command_line("quorate member promote", &[&learner.label()])
+                advice!(
+                    "Give it a vote first, or remove it: {promote}.",
+                    promote = QuorateCommand::new("member promote").operand(learner.label())
                 ),
             )),
             None => Ok(()),

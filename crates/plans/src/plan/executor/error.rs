@@ -22,7 +22,11 @@ pub enum ExecutionError {
     Outdated { step: String, why: String },
     /// The server of this step was not started.
     #[error("step {step}: {why}")]
-    HarmfulStart { step: String, why: String },
+    HarmfulStart {
+        step: String,
+        #[source]
+        why: ErrorChain,
+    },
     /// Something could not be seen.
     #[error("step {step}: cannot check whether {what}: {why}")]
     CannotSee {

@@ -79,7 +79,8 @@ async fn wait_for_ready_container(driver: &LiveDriver, names: &[String]) -> Resu
             }
         }
         if limit.remaining().is_zero() {
-            bail!("the members serve, but no pod is ready, so no client reaches them: see `quorate check`");
+            return Err(format_err!("the members serve, but no pod is ready, so no client reaches them")
+                .advise("see `quorate check`"));
         }
         if notice.take_if(|at| at.remaining().is_zero()).is_some() {
             driver.notify("waiting: no pod is ready yet");

@@ -92,7 +92,11 @@ pub(super) fn check_quorum(
                     "{} has the old volume, and may have newer data than the backup",
                     old.join(" and ")
                 );
-                return refuse(why, "Leave out --snapshot. Only if that data is lost too, name all members with --assume-dead.".into());
+                return refuse(
+                    why,
+                    crate::recover::lost_members::advise_to_omit_backup("Leave out --snapshot: ")
+                        .and("Only if that data is lost too, name all members with --assume-dead."),
+                );
             }
             found.new
         }

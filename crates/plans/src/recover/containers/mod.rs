@@ -12,7 +12,6 @@ mod together;
 use super::observe::{SeenCluster, complete_situation};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::Situation;
-use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 use crate::hazard::{Hazard, HazardName};
 
@@ -199,7 +198,7 @@ pub(super) fn check_site(name: &str, sites: &BTreeMap<String, Site>) -> Result<(
     let (why, instead) = match sites.get(name).map(|site| site.running.reason().or(site.disk.reason())) {
         Some(None) => return Ok(()),
         Some(Some(why)) => {
-            let (why, advice) = ErrorChain::from(why.clone()).split_advice();
+            let (why, advice) = why.split_advice();
             let usual =
                 "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.";
             (why, advice.unwrap_or_else(|| usual.into()))

@@ -1,6 +1,7 @@
 //! What to type if the journal of an unfinished recovery is lost.
 
 use super::{Site, Situation};
+use crate::advice::{Advice, advice};
 use crate::host::HostSpec;
 use crate::plan::move_files_command;
 use crate::plan::run_files::{FINISHED, MOVING, RESTORED, ROLLED_BACK, run_path};
@@ -9,17 +10,17 @@ use crate::recover::earlier_runs::UnfinishedRun;
 use crate::service::ServiceVerb;
 use std::path::Path;
 
-pub(in crate::recover) fn advise_without_journal(found: &[&UnfinishedRun], situation: &Situation) -> String {
+pub(in crate::recover) fn advise_without_journal(found: &[&UnfinishedRun], situation: &Situation) -> Advice {
     let sites = || found.iter().filter_map(|one| Some((*one, situation.sites.get(&one.member)?)));
     if let Some((one, site)) = sites().find(|(one, site)| has_new_data(one, site)) {
         let start = site.service.commands(ServiceVerb::Start);
         let over = touch_command(&run_path(&one.left.data_name, &one.run, FINISHED));
-        return format!(
-            "{} contains the recovered data, which is newer than all other data. Start its server: `{}`. Add the \
-             other members with `quorate member add --peer-urls=URL NAME`. Then mark the recovery as finished: `{}`.",
-            site.data_dir.display(),
-            to_command_line(site, &start),
-            to_command_line(site, &[over])
+        return advice!(
+            "{data_dir} contains the recovered data, which is newer than all other data. Start its server: `{start}`. Add the \
+             other members with `quorate member add --peer-urls=URL NAME`. Then mark the recovery as finished: `{over}`.",
+            data_dir = site.data_dir.display().to_string(),
+            start = to_command_line(site, &start),
+            over = to_command_line(site, &[over])
         );
     }
     let mut lines = Vec::new();
@@ -36,8 +37,7 @@ pub(in crate::recover) fn advise_without_journal(found: &[&UnfinishedRun], situa
     }
     format!(
         "move the old data back to its place, and mark the recovery as rolled back: {}. Then make a new plan.",
-        lines.join(", ")
-    )
+        lines.join(", ")).into()
 }
 
 /// Whether the restored data is in its place already.

@@ -2,10 +2,10 @@
 
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{RecoveryChoice, Refusal, Site};
+use crate::advice::QuorateCommand;
 use crate::facts::{Member, Reason};
 use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
-use crate::plan::{DataLoss, MemberOutcome, MemberPlan};
-use crate::quote;
+use crate::plan::{DataLoss, LaterCommand, MemberOutcome, MemberPlan};
 use crate::recover::expected_loss::{LeftVoters, describe_loss_with_backup};
 use crate::recover::lost_members::{describe_unusable_hosts, refuse_undecided};
 use crate::recover::token_risk::TokenRisk;
@@ -60,21 +60,23 @@ impl RecoveryChoice<'_> {
             host: Some(site.host.clone()),
             data_dir: Some(site.data_dir.clone()),
             urls: Vec::new(),
-            add: Some(quote::command_line("quorate member add --peer-urls=PEER_URL", &[name])),
+            add: Some(LaterCommand::Quorate(
+                QuorateCommand::new("member add --peer-urls=PEER_URL").operand(name),
+            )),
         };
         unknown.map(describe).collect()
     }
 
     /// `None` when another member takes its place.
-    fn command_to_add(&self, member: &Member) -> Option<String> {
+    fn command_to_add(&self, member: &Member) -> Option<LaterCommand> {
         if self.destination.replaces(self.situation, member) {
             return None;
         }
         if self.seed.site.is_static_pod() {
-            return Some(PRINT_JOIN_COMMAND.into());
+            return Some(LaterCommand::Line(PRINT_JOIN_COMMAND.into()));
         }
-        let urls = quote::shell_join(&[format!("--peer-urls={}", member.peer_urls.join(","))]);
-        Some(quote::command_line(&format!("quorate member add {urls}"), &[&member.label()]))
+        let add = QuorateCommand::new("member add").with("--peer-urls", &member.peer_urls);
+        Some(LaterCommand::Quorate(add.operand(member.label())))
     }
 
     pub(super) fn expected_loss(&self) -> Result<DataLoss, Refusal> {

@@ -26,7 +26,7 @@ pub fn find_enclosing_member<'a>(place: &Path, target: &'a Target) -> Option<(&'
 pub(super) fn judge_place(place: &Path, target: &Target, notes: &mut Vec<String>) -> Option<Obstacle> {
     if let Some((name, dir)) = find_enclosing_member(place, target) {
         let why = format!("the backups are in {}, so they are lost with the data of {name}", dir.display());
-        return Some(Obstacle { why, fix: MOVE_THEM.to_owned() });
+        return Some(Obstacle { why, fix: MOVE_THEM.into() });
     }
     let (place, dirs) = (place.canonicalize().ok()?, list_local_dirs(target));
     let find_device = |path: &Path| path.metadata().ok().map(|about| about.dev());

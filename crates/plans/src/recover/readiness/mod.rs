@@ -13,7 +13,9 @@ pub use backup_place::find_enclosing_member;
 use super::given_backup::ReadBackup;
 use super::planning::{QUERY_TIMEOUT, Surroundings, check_credentials};
 use super::situation::Situation;
+use super::trial::NothingStopped;
 use super::trial::Trial;
+use crate::advice::{Advice, advice};
 use crate::consent::Consent;
 use crate::error::format_err;
 use crate::facts::Member;
@@ -40,31 +42,31 @@ pub struct Obstacle {
     /// A phrase.
     pub why: String,
     /// Sentences.
-    pub fix: String,
+    pub fix: Advice,
 }
 
 impl Obstacle {
     fn of_backup(self) -> Obstacle {
-        let fix = format!("{} Save a new backup: `quorate backup`.", self.fix);
-        Obstacle { fix: fix.trim_start().to_owned(), ..self }
+        Obstacle { fix: self.fix.and("Save a new backup: `quorate backup`."), ..self }
     }
 
     /// The refusal of a trial, for a drill.
     pub fn from_trial(failure: Failure) -> Obstacle {
+        let bare = failure.error.find().map(|NothingStopped(why)| why.to_string());
         let Obstacle { why, fix } = failure.into();
-        let why = why.trim_end_matches(". Nothing was stopped").to_owned();
-        let fix = format!("For this backup, `quorate recover` would advise: {fix}");
+        let why = bare.unwrap_or(why);
+        let fix = Advice::from("For this backup, `quorate recover` would advise:").and(fix);
         Obstacle { why, fix }.of_backup()
     }
 
     pub(super) fn from_defect(hazard: &Hazard) -> Obstacle {
         let HazardRecord { harm, evidence, .. } = &hazard.record;
-        Obstacle { why: format!("{harm}, because {evidence}"), fix: String::new() }.of_backup()
+        Obstacle { why: format!("{harm}, because {evidence}"), fix: Advice::default() }.of_backup()
     }
 
     fn list(refusal: &Refusal) -> Vec<Obstacle> {
         let convert = |one: &Refusal| {
-            let obstacle = Obstacle { why: one.why.clone(), fix: one.instead.to_string() };
+            let obstacle = Obstacle { why: one.why.clone(), fix: one.instead.clone() };
             match one.rule {
                 RefusalRule::UnfitSnapshot | RefusalRule::OtherCluster => obstacle.of_backup(),
                 _ => obstacle,
@@ -76,14 +78,12 @@ impl Obstacle {
 
 impl From<Failure> for Obstacle {
     fn from(failure: Failure) -> Obstacle {
-        let sentences: Vec<String> = failure.hints.iter().map(|hint| to_sentence(hint)).collect();
-        Obstacle { why: failure.message, fix: sentences.join(" ") }
+        let (why, advice) = failure.split_advice();
+        Obstacle {
+            why,
+            fix: advice.into_iter().map(Advice::into_sentence).fold(Advice::default(), Advice::and),
+        }
     }
-}
-
-fn to_sentence(hint: &str) -> String {
-    let mut letters = hint.trim_end_matches('.').chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -170,9 +170,10 @@ impl Survey {
         if runs && !survivor.reachable {
             let obstacle = Obstacle {
                 why: format!("{name} runs, but does not answer this machine"),
-                fix: format!(
+                fix: advice!(
                     "If it listens only on loopback, add `tunnel = true` to its `host` in the config file. Otherwise, \
-                     `quorate check` shows why {name} does not answer."
+                     `quorate check` shows why {name} does not answer.",
+                    name
                 ),
             };
             return Precondition::new(what, String::new(), vec![obstacle]);
@@ -240,8 +241,7 @@ impl Survey {
             Ok(true) => obstacles.push(Obstacle {
                 why: "the root key of the backup is not sealed like that of the cluster, as after a rekey"
                     .to_owned(),
-                fix: "Save a new backup. Keep the earlier keys for as long as the earlier backups."
-                    .to_owned(),
+                fix: "Save a new backup. Keep the earlier keys for as long as the earlier backups.".into(),
             }),
             Err(why) if obstacles.is_empty() => {
                 return Precondition::unknown(
@@ -277,7 +277,7 @@ impl Survey {
         obstacles.extend(
             plan.open_hazards
                 .iter()
-                .map(|hazard| Obstacle { why: hazard.record.to_string(), fix: hazard.safe_way.to_string() }),
+                .map(|hazard| Obstacle { why: hazard.record.to_string(), fix: hazard.safe_way.clone() }),
         );
         obstacles.extend(check_credentials(&plan, target).err().map(Obstacle::from));
         for ((host, path), bytes) in list_needed_space(&plan) {
@@ -300,7 +300,7 @@ impl Survey {
                 Err(why) => format!("the free space for {place} is not known: {why}"),
             };
             let fix = "Free disk space: a recovery deletes nothing, so it needs space for the old and the new data.";
-            obstacles.push(Obstacle { why, fix: fix.to_owned() });
+            obstacles.push(Obstacle { why, fix: fix.into() });
         }
         Some(plan)
     }
@@ -313,7 +313,7 @@ fn check_age(situation: &Situation, limit: SignedDuration) -> Option<Obstacle> {
         age.as_hours(),
         limit.as_hours()
     );
-    (age > limit).then(|| Obstacle { why, fix: "Find out why backups have stopped.".to_owned() }.of_backup())
+    (age > limit).then(|| Obstacle { why, fix: "Find out why backups have stopped.".into() }.of_backup())
 }
 
 /// The most bytes that a step requires, by host and path.

@@ -16,7 +16,7 @@ pub(super) fn assess_reboot(situation: &Situation) -> Option<Precondition> {
             Some(BootStart::Automatic) => automatic.push(name),
             Some(BootStart::Manual(manual)) => obstacles.push(Obstacle {
                 why: format!("{name} stays down after a reboot: {}", manual.why),
-                fix: manual.advise(&site.describe_boot_host()),
+                fix: manual.advise(&site.describe_boot_host()).into(),
             }),
             Some(BootStart::Hidden) | None => {}
         }

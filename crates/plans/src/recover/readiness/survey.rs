@@ -2,6 +2,7 @@
 
 use super::suppose::UsableMember;
 use super::{Obstacle, Precondition};
+use crate::advice::Advice;
 use crate::backend::{Backend, ObserveOptions, open_backend};
 use crate::facts::{Facts, Member, TroubleKind};
 use crate::failure::{Failure, FailureKind};
@@ -133,8 +134,12 @@ async fn check_login(
         Err(trouble)
             if matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied) =>
         {
-            let fix = common.backend.profile().words.recovery_login.to_owned();
-            Precondition::new(what, String::new(), vec![Obstacle { why: trouble.to_string(), fix }])
+            let fix = common.backend.profile().words.recovery_login;
+            Precondition::new(
+                what,
+                String::new(),
+                vec![Obstacle { why: trouble.to_string(), fix: fix.into() }],
+            )
         }
         Err(trouble) => Precondition::unknown(what, trouble.to_string()),
     }
@@ -148,10 +153,12 @@ fn judge_token_life(left: SignedDuration, notes: &mut Vec<String>) -> Option<Obs
     );
     let fix = "Without a quorum it cannot be renewed. Give quorate a token that outlasts an outage, and save a backup that has it.";
     if left >= LEAST_TOKEN_LIFE {
-        notes.extend((left < NOTED_TOKEN_LIFE).then(|| format!("{} {fix}", super::to_sentence(&why))));
+        notes.extend(
+            (left < NOTED_TOKEN_LIFE).then(|| format!("{} {fix}", Advice::from(why.clone()).into_sentence())),
+        );
         return None;
     }
-    Some(Obstacle { why, fix: fix.to_owned() })
+    Some(Obstacle { why, fix: fix.into() })
 }
 
 /// An owner of the StatefulSet is paused only for the recovery itself.
@@ -164,7 +171,7 @@ async fn check_platform(containers: &Containers, notes: &mut Vec<String>) -> Res
     };
     // The drill would take the helpers of that run, and remove them.
     if let Some(other) = check.obstacles.iter().find(|one| one.kind == ObstacleKind::OtherRun) {
-        return Err(Failure::refused(&other.why).hint(&other.instead));
+        return Err(Failure::refused(&other.why).hint(other.instead.clone()));
     }
     let (owners, others): (Vec<_>, Vec<_>) = check
         .obstacles
@@ -190,7 +197,7 @@ async fn survey_member(
             "Start its server, or remove it: `quorate member list` shows its id for `quorate member remove`.";
         return (
             None,
-            vec![Obstacle { why: "it was added, but has never started".to_owned(), fix: fix.to_owned() }],
+            vec![Obstacle { why: "it was added, but has never started".to_owned(), fix: fix.into() }],
         );
     }
     if target.containers.is_some()
@@ -201,7 +208,7 @@ async fn survey_member(
     let Some((site, declared)) = situation.sites.get(name).zip(target.members.get(name)) else {
         let fix = "Add `host`, `data_dir` and `service` of each member to the config file. On the machine of a member, \
                    `quorate config init --ssh root` finds them.";
-        return (None, vec![Obstacle { why: situation.explain_no_site(name), fix: fix.to_owned() }]);
+        return (None, vec![Obstacle { why: situation.explain_no_site(name), fix: fix.into() }]);
     };
     if let Some(refusal) = &site.login_refusal {
         return (None, Obstacle::list(refusal));
@@ -215,7 +222,7 @@ async fn survey_member(
             None,
             vec![Obstacle {
                 why,
-                fix: "Correct `host` and `service` of that member in the config file.".to_owned(),
+                fix: "Correct `host` and `service` of that member in the config file.".into(),
             }],
         );
     }
@@ -244,7 +251,7 @@ async fn survey_member(
         let declared = declared.unwrap_or(dir).display().to_string();
         obstacles.push(Obstacle {
             why: format!("only its running process shows that its log is in {declared}"),
-            fix: format!("Write for that member in the config file: `wal_dir = {declared:?}`"),
+            fix: format!("Write for that member in the config file: `wal_dir = {declared:?}`").into(),
         });
         return (None, obstacles);
     }
@@ -256,7 +263,7 @@ async fn survey_member(
     // Missing rights explain it.
     if obstacles.is_empty() {
         let fix = "Correct `data_dir` and `wal_dir` of that member in the config file, or the mounts and rights of these directories.";
-        obstacles.push(Obstacle { why: format!("its data cannot be used: {unread}"), fix: fix.to_owned() });
+        obstacles.push(Obstacle { why: format!("its data cannot be used: {unread}"), fix: fix.into() });
     }
     (None, obstacles)
 }
@@ -278,7 +285,8 @@ fn find_outdated_gossip_key(site: &Site) -> Option<Obstacle> {
         fix: format!(
             "On {}, set `encrypt` in its configuration to the key that `consul keyring -list-primary` shows.",
             site.host
-        ),
+        )
+        .into(),
     })
 }
 
@@ -292,6 +300,6 @@ fn explain_unusable_host(site: &Site, why: &str) -> Obstacle {
     };
     Obstacle {
         why: why.to_owned(),
-        fix: format!("{login}Check `host` and `service` of that member in the config file."),
+        fix: format!("{login}Check `host` and `service` of that member in the config file.").into(),
     }
 }

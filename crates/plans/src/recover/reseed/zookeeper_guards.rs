@@ -1,6 +1,7 @@
 //! Settings and files of ZooKeeper servers with which a recovery would lose data, or stop halfway.
 
 use super::listed_ids::is_server_id;
+use crate::advice::advice;
 use crate::facts::{CommonFacts, Member, ZookeeperFiles};
 use crate::format::zookeeper::settings::parse_settings;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -112,17 +113,15 @@ fn check_server_id(member: &Member, site: &Site) -> Result<(), Refusal> {
 pub(super) fn refuse_unknown_id(member: &Member, site: &Site) -> Refusal {
     let name = member.label();
     let instead = match (site.identity.known(), site.zookeeper.config.known()) {
-        (Some(Some(_)), None) => format!(
-            "No server reports the list, and the zoo.cfg of {name} was not found. Start a server that has its data, or set \
+        (Some(Some(_)), None) => advice!("No server reports the list, and the zoo.cfg of {name} was not found. Start a server that has its data, or set \
              `service` in the config file to the systemd unit or static pod that names the zoo.cfg. Otherwise recover by \
-             hand: `quorate runbook show zookeeper-stuck-quorum`."
-        ),
+             hand: `quorate runbook show zookeeper-stuck-quorum`.", name),
         _ => format!(
             "For every member, write the number of its line `server.N` to `myid` in its data directory: for {name}, {} on {}. \
              Then make the plan again.",
             site.data_dir.join("myid").display(),
             site.host
-        ),
+        ).into(),
     };
     let why = format!("it is not known which server of the member list {name} is");
     Refusal::new(RefusalRule::Undecided, why, instead)

@@ -134,7 +134,7 @@ impl Trial<'_> {
         let dir = ClearTextDir::create_in(self.scratch)?;
         let to = dir.path().join("compacted.db");
         write_compacted_snapshot(path, &to, database.revision)?;
-        let files = read_etcd_files(&to, None).map_err(|error| Failure::failed(error.to_string()))?;
+        let files = read_etcd_files(&to, None).map_err(Failure::failed)?;
         let is_same = files
             .database
             .as_ref()

@@ -27,7 +27,7 @@ pub use server::ServedBackup;
 use super::situation::Situation;
 use crate::advice::{Advice, Repeat};
 use crate::consent::Consent;
-use crate::error::ErrorChain;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{BackendKind, FileFacts};
 use crate::failure::Failure;
 use crate::hazard::{Hazard, HazardName};
@@ -266,7 +266,7 @@ impl Trial<'_> {
 
     fn refuse(&self, why: &str) -> Failure {
         let path = self.situation.find_backup_path().unwrap_or(Path::new("")).display();
-        Failure::refused(format!("{path} would not serve: {why}. Nothing was stopped"))
+        Failure::refused(NothingStopped(format_err!("{path} would not serve: {why}")))
     }
 }
 
@@ -315,6 +315,11 @@ impl TrialReport {
         plan.statements.extend_from_slice(&self.statements);
     }
 }
+
+/// Why a trial refuses a recovery. A drill shows the source alone, because it never stops a server.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}. Nothing was stopped")]
+pub(super) struct NothingStopped(#[source] pub(super) ErrorChain);
 
 fn describe_doubt(hazard: &Hazard) -> String {
     format!("The backup may not serve, because {}.", hazard.record.evidence)

@@ -6,7 +6,7 @@ use super::server::{REQUEST_TIMEOUT, ServerSettings, TrialProgram, limit_for, un
 use super::{ClearTextDir, RestoredKeys, ServedBackup, Trial, TrialFiles, TrialPhase, TrialReport};
 use crate::advice::Advice;
 use crate::backend::vault::Vault;
-use crate::error::{ErrorChain, ErrorContext};
+use crate::error::{ErrorChain, ErrorContext, format_err};
 use crate::facts::{
     CommonFacts, ConsulLogStore, ConsulStoredServer, FileFacts, KeyMatch, Role, VaultData, VaultState,
 };
@@ -74,16 +74,20 @@ impl Trial<'_> {
             return Ok(());
         }
         if self.situation.find_present_source(&self.situation.facts.common).is_none() {
-            return Err(Failure::refused("no server is active, so it is not known whether the present keys unseal the backup. Nothing was stopped").hint(WITH_OLD_KEYS));
+            return Err(Failure::refused(super::NothingStopped(format_err!(
+                "no server is active, so it is not known whether the present keys unseal the backup"
+            )))
+            .hint(WITH_OLD_KEYS));
         }
         let present = self
             .copy_present_data(files)
             .await
             .and_then(|present| Ok((read_data(&present.path)?, present.path)));
         let (present, path) = present.map_err(|why| {
-            Failure::refused(format!("the present data cannot be saved: {why}. Nothing was stopped")).hint(
-                "Vault ends a snapshot early if its seal service fails: see `quorate check --only seal`",
-            )
+            Failure::refused(super::NothingStopped(format_err!("the present data cannot be saved: {why}")))
+                .hint(
+                    "Vault ends a snapshot early if its seal service fails: see `quorate check --only seal`",
+                )
         })?;
         match compare_access(files.backup.path(), &path) {
             Ok(hazards) => report.defects.extend(hazards),

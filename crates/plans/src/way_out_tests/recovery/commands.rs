@@ -70,7 +70,7 @@ impl Quorate {
             match self.make_plan(&options) {
                 Ok(plan) => return self.begin(plan, &options),
                 Err(failure) => {
-                    self.world.story.push(format!("  refused: {}", failure.message));
+                    self.world.story.push(format!("  refused: {}", failure.to_string()));
                     first_failure.get_or_insert((failure, repeat));
                 }
             }

@@ -73,16 +73,18 @@ pub(super) fn follow_advice(quorate: &mut Quorate) -> Result<usize, &'static str
         let Err(failure) = ended else {
             return if count > MOST_COMMANDS { Err("it takes more than four commands") } else { Ok(count) };
         };
-        quorate.world.story.push(format!("  error: {}", failure.message));
-        quorate.world.story.extend(failure.advice.iter().map(|one| format!("  > {one}")));
+        quorate.world.story.push(format!("  error: {}", failure.to_string()));
+        quorate.world.story.extend(failure.hints.iter().map(|one| format!("  > {one}")));
         // That takes no command of quorate. Offered a hazard, this operator accepts it instead.
-        if failure.message.contains("another cluster serves at") && !failure.message.contains("hazard") {
+        if failure.to_string().contains("another cluster serves at")
+            && !failure.to_string().contains("hazard")
+        {
             quorate.world.returned.clear();
         }
-        if !refusals.insert(failure.message) {
+        if !refusals.insert(failure.to_string()) {
             return Err("a refusal is repeated");
         }
-        commands = failure.advice.iter().flat_map(|advice| read_advice(advice, &last)).collect();
+        commands = failure.hints.iter().flat_map(|advice| read_advice(advice, &last)).collect();
     }
     Err("it does not end")
 }

@@ -215,7 +215,7 @@ impl Driver for Laptop<'_> {
         self.world.cluster.borrow().view.leader.is_none().then(|| "no leader".to_owned())
     }
 
-    async fn find_harm(&self, start: &StartService, data: ExpectedData) -> Option<String> {
+    async fn find_harm(&self, start: &StartService, data: ExpectedData) -> Option<ErrorChain> {
         let (at, cluster) = (find_service(&start.service), self.world.cluster.borrow());
         let server = cluster.view.servers[at];
         let (name, files) = (super::cluster::name(at), build_start(cluster.backend, at, server));
@@ -224,7 +224,10 @@ impl Driver for Laptop<'_> {
             |scene: &StartScene<'_>| judge_start(&starter, scene).filter(|found| found.fault.is_harmful());
         judge(&StartScene::worst(cluster.backend))
             .filter(|_| self.world.known.guards_steps && server.process == Process::Stopped)?;
-        Some(judge(&StartScene::around(&name, &build_facts(cluster.backend, &cluster.view).common))?.why)
+        Some(
+            judge(&StartScene::around(&name, &build_facts(cluster.backend, &cluster.view).common))?
+                .describe_harm(&name),
+        )
     }
 }
 

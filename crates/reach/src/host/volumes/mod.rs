@@ -11,6 +11,7 @@ mod tests;
 pub use child::ChildStream;
 
 use super::{HOST_TIMEOUT, HostError, HostOperation};
+use crate::advice::Advice;
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::error::{ErrorChain, ErrorContext};
@@ -183,7 +184,7 @@ pub struct HoldObstacle {
     /// A phrase.
     pub why: String,
     /// Sentences.
-    pub instead: String,
+    pub instead: Advice,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -217,7 +217,8 @@ pub(crate) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
 const UNKNOWN_TOKEN: &str = "ACL not found";
 
 /// Consul's words for the errors on which a check decides. Its API has no codes for them.
-const KNOWN_ERRORS: [(&str, ReasonKind); 3] = [
+const KNOWN_ERRORS: [(&str, ReasonKind); 4] = [
+    ("Raft leader not found in server lookup mapping", ReasonKind::UntrackedLeader),
     (UNKNOWN_TOKEN, ReasonKind::UnknownToken),
     ("primary-dc-down", ReasonKind::PrimaryDatacenterDown),
     ("Connect must be enabled", ReasonKind::MeshDisabled),

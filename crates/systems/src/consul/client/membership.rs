@@ -5,6 +5,7 @@ use super::agent::Agent;
 use super::connect::{ServerApi, ServerConnection, require_success};
 use super::merge::to_listed_members;
 use super::{Consul, parse};
+use crate::advice::advice;
 use crate::backend::membership::{
     ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
@@ -90,7 +91,7 @@ impl Membership for Consul {
     fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {
         if let ProposedChange::Update(_) = change {
             let instead = "Change its `advertise_addr` or `bind_addr`, and restart it: the leader updates the member list.";
-            return Some(ChangeObstacle { why: NO_UPDATE.to_owned(), instead: instead.to_owned() });
+            return Some(ChangeObstacle { why: NO_UPDATE.to_owned(), instead: instead.into() });
         }
         let ProposedChange::MoveLeader = change else { return None };
         let leader = facts.common.members.iter().find(|member| member.role == Role::Leader)?;
@@ -98,11 +99,7 @@ impl Membership for Consul {
         let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
         (numbers.as_slice() < LEADER_TRANSFER.as_slice()).then(|| ChangeObstacle {
             why: format!("Consul {version} cannot hand leadership to a server of choice (1.15 and later can)"),
-            instead: format!(
-                "Restart {}, the leader: another server takes over. First: `quorate check --before-restart {}`.",
-                leader.label(),
-                leader.label()
-            ),
+            instead: advice!("Restart {leader}, the leader: another server takes over. First: `quorate check --before-restart {leader}`.", leader = leader.label()),
         })
     }
 

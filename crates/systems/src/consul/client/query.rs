@@ -373,12 +373,12 @@ async fn retry_quorum_read(api: ServerApi<'_>, began: Deadline, deadline: Deadli
         TroubleKind::ServerError if is_rate_limit(&trouble) => {
             return record_other_refusal(trouble.detail.as_str());
         }
-        TroubleKind::ServerError => (trouble.detail.to_string(), took_ms >= LEADER_HOLD_MS),
+        TroubleKind::ServerError => (trouble.detail, took_ms >= LEADER_HOLD_MS),
         // A refusal of the token does not show whether a quorum would have answered.
         TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => {
             return Observed::unknown(trouble);
         }
-        _ => (earlier_refusal.unwrap_or_else(|| trouble.to_string()), false),
+        _ => (earlier_refusal.unwrap_or_else(|| trouble.into()), false),
     };
     Observed::Known(QuorumRead::Failed { why, after_ms: began.elapsed_ms(), refused })
 }

@@ -2,6 +2,7 @@
 
 use super::container::Container;
 use super::units::EngineUnit;
+use crate::advice::Advice;
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
 use crate::quote::command_line;
 
@@ -20,7 +21,7 @@ const COMPOSE_UNIT_PREFIX: &str = "podman-compose@";
 pub(super) struct ContainerObstacle {
     /// Follows the name of the container.
     pub(super) why: String,
-    pub(super) instead: String,
+    pub(super) instead: Advice,
     pub(super) forbids_restart: bool,
 }
 
@@ -55,7 +56,7 @@ pub(super) fn list_obstacles(container: &Container, units: &[EngineUnit]) -> Vec
         let command = command_line("podman update --health-on-failure=none", &[container.name()]);
         found.push(ContainerObstacle {
             why: format!("has --health-on-failure={action}, and its health check can fail during the run"),
-            instead: format!("Switch that off until the run has ended: `{command}`."),
+            instead: format!("Switch that off until the run has ended: `{command}`.").into(),
             forbids_restart: false,
         });
     }
@@ -84,7 +85,7 @@ fn find_owner(container: &Container, units: &[EngineUnit]) -> Option<ContainerOb
             instead: format!(
                 "Let quorate use the unit: in the config file, name the cluster by its addresses, and give this member `host`, \
                  `data_dir` and `service = {{ systemd = {unit:?} }}`."
-            ),
+            ).into(),
             forbids_restart: true,
         });
     }

@@ -45,7 +45,7 @@ pub async fn find_clusters(search: &PodSearch<'_>, deadline: Deadline) -> Result
         match result {
             Ok(cluster) => found.clusters.push(cluster),
             Err(failure) if failure.kind == FailureKind::Usage && search.name.is_none() => {
-                found.unused.push(failure.message)
+                found.unused.push(failure.to_string())
             }
             Err(failure) => return Err(failure),
         }
@@ -160,7 +160,7 @@ impl PodSearch<'_> {
         let message = format!("cannot {doing} at {}: {trouble}", self.api.url);
         let hint = match trouble.kind {
             TroubleKind::PermissionDenied => {
-                "ask for the role quorate-read: `quorate runbook show pods`".to_owned()
+                "ask for the role quorate-read: `quorate runbook show pods`".into()
             }
             TroubleKind::Unauthenticated => {
                 "log in again, or choose another context with --context".to_owned()
@@ -232,7 +232,7 @@ impl PodSearch<'_> {
             )
         });
         let first = first
-            .map_err(|failure| if self.name.is_none() { Failure::usage(failure.message) } else { failure })?;
+            .map_err(|failure| if self.name.is_none() { Failure::usage(failure.error) } else { failure })?;
         let spec = template::describe_container(&first.object, &first.container, &platform.referenced);
         let mut login =
             ServerReader::recognise(&spec).map(|reader| reader.find_login(&first.server)).unwrap_or_default();

@@ -5,6 +5,7 @@ use super::hold::{MARK, is_held, make_hold_patch, read_mark};
 use super::pod::MemberPod;
 use super::template::{self, find_container};
 use super::{PodSet, SpecAndStatus, StatefulSetPods, read_list, read_text};
+use crate::advice::{Advice, advice};
 use crate::deadline::Deadline;
 use crate::error::ErrorChain;
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
@@ -43,8 +44,8 @@ const DRUID_NOTES: [&str; 2] = [
 const FLUX_KINDS: [(&str, &str, &str); 2] =
     [("helm.toolkit.fluxcd.io", "v2", "helmrelease"), ("kustomize.toolkit.fluxcd.io", "v1", "kustomization")];
 
-fn obstacle(why: String, instead: String) -> HoldObstacle {
-    HoldObstacle { kind: ObstacleKind::Other, why, instead }
+fn obstacle(why: String, instead: impl Into<Advice>) -> HoldObstacle {
+    HoldObstacle { kind: ObstacleKind::Other, why, instead: instead.into() }
 }
 
 /// Something that writes the spec of the StatefulSet back.
@@ -195,7 +196,7 @@ impl StatefulSetPods {
         (has_sub_path(&set.sample_pod, &self.container) && self.has_exclusive_claims()).then(|| {
             obstacle(
                 "its claims are ReadWriteOncePod and mounted with a subPath: neither a second pod nor an ephemeral container can read them".into(),
-                "`quorate runbook show pods` says what is safe by hand.".into(),
+                "`quorate runbook show pods` says what is safe by hand.",
             )
         })
     }
@@ -207,8 +208,10 @@ impl StatefulSetPods {
         Some(HoldObstacle {
             kind: ObstacleKind::OtherRun,
             why: format!("run {run} is unfinished: the StatefulSet has its annotation {MARK}"),
-            instead: format!(
-                "Its journal is in {journal} on {machine}. To take it over, use `quorate recover resume` or `quorate recover rollback`. If neither finds the run: `quorate runbook show pods`."
+            instead: advice!(
+                "Its journal is in {journal} on {machine}. To take it over, use `quorate recover resume` or `quorate recover rollback`. If neither finds the run: `quorate runbook show pods`.",
+                journal,
+                machine
             ),
         })
     }
@@ -264,7 +267,7 @@ impl StatefulSetPods {
                 Some(_) => found.push(HoldObstacle {
                     kind: ObstacleKind::Owner,
                     why,
-                    instead: format!("{} Undo that afterwards.", owner.pause),
+                    instead: format!("{} Undo that afterwards.", owner.pause).into(),
                 }),
                 None => found.push(HoldObstacle {
                     kind: ObstacleKind::UnseenOwner,
@@ -272,7 +275,8 @@ impl StatefulSetPods {
                     instead: format!(
                         "{} quorate cannot see whether it is paused: confirm that with --assume-paused.",
                         owner.pause
-                    ),
+                    )
+                    .into(),
                 }),
             }
         }
@@ -288,7 +292,7 @@ impl StatefulSetPods {
             Ok(_) => "the API server keeps no scheduling gates, which Kubernetes has from 1.27 on".to_owned(),
             Err(why) => format!("the StatefulSet cannot be changed: {why}"),
         };
-        Some(obstacle(why, "`quorate runbook show pods` says what is safe by hand.".into()))
+        Some(obstacle(why, "`quorate runbook show pods` says what is safe by hand."))
     }
 
     pub(super) async fn check_claims(

@@ -2,11 +2,11 @@
 
 use super::connect::{self, await_response};
 use super::{Etcd, parse};
+use crate::advice::{QuorateCommand, advice};
 use crate::backend::membership::{ChangeObstacle, ProposedChange};
 use crate::backend::membership::{JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::consent::Consent;
 use crate::facts::{Facts, Trouble, TroubleKind, etcd_variable};
-use crate::quote;
 use crate::transport::Deadline;
 use crate::value::version_numbers;
 use async_trait::async_trait;
@@ -98,9 +98,9 @@ impl Membership for Etcd {
         let version = versions.find(|version| update_promotes_learner(version))?;
         Some(ChangeObstacle {
             why: format!("etcd {version} lists a learner as a voter after an update, but gives it no vote"),
-            instead: format!(
-                "Add it again with the new URL: `{}`.",
-                quote::command_line("quorate member replace --peer-urls=URL", &[&learner.label()])
+            instead: advice!(
+                "Add it again with the new URL: {replace}.",
+                replace = QuorateCommand::new("member replace --peer-urls=URL").operand(learner.label())
             ),
         })
     }

@@ -10,7 +10,7 @@ use crate::backend::quorum_read::{
 };
 use crate::backend::refused_connection::retry_if_refused;
 use crate::diagnostic;
-use crate::facts::{EndpointOrigin, EtcdStatus, Facts, Observed, QuorumRead, Trouble, TroubleKind};
+use crate::facts::{EndpointOrigin, EtcdStatus, Facts, Observed, QuorumRead, Reason, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::credentials::is_withheld;
@@ -309,17 +309,15 @@ async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline)
         (TroubleKind::PermissionDenied | TroubleKind::Unauthenticated, _) => {
             Observed::Known(QuorumRead::Served { ms: took_ms })
         }
-        (TroubleKind::ServerError, _) => judge_refusal(trouble.detail.to_string(), after_ms),
+        (TroubleKind::ServerError, _) => judge_refusal(trouble.detail, after_ms),
         (_, Some(why)) => judge_refusal(why, after_ms),
-        (_, None) => {
-            Observed::Known(QuorumRead::Failed { why: trouble.to_string(), after_ms, refused: false })
-        }
+        (_, None) => Observed::Known(QuorumRead::Failed { why: trouble.into(), after_ms, refused: false }),
     }
 }
 
 /// By the words of api/v3rpc/rpctypes/error.go. Only the server's own timeout shows that it has waited for a quorum in vain.
-pub(super) fn judge_refusal(why: String, after_ms: f64) -> Observed<QuorumRead> {
-    let has = |words: &[&str]| words.iter().any(|words| why.contains(words));
+pub(super) fn judge_refusal(why: Reason, after_ms: f64) -> Observed<QuorumRead> {
+    let has = |words: &[&str]| words.iter().any(|words| why.as_str().contains(words));
     let refused = match () {
         () if has(&[
             "leader changed",
@@ -332,7 +330,7 @@ pub(super) fn judge_refusal(why: String, after_ms: f64) -> Observed<QuorumRead> 
             false
         }
         () if has(&["request timed out", "not supported for learner"]) => true,
-        () => return record_other_refusal(&why),
+        () => return record_other_refusal(why.as_str()),
     };
     Observed::Known(QuorumRead::Failed { why, after_ms, refused })
 }
@@ -344,7 +342,7 @@ mod tests {
 
     #[test]
     fn only_a_timeout_of_the_server_speaks_against_the_quorum() {
-        let judge = |words: &str| judge_refusal(format!("etcdserver: {words}"), 1.0);
+        let judge = |words: &str| judge_refusal(format!("etcdserver: {words}").into(), 1.0);
         assert!(matches!(judge("request timed out").known(), Some(QuorumRead::Failed { refused: true, .. })));
         assert!(matches!(judge("no leader").known(), Some(QuorumRead::Failed { refused: false, .. })));
         for words in ["too many requests", "corrupt cluster", "an error of a later version"] {

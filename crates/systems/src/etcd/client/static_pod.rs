@@ -207,7 +207,7 @@ impl From<HealthAnswer> for Observed<QuorumRead> {
         // It asks for the alarms only after its read was served.
         match answer.health || answer.error.contains("larm") {
             true => Observed::Known(QuorumRead::Served { ms }),
-            false => query::judge_refusal(answer.error, ms),
+            false => query::judge_refusal(answer.error.into(), ms),
         }
     }
 }

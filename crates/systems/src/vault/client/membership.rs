@@ -98,7 +98,7 @@ impl Membership for Vault {
             }
             ProposedChange::Add(_) | ProposedChange::Remove(_) | ProposedChange::Promote(_) => return None,
         };
-        Some(ChangeObstacle { why: why.to_owned(), instead: instead.to_owned() })
+        Some(ChangeObstacle { why: why.to_owned(), instead: instead.into() })
     }
 
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String> {

@@ -105,7 +105,8 @@ fn drop_outvoted_leader(common: &mut CommonFacts) {
     common.relayed_leader = None;
     for member in common.members.iter_mut().filter(|member| member.reachable && !member.role.is_inactive()) {
         let why = "most voters are stopped or sealed".to_owned();
-        member.quorum_read = Observed::Known(QuorumRead::Failed { why, after_ms: 0.0, refused: true });
+        member.quorum_read =
+            Observed::Known(QuorumRead::Failed { why: why.into(), after_ms: 0.0, refused: true });
         member.leader = Observed::Known(None);
         member.role = if member.voter { Role::Leaderless } else { Role::Learner };
     }

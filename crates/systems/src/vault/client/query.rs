@@ -309,7 +309,7 @@ async fn query_with_token(
             Observed::unknown(trouble)
         }
         Err(trouble) => Observed::Known(QuorumRead::Failed {
-            why: trouble.detail.to_string(),
+            why: trouble.detail.clone(),
             after_ms: ms,
             refused: trouble.kind == TroubleKind::ServerError,
         }),

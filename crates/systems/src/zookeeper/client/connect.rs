@@ -62,7 +62,7 @@ pub(super) async fn query_session(
             let after_ms = deadline.elapsed_ms() - began;
             return SessionResponse {
                 config: Observed::unknown(&why),
-                read: Observed::Known(QuorumRead::Failed { why, after_ms, refused: false }),
+                read: Observed::Known(QuorumRead::Failed { why: why.into(), after_ms, refused: false }),
                 ..SessionResponse::default()
             };
         }

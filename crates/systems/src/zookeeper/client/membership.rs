@@ -5,6 +5,7 @@ use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
 use super::parse::parse_member_list;
 use super::server_line::{ServerLine, ServerLines};
+use crate::advice::{Advice, advice};
 use crate::backend::membership::{
     ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
@@ -123,13 +124,14 @@ impl Membership for Zookeeper {
     fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {
         if facts.is_keeper() {
             let why = "this is ClickHouse Keeper, which quorate only checks".to_owned();
-            return Some(ChangeObstacle { why, instead: "Use `clickhouse keeper-client`.".to_owned() });
+            return Some(ChangeObstacle { why, instead: "Use `clickhouse keeper-client`.".into() });
         }
         let leader = facts.common.members.iter().find(|member| member.role == Role::Leader);
         if let ProposedChange::MoveLeader = change {
             let leader = leader.map_or_else(|| "the leader".to_owned(), Member::label);
-            let instead = format!(
-                "Restart {leader}: the others elect a new leader. First: `quorate check --before-restart {leader}`."
+            let instead = advice!(
+                "Restart {leader}: the others elect a new leader. First: `quorate check --before-restart {leader}`.",
+                leader
             );
             return Some(ChangeObstacle { why: NO_TRANSFER.to_owned(), instead });
         }
@@ -139,7 +141,7 @@ impl Membership for Zookeeper {
                     "{} is running but is not a member: both servers could have the same number",
                     other.label()
                 ),
-                instead: "Stop that server first, and disable its service.".to_owned(),
+                instead: "Stop that server first, and disable its service.".into(),
             });
         }
         let servers = &facts.native.zookeeper()?.members;
@@ -256,7 +258,7 @@ impl Zookeeper {
         facts: &Facts,
         change: ProposedChange<'_>,
         leader: Option<&Member>,
-    ) -> String {
+    ) -> Advice {
         let others = self.restore_lines(&facts.common.listed_members());
         let id = others.next_id();
         // A leader that is stopped or restarted first is not among the others, and they elect a new one.
@@ -267,36 +269,35 @@ impl Zookeeper {
             (Some(leader), _) => format!("{} (the leader)", leader.label()),
             (None, _) => "the leader".to_owned(),
         };
-        let restart = format!(
-            "Then restart the others one at a time, {last} last; before each: `quorate check --before-restart MEMBER`."
+        let restart = advice!(
+            "Then restart the others one at a time, {last} last; before each: `quorate check --before-restart MEMBER`.",
+            last
         );
         match change {
             ProposedChange::Add(member) => {
                 match self.build_new_line(id, NewMember { learner: false, ..member }, &others) {
                     Ok(line) => {
                         let line = line.format(id);
-                        format!(
-                            "Write `{line}` in the zoo.cfg of all servers, start the new one with myid {id}. {restart}"
-                        )
+                        Advice::from(format!(
+                            "Write `{line}` in the zoo.cfg of all servers, start the new one with myid {id}."
+                        ))
+                        .and(restart)
                     }
-                    Err(_) => format!("Give --peer-urls: {NEEDS_ADDRESSES}."),
+                    Err(_) => format!("Give --peer-urls: {NEEDS_ADDRESSES}.").into(),
                 }
             }
-            ProposedChange::Remove(id) => {
-                format!(
-                    "Stop this server, and delete the line `server.{id}` in the zoo.cfg of the others. {restart}"
-                )
-            }
-            ProposedChange::Promote(id) => {
-                format!(
-                    "Delete `:observer` in the line `server.{id}` in the zoo.cfg of all servers. {restart}"
-                )
-            }
-            ProposedChange::Update(id) => {
-                format!(
-                    "Change the line `server.{id}` in the zoo.cfg of all servers, and restart this one. {restart}"
-                )
-            }
+            ProposedChange::Remove(id) => Advice::from(format!(
+                "Stop this server, and delete the line `server.{id}` in the zoo.cfg of the others."
+            ))
+            .and(restart),
+            ProposedChange::Promote(id) => Advice::from(format!(
+                "Delete `:observer` in the line `server.{id}` in the zoo.cfg of all servers."
+            ))
+            .and(restart),
+            ProposedChange::Update(id) => Advice::from(format!(
+                "Change the line `server.{id}` in the zoo.cfg of all servers, and restart this one."
+            ))
+            .and(restart),
             ProposedChange::MoveLeader => restart,
         }
     }

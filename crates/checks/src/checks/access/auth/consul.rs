@@ -2,7 +2,7 @@
 
 use crate::checks::consul_helpers::open_api_severity;
 use crate::facts::{CommonFacts, ConsulFacts, Member, ReasonKind};
-use crate::finding::{Outcome, Problem, Severity, each_member};
+use crate::finding::{Fix, Outcome, Problem, Severity, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -36,8 +36,8 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
     if consul.token && refusals.any(|why| why.is(ReasonKind::UnknownToken)) {
         let problem = Problem::new(Severity::Warning, "the cluster does not know the given token");
         tally.add_problem(problem.with_remedy(
-            "Give the right token: auth.token_file in the config file, or --token-file FILE of `check`. After a restore, only \
-             the tokens of the snapshot exist. Checks that need a token were not complete.",
+            Fix::new("Give the right token: auth.token_file in the config file, or --token-file FILE of `check`. After a restore, only \
+             the tokens of the snapshot exist. Checks that need a token were not complete."),
         ));
     }
     tally.add_evidence("access_controls", "deny by default");

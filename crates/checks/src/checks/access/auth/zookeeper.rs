@@ -2,7 +2,7 @@
 
 use crate::checks::zookeeper_helpers::{each_server, is_true, need_property, shared_unknown_reason};
 use crate::facts::{CommonFacts, ListenerKind, Observed, Reason, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Outcome, Problem, Severity};
+use crate::finding::{Fix, Outcome, Problem, Severity};
 use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
@@ -26,10 +26,10 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy)
         if !requires_login {
             let message = "anyone who can reach a client port can open a session: only the ACL of each znode protects its \
                            data";
-            tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(
+            tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(Fix::new(
                 "Use only secureClientPort for clients (ssl.clientAuth=need), or require authentication: \
                  enforce.auth.enabled=true with enforce.auth.schemes (3.7 and later).",
-            ));
+            )));
         }
     })
 }
@@ -56,8 +56,8 @@ fn find_plaintext_passwords(
         "passwords are sent to {listener} without encryption: {because}, and the port does not use TLS";
     let problem = Problem::new(severity, message).with_value("listener", listener.address.as_str());
     Some(problem.with_value("because", because).with_remedy(
-        "Use only secureClientPort for clients. ZooKeeper stores passwords only as SHA-1 without salt, so use long \
-         random passwords.",
+        Fix::new("Use only secureClientPort for clients. ZooKeeper stores passwords only as SHA-1 without salt, so use long \
+         random passwords."),
     ))
 }
 

@@ -2,7 +2,7 @@
 
 use crate::checks::consul_helpers::listens_on_loopback_only;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, KnownChart, Member, Workload};
-use crate::finding::{Outcome, Problem, Prohibition, Severity, Tally, each_member};
+use crate::finding::{Fix, Outcome, Problem, Prohibition, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -14,12 +14,13 @@ struct UnsafeSetting {
     wrong: fn(&ConsulSettings) -> bool,
     /// Whether the harm comes with the next start.
     spoils_restart: bool,
-    remedy: &'static str,
+    remedy: Fix,
     /// The chart that relies on it.
     intended_in: Option<KnownChart>,
 }
 
-const SET_BY_CHART: &str = "The chart sets it for its rollouts. Keep it, and stop only one pod at a time.";
+const SET_BY_CHART: Fix =
+    Fix::changing_members("The chart sets it for its rollouts. Keep it, and stop only one pod at a time.");
 
 const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
     UnsafeSetting {
@@ -28,7 +29,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         wrong: |s| s.dev_mode,
         spoils_restart: true,
         intended_in: None,
-        remedy: "Start it without -dev, with a data_dir.",
+        remedy: Fix::changing_members("Start it without -dev, with a data_dir."),
     },
     UnsafeSetting {
         message: "enable_script_checks is on: anyone who can register a service over the API can run commands on this \
@@ -37,7 +38,9 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         wrong: |s| s.remote_script_checks,
         spoils_restart: false,
         intended_in: None,
-        remedy: "Replace enable_script_checks with enable_local_script_checks, or remove it.",
+        remedy: Fix::changing_members(
+            "Replace enable_script_checks with enable_local_script_checks, or remove it.",
+        ),
     },
     UnsafeSetting {
         message: "enable_local_script_checks is on while ACLs are off",
@@ -45,7 +48,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         wrong: |s| s.local_script_checks && !s.remote_script_checks && s.acls_enabled == Some(false),
         spoils_restart: false,
         intended_in: None,
-        remedy: "Turn on ACLs, or remove enable_local_script_checks.",
+        remedy: Fix::changing_members("Turn on ACLs, or remove enable_local_script_checks."),
     },
     UnsafeSetting {
         message: "`consul exec` is enabled (disable_remote_exec = false): anyone who can write keys under _rexec can run \
@@ -54,7 +57,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         wrong: |s| !s.remote_exec_disabled,
         spoils_restart: false,
         intended_in: None,
-        remedy: "Remove disable_remote_exec = false from its configuration.",
+        remedy: Fix::changing_members("Remove disable_remote_exec = false from its configuration."),
     },
     UnsafeSetting {
         message: "allow_write_http_from contains all addresses: the setting does not restrict writes over HTTP",
@@ -62,7 +65,9 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         wrong: |s| s.allow_write_http_from.iter().any(|network| network.ends_with("/0")),
         spoils_restart: false,
         intended_in: None,
-        remedy: "Set allow_write_http_from to only the networks that need to write, for example 127.0.0.0/8.",
+        remedy: Fix::new(
+            "Set allow_write_http_from to only the networks that need to write, for example 127.0.0.0/8.",
+        ),
     },
     UnsafeSetting {
         message: "leave_on_terminate is on: every stop removes the server from the cluster, and if several servers stop \
@@ -71,8 +76,10 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         wrong: |s| s.leave_on_terminate,
         spoils_restart: false,
         intended_in: Some(KnownChart::HashicorpConsul),
-        remedy: "Set leave_on_terminate = false on servers, except if a Kubernetes operator replaces them one at a \
+        remedy: Fix::new(
+            "Set leave_on_terminate = false on servers, except if a Kubernetes operator replaces them one at a \
                  time.",
+        ),
     },
 ];
 
@@ -128,8 +135,9 @@ fn check_equal_heartbeats(read: &[(&Member, &ConsulSettings)], tally: &mut Tally
             timings.iter().map(|(time, who)| format!("{time} on {}", who.join(", "))).collect();
         let message = "the servers have different heartbeat timeouts (raft_multiplier): {each}";
         let problem = Problem::new(Severity::Warning, message).with_value("each", each);
-        tally
-            .add_problem(problem.with_remedy("Start all servers with the same performance.raft_multiplier."));
+        tally.add_problem(problem.with_remedy(Fix::changing_members(
+            "Start all servers with the same performance.raft_multiplier.",
+        )));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::checks::zookeeper_helpers::{each_server_with_settings, is_true, missing_settings_severity};
 use crate::facts::{CommonFacts, Observed, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Outcome, Problem, Severity};
+use crate::finding::{Fix, Outcome, Problem, Severity};
 use crate::policy::Policy;
 
 /// A setting that is wrong at a value.
@@ -78,7 +78,7 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> 
             let message = "a super user is configured (superDigest): its password gives access to all data, regardless \
                            of ACLs";
             tally.add_problem(Problem::new(Severity::Warning, message).with_remedy(
-                "Remove the setting when you no longer need it, and restart the servers one at a time (`quorate restart`).",
+                Fix::changing_members("Remove the setting when you no longer need it, and restart the servers one at a time (`quorate restart`)."),
             ));
         }
     })
@@ -102,7 +102,7 @@ fn check_local_sessions(member: &ZookeeperMember) -> Option<Problem> {
     let message = "localSessionsEnabled without localSessionsUpgradingEnabled: new sessions cannot create ephemeral znodes \
                    ({ephemerals} exist now)";
     Some(Problem::new(severity, message).with_value("ephemerals", used).with_remedy(
-        "Set localSessionsUpgradingEnabled=true on all servers, and restart them one at a time (`quorate restart`).",
+        Fix::changing_members("Set localSessionsUpgradingEnabled=true on all servers, and restart them one at a time (`quorate restart`)."),
     ))
 }
 

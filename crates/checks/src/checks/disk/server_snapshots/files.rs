@@ -4,26 +4,37 @@ use crate::facts::{
     ZookeeperFileState, ZookeeperFiles, ZookeeperFilesKind, ZookeeperLogGap, ZookeeperMember,
     ZookeeperReplay, ZookeeperSnapshotFile, is_about_settings,
 };
-use crate::finding::{Outcome, Problem, Prohibition, Severity, Tally, Value};
+use crate::finding::{Fix, Outcome, Problem, Prohibition, Severity, Tally, Value};
 use crate::policy::Policy;
 
-const COPY_DIRECTORY: &str = "Copy the directory before you start a server on it: the server skips or truncates damaged \
+const COPY_DIRECTORY: Fix = Fix::changing_members(
+    "Copy the directory before you start a server on it: the server skips or truncates damaged \
                          files, and that data is lost after it joins. If the other members serve, and their \
                          leader has the data that you expect, keep the copy, empty version-2 on this member and \
-                         start it: it gets a snapshot from them.";
-const USE_ANOTHER_SNAPSHOT: &str = "Use another snapshot: from this server (a restart of a healthy member writes one) or from \
-                          another member's dataDir, together with its logs.";
-const KEEP_WITH_LOG: &str = "Keep it together with the logs of the same server: the newest log.ZXID that starts at or \
-                        before the snapshot's zxid, and all later ones.";
-const AVOID_PLAIN_COPY: &str = "Do not start a server on these files or on a plain copy of them. A running server is \
+                         start it: it gets a snapshot from them.",
+);
+const USE_ANOTHER_SNAPSHOT: Fix = Fix::changing_members(
+    "Use another snapshot: from this server (a restart of a healthy member writes one) or from \
+                          another member's dataDir, together with its logs.",
+);
+const KEEP_WITH_LOG: Fix = Fix::new(
+    "Keep it together with the logs of the same server: the newest log.ZXID that starts at or \
+                        before the snapshot's zxid, and all later ones.",
+);
+const AVOID_PLAIN_COPY: Fix = Fix::changing_members(
+    "Do not start a server on these files or on a plain copy of them. A running server is \
                         not affected. `quorate snapshot save` and `quorate recover` repair their copy. For a stopped \
-                        server, see `quorate runbook show zookeeper-stuck-quorum`.";
-const CORRECT_SETTINGS: &str = "Correct this file. The data is not the reason: keep it as it is.";
-const DISABLE_DIGEST: &str =
-    "Start servers with -Dzookeeper.digest.enabled=false, the setting that wrote this snapshot.";
+                        server, see `quorate runbook show zookeeper-stuck-quorum`.",
+);
+const CORRECT_SETTINGS: Fix = Fix::new("Correct this file. The data is not the reason: keep it as it is.");
+const DISABLE_DIGEST: Fix = Fix::changing_members(
+    "Start servers with -Dzookeeper.digest.enabled=false, the setting that wrote this snapshot.",
+);
 
-const KEEP_REPLACED_LOG: &str = "Copy the data directory now: a purge deletes that log. If clients miss nodes, start a \
-                                 standalone server on a copy that has only that log and the files before it, and read them there.";
+const KEEP_REPLACED_LOG: Fix = Fix::changing_members(
+    "Copy the data directory now: a purge deletes that log. If clients miss nodes, start a \
+                                 standalone server on a copy that has only that log and the files before it, and read them there.",
+);
 
 pub(super) fn judge_files(files: &ZookeeperFiles, _: &Policy) -> Outcome {
     let mut tally = Tally::new();

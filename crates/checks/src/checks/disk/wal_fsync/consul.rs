@@ -3,7 +3,7 @@
 use crate::facts::{
     CommonFacts, ConsulFacts, ConsulMetrics, ConsulSettings, Member, Observed, VaultFacts, VaultState,
 };
-use crate::finding::{Outcome, Problem, Severity, Value, each_member};
+use crate::finding::{Fix, Outcome, Problem, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 pub(super) const APPEND_WARN: Threshold = Threshold {
@@ -16,7 +16,9 @@ pub(super) const APPEND_WARN: Threshold = Threshold {
 const MIN_APPENDS: u64 = 3;
 
 /// The remedy for a slow log disk.
-pub(in crate::checks::disk) const SLOW_LOG_DISK: &str = "Put data_dir on its own SSD, move other disk writers elsewhere, and measure the disk with `quorate probe disk DIR`.";
+pub(in crate::checks::disk) const SLOW_LOG_DISK: Fix = Fix::new(
+    "Put data_dir on its own SSD, move other disk writers elsewhere, and measure the disk with `quorate probe disk DIR`.",
+);
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     judge_appends(

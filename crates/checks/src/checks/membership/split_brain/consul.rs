@@ -2,20 +2,26 @@
 
 use super::{find_leader_apart, group_addresses, judge_clusters};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer, Reason};
-use crate::finding::{Basis, Outcome, Problem, Prohibition, Severity};
+use crate::finding::{Basis, Fix, Outcome, Problem, Prohibition, Severity};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
 
-pub(super) const REMEDY: &str = "If both clusters are meant to exist, only correct the addresses. Otherwise \
+pub(super) const REMEDY: Fix = Fix::changing_members(
+    "If both clusters are meant to exist, only correct the addresses. Otherwise \
                                  decide which cluster has the data that you want to keep. Stop the servers of the other \
-                                 cluster before clients write to it, and keep their data directories.";
+                                 cluster before clients write to it, and keep their data directories.",
+);
 
 /// Typed on servers that were all started with bootstrap_expect = 1.
-const KEEP_ONE: &str = "Keep one of these servers as it is. Save a snapshot and `consul kv export` of every other one, and \
-                        stop all of them. Only then let one after the other join the first: see the runbook, step 5.";
+const KEEP_ONE: Fix = Fix::changing_members(
+    "Keep one of these servers as it is. Save a snapshot and `consul kv export` of every other one, and \
+                        stop all of them. Only then let one after the other join the first: see the runbook, step 5.",
+);
 
-const LEAVE_BOTH: &str = "Stop this server: its log may have entries of both clusters. Then stop the cluster that you do not \
-                          want to keep, rename this server's data directory, and start it again: see the runbook, step 5.";
+const LEAVE_BOTH: Fix = Fix::changing_members(
+    "Stop this server: its log may have entries of both clusters. Then stop the cluster that you do not \
+                          want to keep, rename this server's data directory, and start it again: see the runbook, step 5.",
+);
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let outcome = judge_addresses(consul, facts);

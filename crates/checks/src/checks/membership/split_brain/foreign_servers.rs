@@ -1,16 +1,20 @@
 //! split-brain for all systems: servers of the config file that follow a leader which the member list does not have.
 
 use crate::facts::{CommonFacts, ForeignServer};
-use crate::finding::{Outcome, Problem, Prohibition, Severity};
+use crate::finding::{Fix, Outcome, Problem, Prohibition, Severity};
 
-const STOP_RETIRED: &str = "These hosts have left this cluster, and clients that still reach them write to old data. Stop their \
+const STOP_RETIRED: Fix = Fix::changing_members(
+    "These hosts have left this cluster, and clients that still reach them write to old data. Stop their \
     servers, disable their start, and keep their data directories. If the hosts belong to another cluster by now, delete their \
-    retired entries from the config file.";
+    retired entries from the config file.",
+);
 
 /// Neither the size of a cluster nor its position shows which one the clients need.
-const CHOOSE_ONE: &str = "Start no server. After a recovery onto other hosts, the cluster at `endpoints` may be the old one: \
+const CHOOSE_ONE: Fix = Fix::changing_members(
+    "Start no server. After a recovery onto other hosts, the cluster at `endpoints` may be the old one: \
     `quorate recover status`, where the recovery ran, shows which run is finished. Stop the servers of the cluster that you do not \
-    want to keep, keep their data directories, and correct `endpoints` and the members in the config file.";
+    want to keep, keep their data directories, and correct `endpoints` and the members in the config file.",
+);
 
 pub(super) fn add_foreign_servers(outcome: Outcome, facts: &CommonFacts) -> Outcome {
     let servers = &facts.foreign_servers;

@@ -3,7 +3,7 @@
 use super::{LossRemedy, judge_quorum, loss_problem, loss_without_cause};
 use crate::checks::consul_pools::{NEW_NODE_ID, find_separated, separation_problems};
 use crate::facts::{CommonFacts, ConsulFacts, FormingCluster, GossipServer};
-use crate::finding::{Basis, Outcome, Problem, Severity, Value};
+use crate::finding::{Basis, Fix, Outcome, Problem, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
 use std::collections::BTreeSet;
@@ -27,9 +27,11 @@ const MAJORITY_RUNS: LossRemedy = loss_remedy!(
      ports (8300), their certificates and their clocks."
 );
 
-const FIND_OLD_DATA: &str = "Do not let them create a new cluster. First find the old data directories or a snapshot: the servers may have been \
+const FIND_OLD_DATA: Fix = Fix::changing_members(
+    "Do not let them create a new cluster. First find the old data directories or a snapshot: the servers may have been \
      started with another data_dir or an empty volume. If you deleted the data on purpose, do what the other findings say. If a \
-     stopped server still has its data: `quorate recover run` shows the plan and asks first.";
+     stopped server still has its data: `quorate recover run` shows the plan and asks first.",
+);
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
@@ -124,8 +126,8 @@ fn explain_forming(forming: &FormingCluster, consul: &ConsulFacts, is_apart: boo
     let Some(expect) = forming.expected.last() else {
         let message = "no server has bootstrap_expect, so none of them may create a cluster";
         return Some(Problem::new(Severity::Critical, message).with_remedy(
-            "If they belong to an existing cluster, set its servers as retry_join, and restart them. Without ACLs, \
-             `consul join ADDRESS` saves the restart. If not, set bootstrap_expect to the number of servers on every server, and restart them.",
+            Fix::changing_members("If they belong to an existing cluster, set its servers as retry_join, and restart them. Without ACLs, \
+             `consul join ADDRESS` saves the restart. If not, set bootstrap_expect to the number of servers on every server, and restart them."),
         ));
     };
     if forming.expected.len() > 1 {
@@ -133,17 +135,17 @@ fn explain_forming(forming: &FormingCluster, consul: &ConsulFacts, is_apart: boo
         let message = "the servers have different values of bootstrap_expect ({expected})";
         let problem = Problem::new(Severity::Critical, message).with_value("expected", expected);
         return Some(problem.with_remedy(
-            "Set bootstrap_expect to the number of servers, the same on every server, and restart the servers that you \
-             changed. They have no data yet.",
+            Fix::changing_members("Set bootstrap_expect to the number of servers, the same on every server, and restart the servers that you \
+             changed. They have no data yet."),
         ));
     }
     if servers < *expect {
         let message = "bootstrap_expect is {expect}; servers found: {servers}";
         let problem = Problem::new(Severity::Critical, message).with_value("expect", *expect);
         return Some(problem.with_value("servers", servers).with_remedy(
-            "Start the missing servers. If one is running, set the others as its retry_join, and restart it. Without ACLs, \
+            Fix::changing_members("Start the missing servers. If one is running, set the others as its retry_join, and restart it. Without ACLs, \
              `consul join ADDRESS` saves the restart. Lower bootstrap_expect only if \
-             no other server has ever run, and none will: otherwise these servers create a second cluster.",
+             no other server has ever run, and none will: otherwise these servers create a second cluster."),
         ));
     }
     if is_apart {
@@ -158,8 +160,8 @@ fn explain_forming(forming: &FormingCluster, consul: &ConsulFacts, is_apart: boo
                    other's RPC port";
     let problem = Problem::new(Severity::Critical, message).with_value("servers", servers);
     Some(problem.with_basis(Basis::Inferred).with_remedy(
-        "Open the RPC port (8300, TCP) between the servers, and use the same TLS settings on all. `consul monitor` shows \
-         what fails.",
+        Fix::new("Open the RPC port (8300, TCP) between the servers, and use the same TLS settings on all. `consul monitor` shows \
+         what fails."),
     ))
 }
 
@@ -200,7 +202,7 @@ mod tests {
     fn first(sample: &TestFacts) -> (String, &'static str) {
         match sample.run_check(&CHECK) {
             Outcome::Judged { problems, gaps } if gaps.is_empty() => {
-                (problems[0].sentence(), problems[0].remedy.expect("a remedy"))
+                (problems[0].sentence(), problems[0].remedy.expect("a remedy").text)
             }
             other => unreachable!("a lost quorum, not {other:?}"),
         }
@@ -227,7 +229,7 @@ mod tests {
         if let Some(forming) = &mut replaced.0.common.forming {
             forming.had_cluster_at = Some(jiff::Timestamp::UNIX_EPOCH);
         }
-        assert_eq!(first(&replaced).1, FIND_OLD_DATA);
+        assert_eq!(first(&replaced).1, FIND_OLD_DATA.text);
     }
 
     #[test]
@@ -269,12 +271,12 @@ mod tests {
     #[test]
     fn advice_depends_on_who_is_left() {
         let lost = consul_cluster(3).stop_member("n2").stop_member("n3");
-        assert_eq!(first(&lost).1, START_LOST_SERVERS.start);
+        assert_eq!(first(&lost).1, START_LOST_SERVERS.start.text);
         let mut restarted = lost;
         restarted.raft_stats_mut("n1").commit_index = 0;
-        assert_eq!(first(&restarted).1, COPY_DATA_FIRST.start, "it has only granted a vote");
+        assert_eq!(first(&restarted).1, COPY_DATA_FIRST.start.text, "it has only granted a vote");
         restarted.raft_stats_mut("n1").last_contact_ms = None;
-        assert_eq!(first(&restarted).1, COPY_DATA_FIRST.start);
-        assert_eq!(first(&consul_cluster(3).without_leader()).1, MAJORITY_RUNS.start);
+        assert_eq!(first(&restarted).1, COPY_DATA_FIRST.start.text);
+        assert_eq!(first(&consul_cluster(3).without_leader()).1, MAJORITY_RUNS.start.text);
     }
 }

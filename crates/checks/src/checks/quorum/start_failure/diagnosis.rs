@@ -2,6 +2,7 @@
 //! the files.
 
 use crate::address::Address;
+use crate::advice::Advice;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
     CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, PodObstacle, Role,
@@ -26,15 +27,23 @@ pub(super) struct Diagnosis {
     pub(super) summary: String,
     /// Of the log.
     pub(super) line: Option<String>,
-    pub(super) fix: String,
+    pub(super) fix: Advice,
     /// Stands for `fix` if only a recovery can give the member new data.
-    pub(super) repair: Option<String>,
+    pub(super) repair: Option<Advice>,
     pub(super) then: LastStep,
 }
 
 impl Diagnosis {
-    pub(super) fn new(id: &str, summary: String, fix: String, then: LastStep) -> Diagnosis {
-        Diagnosis { id: id.to_owned(), is_known: true, summary, line: None, fix, repair: None, then }
+    pub(super) fn new(id: &str, summary: String, fix: impl Into<Advice>, then: LastStep) -> Diagnosis {
+        Diagnosis {
+            id: id.to_owned(),
+            is_known: true,
+            summary,
+            line: None,
+            fix: fix.into(),
+            repair: None,
+            then,
+        }
     }
 }
 
@@ -130,7 +139,7 @@ fn diagnose_service(machine: &MemberMachine) -> Option<Diagnosis> {
     let service = machine.service.as_ref()?;
     let name = &service.name;
     let definition = service.definition.as_deref().unwrap_or(name);
-    let found = |id, summary, fix, then| Some(Diagnosis::new(id, summary, fix, then));
+    let found = |id, summary, fix: Advice, then| Some(Diagnosis::new(id, summary, fix, then));
     match (&service.obstacle, service.ending) {
         (Some(StartObstacle::Held), _) => found(
             "held",
@@ -145,7 +154,7 @@ fn diagnose_service(machine: &MemberMachine) -> Option<Diagnosis> {
                 Some(cure) if !has_lost_data(machine) => found(
                     "service-disabled",
                     summary,
-                    format!("If that is not on purpose: `{cure}`."),
+                    format!("If that is not on purpose: `{cure}`.").into(),
                     LastStep::Start,
                 ),
                 Some(_) => None,
@@ -160,7 +169,8 @@ fn diagnose_service(machine: &MemberMachine) -> Option<Diagnosis> {
         (None, Some(RunEnding::OutOfMemory)) => found(
             "out-of-memory",
             "The kernel killed it for lack of memory.".into(),
-            format!("Give it more memory: raise the limit of {name} if it has one, or stop other programs."),
+            format!("Give it more memory: raise the limit of {name} if it has one, or stop other programs.")
+                .into(),
             LastStep::Start,
         ),
         (None, Some(RunEnding::NotExecuted)) => {
@@ -260,7 +270,7 @@ fn diagnose_log(
     // The fix of such a cause may be on either side.
     let may_stop_peer = cause.effect == Effect::Isolated && advice.then == LastStep::Nothing;
     let fix = if may_stop_peer && quorum::assess_quorum(facts).state == QuorumState::AtRisk {
-        format!("{} {PEERS_ARE_NEEDED}", advice.fix)
+        advice.fix.and(PEERS_ARE_NEEDED)
     } else {
         advice.fix
     };
@@ -287,7 +297,7 @@ fn refine(logged: Diagnosis, machine: &MemberMachine) -> Diagnosis {
         ),
         _ => return logged,
     };
-    Diagnosis { id: id.to_owned(), summary: summary.to_owned(), fix, ..logged }
+    Diagnosis { id: id.to_owned(), summary: summary.to_owned(), fix: fix.into(), ..logged }
 }
 
 fn diagnose_disk(machine: &MemberMachine) -> Option<Diagnosis> {

@@ -35,12 +35,11 @@ pub(super) fn diagnose_obstacle(machine: &MemberMachine) -> Option<Diagnosis> {
             format!("Repair {detail} first. If it only lacks a quorum, see pod-order."),
             LastStep::Nothing,
         ),
-        PodObstacle::Gated if detail.contains("quorate.recovery/") => (
-            "pod-gated",
-            format!("A run of quorate holds the pod {name}, with the gate {detail}."),
-            "Do not remove the gate. Continue that run: `quorate recover resume`.".to_owned(),
-            LastStep::Nothing,
-        ),
+        PodObstacle::Gated if detail.contains("quorate.recovery/") => {
+            let summary = format!("A run of quorate holds the pod {name}, with the gate {detail}.");
+            let fix = "Do not remove the gate. Continue that run: `quorate recover resume`.";
+            return Some(Diagnosis::new("pod-gated", summary, fix, LastStep::Nothing));
+        }
         PodObstacle::Gated => (
             "pod-gated",
             format!("The scheduling gate {detail} holds the pod {name}."),

@@ -43,7 +43,11 @@ fn stop(mut sample: TestFacts, machines: Vec<(&str, MemberMachine)>) -> TestFact
 fn read(sample: &TestFacts, slug: &str) -> String {
     let findings = evaluate_checks(&sample.0, &Policy::default(), &[], &Selection::default());
     let finding = findings.iter().find(|finding| finding.check.slug == slug).expect("a finding");
-    format!("{} -> {}", finding.summary, fill_template(finding.remedy.unwrap_or_default(), &finding.evidence))
+    format!(
+        "{} -> {}",
+        finding.summary,
+        fill_template(finding.remedy.map_or("", |fix| fix.text), &finding.evidence)
+    )
 }
 
 #[track_caller]
@@ -101,14 +105,14 @@ fn a_cause_has_its_line_and_the_only_fix() {
         "start-failure",
         &["Log: discovery failed", "-> On root@b: ", "`systemctl restart etcd`"],
     );
-    assert_says(&sample, "quorum-margin", &[FOLLOWS]);
+    assert_says(&sample, "quorum-margin", &[FOLLOWS.text]);
 }
 
 #[test]
 fn a_lost_quorum_follows_only_from_causes_whose_repair_brings_it_back() {
     let repairable =
         stop(etcd_cluster(3), vec![("n2", with_disk(DiskState::default())), ("n3", stopped_machine(PORT))]);
-    assert_says(&repairable, "quorum-lost", &[FOLLOWS]);
+    assert_says(&repairable, "quorum-lost", &[FOLLOWS.text]);
     assert_says(&repairable, "start-failure", &["address already in use"]);
     let empty = || with_disk(DiskState::default());
     let lost = stop(etcd_cluster(3), vec![("n2", empty()), ("n3", empty())]);
@@ -152,7 +156,7 @@ fn an_unknown_failure_is_not_guessed() {
     let sample =
         stop(etcd_cluster(3), vec![("n2", stopped_machine(r#"{"level":"fatal","msg":"something new"}"#))]);
     assert_says(&sample, "start-failure", &["no known cause. Last error: something new"]);
-    assert!(!read(&sample, "quorum-margin").contains(FOLLOWS));
+    assert!(!read(&sample, "quorum-margin").contains(FOLLOWS.text));
 }
 
 #[test]
@@ -173,7 +177,7 @@ fn a_server_that_was_asked_at_a_wrong_address_is_not_blamed() {
 fn a_consul_server_that_autopilot_removed_is_repaired_and_not_added() {
     let mut sample = consul_cluster(2);
     sample.0.common.machines.insert("n3".into(), Observed::Known(stopped_machine("")));
-    assert_says(&sample, "even-voters", &[FOLLOWS]);
+    assert_says(&sample, "even-voters", &[FOLLOWS.text]);
 }
 
 #[test]
@@ -215,7 +219,7 @@ fn a_member_that_serves_alone_beside_its_old_cluster_is_not_healthy() {
 #[test]
 fn a_server_that_answers_is_stopped_before_it_is_replaced() {
     let advice = describe_replacement("n2", &stopped_machine(""), &zookeeper_ensemble(3).0.common);
-    assert!(advice.starts_with("Stop it. Then give it new data"), "{advice}");
+    assert!(advice.to_string().starts_with("Stop it. Then give it new data"), "{advice}");
 }
 
 #[test]

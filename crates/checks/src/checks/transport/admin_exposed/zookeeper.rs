@@ -2,11 +2,13 @@
 
 use crate::checks::zookeeper_helpers::each_server;
 use crate::facts::{CommonFacts, Observed, ZookeeperFacts};
-use crate::finding::{Outcome, Problem, Severity};
+use crate::finding::{Fix, Outcome, Problem, Severity};
 use crate::policy::Policy;
 
-const REMEDY: &str = "Set admin.serverAddress=127.0.0.1 (or admin.enableServer=false) in zoo.cfg and restart the \
-                      servers one at a time. Keep passwords in files: ssl.keyStore.passwordPath (3.8 and later).";
+const REMEDY: Fix = Fix::changing_members(
+    "Set admin.serverAddress=127.0.0.1 (or admin.enableServer=false) in zoo.cfg and restart the \
+                      servers one at a time. Keep passwords in files: ssl.keyStore.passwordPath (3.8 and later).",
+);
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     each_server(zookeeper, Severity::Warning, |member, tally| {

@@ -4,7 +4,7 @@ use super::report_known_bugs;
 use crate::checks::versions::release::{Release, group_zookeeper_servers};
 use crate::checks::versions::releases::known_releases;
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Outcome, Problem, Severity};
+use crate::finding::{Fix, Outcome, Problem, Severity};
 use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
@@ -27,11 +27,9 @@ fn find_logged_password(member: &ZookeeperMember) -> Option<Problem> {
     let key = keys.find(|key| key.starts_with("metricsProvider.") && key.ends_with("assword"))?;
     let message = "{version} writes {key} into its log at every start (ZOOKEEPER-5049, fixed in 3.9.6)";
     let problem = Problem::new(Severity::Warning, message).with_value("version", release.to_string());
-    Some(
-        problem.with_value("key", key.as_str()).with_remedy(
-            "Upgrade to 3.9.6, change the password, and delete the logs that contain the old one.",
-        ),
-    )
+    Some(problem.with_value("key", key.as_str()).with_remedy(Fix::changing_members(
+        "Upgrade to 3.9.6, change the password, and delete the logs that contain the old one.",
+    )))
 }
 
 #[cfg(test)]

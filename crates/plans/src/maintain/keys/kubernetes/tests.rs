@@ -43,7 +43,7 @@ fn decide(mut keys: Vec<ChosenKey>, found: &Surroundings) -> String {
     let options = KeyOptions { overwrite: false, rate: 0, may_be_foreign: false, skipped: Vec::new() };
     let hazards = match apply_rules(&mut keys, found, &options) {
         Ok(consequences) => consequences.hazards,
-        Err(refusal) => return refusal.message,
+        Err(refusal) => return refusal.to_string(),
     };
     if let Some(hazard) =
         hazards.into_iter().find(|one| one.name() == crate::hazard::HazardName::UnreadableSecrets)

@@ -34,13 +34,14 @@ impl Operation for DisarmNospace {
             if let Some(Quota::Bytes(quota)) = member.quota(status).known()
                 && status.db_size >= *quota
             {
-                bail!(
-                    "the file of {} still has {}, and its quota is {}: delete keys or raise --quota-backend-bytes, then \
-                     run `quorate defrag` again",
+                let error = format_err!(
+                    "the file of {} still has {}, and its quota is {}",
                     member.label(),
                     format_bytes(status.db_size),
                     format_bytes(*quota)
                 );
+                return Err(error
+                    .advise("delete keys or raise --quota-backend-bytes, then run `quorate defrag` again"));
             }
         }
         let endpoint = driver.find_voter_endpoint().await?;

@@ -1,6 +1,7 @@
 //! The server that starts as the only voter, and its data.
 use super::{Place, find_node_id};
 use crate::address::Address;
+use crate::advice::advice;
 use crate::copies::WRITES_PER_SECOND;
 use crate::facts::{FileFacts, Member, Reason, VaultData};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -117,9 +118,9 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
                         .or(unread.as_deref())
                         .unwrap_or("a file is missing or damaged")
                 ),
-                format!(
-                    "`quorate inspect` on {} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",
-                    site.describe_shell()
+                advice!(
+                    "`quorate inspect` on {describe_shell} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",
+                    describe_shell = site.describe_shell()
                 ),
             ));
         };

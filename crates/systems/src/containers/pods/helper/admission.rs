@@ -47,7 +47,11 @@ impl StatefulSetPods {
     ) -> Result<Option<HoldObstacle>, ErrorChain> {
         if let Err(why) = HelperSettings::read(&self.set) {
             let instead = "Correct it with `kubectl annotate --overwrite`, or remove it.".to_owned();
-            return Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why: why.to_string(), instead }));
+            return Ok(Some(HoldObstacle {
+                kind: ObstacleKind::Other,
+                why: why.to_string(),
+                instead: instead.into(),
+            }));
         }
         let obstacle = self.fit_helpers(deadline).await?.obstacle.clone();
         if obstacle.is_some() || !self.has_exclusive_claims() {
@@ -55,7 +59,7 @@ impl StatefulSetPods {
         }
         let Err(refusal) = self.try_own_pod(deadline).await else { return Ok(None) };
         let (why, Some(advice)) = refusal.split_advice() else { return Err(refusal) };
-        Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why, instead: advice.to_string() }))
+        Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why, instead: advice }))
     }
 
     /// `setting` is `KEY=VALUE`.
@@ -106,7 +110,8 @@ impl StatefulSetPods {
                     "the quota {quota} has too little room in {key} for all members and {} helper pods",
                     sizing.count
                 ),
-                instead: format!("Raise the quota: `{}`.", self.format_command(&["edit", "quota", &quota])),
+                instead: format!("Raise the quota: `{}`.", self.format_command(&["edit", "quota", &quota]))
+                    .into(),
             },
         );
         let selectors = self.collect_selectors(member, services);
@@ -116,7 +121,7 @@ impl StatefulSetPods {
                 "with the annotation {ANNOTATION}labels, the selector {selector} would take helpers for members"
             );
             let instead = "Give one of these labels another value.".to_owned();
-            let obstacle = Some(HoldObstacle { kind: ObstacleKind::Other, why, instead });
+            let obstacle = Some(HoldObstacle { kind: ObstacleKind::Other, why, instead: instead.into() });
             // A run that is resumed does not look at obstacles.
             return Ok(HelperFit { settings, sizes, labels: vec![BTreeMap::new()], obstacle });
         }
