@@ -53,6 +53,7 @@ mod tests;
 pub(crate) use crate::transport::block_on;
 pub use context::Context;
 pub use settings::TargetArgs;
+pub use suggest::complete_arguments;
 
 use crate::address::{redact_argument, redact_credentials, redact_urls};
 use crate::failure::{Failure, FailureKind};

@@ -181,13 +181,19 @@ pub(super) fn group_arguments(arguments: &[String]) -> (Vec<&str>, Vec<Vec<Strin
 static ALL_COMMANDS: LazyLock<Command> = LazyLock::new(command_tree);
 
 /// Adds the cluster where a command takes one and names none, and the config file that was given.
-fn complete_arguments(
+pub fn complete_arguments(
     mut arguments: Vec<String>,
     target: Option<&Target>,
     config: Option<&Path>,
 ) -> Vec<String> {
     if target.is_none() && config.is_none() {
         return arguments;
+    }
+    if TAKE_ONLY_NAMES.contains(&arguments.join(" ").as_str()) {
+        let declared = target.filter(|target| name_target(target) == (Vec::new(), Some(target.name.clone())));
+        arguments
+            .extend(declared.filter(|target| !target.name.contains("://")).map(|target| target.name.clone()));
+        return add_config(arguments, config);
     }
     let Some((verbs, operands)) = count_verbs(&arguments) else { return arguments };
     if let Some((options, name)) = target.map(name_target) {
@@ -200,6 +206,13 @@ fn complete_arguments(
             arguments.splice(verbs..verbs, options.into_iter().chain(name).chain(missing));
         }
     }
+    add_config(arguments, config)
+}
+
+/// Commands whose last operand can be a cluster of the config file, but no URL.
+const TAKE_ONLY_NAMES: [&str; 3] = ["drill run restore", "drill run readiness", "snapshot list"];
+
+fn add_config(mut arguments: Vec<String>, config: Option<&Path>) -> Vec<String> {
     // The config file says nothing about a cluster that is named by its URL. Peer URLs begin with `http`.
     let is_url = |word: &String| word.contains("://") && !word.starts_with('-') && !word.starts_with("http");
     let has_config = arguments.iter().any(|word| word.split('=').next() == Some("--config"));
@@ -377,6 +390,7 @@ mod tests {
             ("`quorate check … --save-facts FILE`", "`quorate check … --save-facts FILE`"),
             ("`quorate snapshot save`", "`quorate snapshot save prod --config 'my conf.toml'`"),
             ("`quorate probe disk DIR`", "`quorate probe disk DIR`"),
+            ("`quorate drill run restore`", "`quorate drill run restore prod --config 'my conf.toml'`"),
             ("`quorate explain --list` or quorate check", "`quorate explain --list` or quorate check"),
             ("`quorate check etcd://10.0.0.1:2379`", "`quorate check etcd://10.0.0.1:2379`"),
         ] {

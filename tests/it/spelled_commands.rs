@@ -1,5 +1,7 @@
 //! Every quorate command and option that the source spells exists. `tests/live/hints.rs` runs those that real clusters lead to.
 
+mod with_config;
+
 use clap::error::ErrorKind;
 use clap::{Command, CommandFactory};
 use std::collections::BTreeSet;
@@ -78,7 +80,7 @@ fn split_rust(file: &str, source: &str) -> Vec<Text> {
         } else if rest.starts_with('"') {
             let (words, length) = read_literal(before, rest);
             match before.trim_end() {
-                call if call.ends_with("suggest_command(") => {
+                call if call.ends_with("suggest_command(") || call.ends_with("QuorateCommand::new(") => {
                     add(format!("quorate {words}"), TextKind::Command)
                 }
                 call if call.ends_with("command_line(") => add(words, TextKind::Command),
