@@ -1,5 +1,6 @@
 //! What `diagnose` and `inspect` conclude. The types are part of their JSON. Text from servers in them is not yet escaped.
 
+use super::evidence::Period;
 use crate::advice::Advice;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -134,7 +135,7 @@ pub struct Span {
 impl Span {
     pub(super) const NOW: Span = Span { since: None, ended_at: None, last_at: None };
 
-    pub(super) fn between((first, last): (Timestamp, Timestamp)) -> Span {
+    pub(super) fn between(Period { first, last }: Period) -> Span {
         Span { since: Some(first), ended_at: Some(last), last_at: None }
     }
 
@@ -175,7 +176,7 @@ pub struct Harm {
 }
 
 impl Harm {
-    pub(super) fn new(kind: HarmKind, summary: String, (size, unit): (f64, &str)) -> Harm {
+    pub(super) fn new(kind: HarmKind, summary: String, size: f64, unit: &str) -> Harm {
         Harm {
             kind,
             summary,

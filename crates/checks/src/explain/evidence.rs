@@ -59,24 +59,41 @@ pub(super) struct Evidence<'a> {
     pub(super) signs: Vec<&'a Sign>,
 }
 
-/// From when to when.
-pub(super) type Period = (Timestamp, Timestamp);
+#[derive(Clone, Copy)]
+pub(super) struct Period {
+    pub(super) first: Timestamp,
+    pub(super) last: Timestamp,
+}
+
+impl Period {
+    pub(super) fn from_sign(sign: &Sign) -> Period {
+        Period { first: sign.first, last: sign.last }
+    }
+
+    pub(super) fn from_moment(time: Timestamp) -> Period {
+        Period { first: time, last: time }
+    }
+
+    pub(super) fn to_seconds(self) -> f64 {
+        count_seconds(self.first, self.last)
+    }
+}
 
 pub(super) fn count_seconds(from: Timestamp, to: Timestamp) -> f64 {
     to.duration_since(from).as_secs_f64()
 }
 
 pub(super) fn overlaps(one: Period, other: Period, margin_seconds: f64) -> bool {
-    count_seconds(one.1, other.0) <= margin_seconds && count_seconds(other.1, one.0) <= margin_seconds
+    count_seconds(one.last, other.first) <= margin_seconds
+        && count_seconds(other.last, one.first) <= margin_seconds
 }
 
 /// A stall is logged at its end.
 pub(super) fn find_period(event: &TimelineEvent) -> Period {
     let length = jiff::SignedDuration::from_millis(event.worst_ms.unwrap_or_default() as i64);
-    (event.time.checked_sub(length).unwrap_or(event.time), event.until)
+    Period { first: event.time.checked_sub(length).unwrap_or(event.time), last: event.until }
 }
 
-/// What some signs add up to.
 pub(super) struct SignTotals<'a> {
     pub(super) count: u64,
     pub(super) total_ms: f64,
@@ -99,7 +116,10 @@ impl<'a> SignTotals<'a> {
         let mut subjects = Vec::from_iter(by_subject);
         subjects.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         Some(SignTotals {
-            period: (signs.iter().map(|sign| sign.first).min()?, signs.iter().map(|sign| sign.last).max()?),
+            period: Period {
+                first: signs.iter().map(|sign| sign.first).min()?,
+                last: signs.iter().map(|sign| sign.last).max()?,
+            },
             count: signs.iter().map(|sign| sign.count).fold(0, u64::saturating_add),
             total_ms: signs.iter().map(|sign| sign.total_ms).sum(),
             worst_ms: signs.iter().map(|sign| sign.worst_ms).fold(0.0, f64::max),
@@ -133,7 +153,7 @@ impl<'a> Evidence<'a> {
     }
 
     fn is_routine(&self, sign: &Sign) -> bool {
-        let is_within = |(from, to): Period, before: f64, after: f64| {
+        let is_within = |Period { first: from, last: to }: Period, before: f64, after: f64| {
             count_seconds(sign.first, from) <= before && count_seconds(to, sign.last) <= after
         };
         let mut changes = self.list_events(&[EventKind::Start, EventKind::Stop]);
@@ -152,9 +172,13 @@ impl<'a> Evidence<'a> {
         is_own
             || is_own_session
             || TRANSIENT_SIGNS.contains(&sign.kind)
-                && (changes
-                    .any(|event| is_within((event.time, event.until), START_SECONDS / 2.0, START_SECONDS))
-                    || planned.any(|(time, before)| is_within((time, time), before, 5.0)))
+                && (changes.any(|event| {
+                    is_within(
+                        Period { first: event.time, last: event.until },
+                        START_SECONDS / 2.0,
+                        START_SECONDS,
+                    )
+                }) || planned.any(|(time, before)| is_within(Period::from_moment(time), before, 5.0)))
     }
 
     pub(super) fn is_named(&self, symptom: Symptom) -> bool {
@@ -169,9 +193,9 @@ impl<'a> Evidence<'a> {
         self.failed.iter().find(|failed| failed.check == check)
     }
 
-    pub(super) fn to_span(&self, (first, last): Period) -> Span {
+    pub(super) fn to_span(&self, Period { first, last }: Period) -> Span {
         match count_seconds(last, self.activity.began_at) {
-            quiet if quiet > RETRY_SECONDS => Span::between((first, last)),
+            quiet if quiet > RETRY_SECONDS => Span::between(Period { first, last }),
             quiet => Span { since: Some(first), ended_at: None, last_at: (quiet > 0.0).then_some(last) },
         }
     }

@@ -6,9 +6,19 @@ use crate::facts::history::{EventKind, MessageGroup, Outlier};
 /// A member differs if it has so many times as much of something as any other.
 const FACTOR: u64 = 4;
 
-/// Fewer can be chance.
+/// Fewer events can be chance.
 const MIN_EVENTS: u64 = 3;
 const MIN_MESSAGES: u64 = 20;
+
+const EVENT_LIMITS: OutlierLimits = OutlierLimits { least: MIN_EVENTS, factor: FACTOR };
+
+#[derive(Clone, Copy)]
+struct OutlierLimits {
+    /// The lowest count that an outlier can have.
+    least: u64,
+    /// The lowest ratio of its count to the second highest count.
+    factor: u64,
+}
 
 /// A member's own trouble comes first: when one member is down, it is the others that fill their logs.
 pub(super) fn find_outlier(members: &[Member], messages: &[MessageGroup]) -> Option<Outlier> {
@@ -28,24 +38,31 @@ pub(super) fn find_outlier(members: &[Member], messages: &[MessageGroup]) -> Opt
             .filter_map(|group| group.members.get(&member.name))
             .sum()
     };
-    find_highest(members, count_own(&[EventKind::DiskStall]), (MIN_EVENTS, FACTOR), "disk stalls")
-        .or_else(|| find_highest(members, count_own(&[EventKind::Pause]), (MIN_EVENTS, FACTOR), "pauses"))
-        .or_else(|| find_highest(members, count_own(&[EventKind::Start]), (MIN_EVENTS, FACTOR), "starts"))
+    find_highest(members, count_own(&[EventKind::DiskStall]), EVENT_LIMITS, "disk stalls")
+        .or_else(|| find_highest(members, count_own(&[EventKind::Pause]), EVENT_LIMITS, "pauses"))
+        .or_else(|| find_highest(members, count_own(&[EventKind::Start]), EVENT_LIMITS, "starts"))
         .or_else(|| {
             find_highest(
                 members,
                 count_losses,
-                (2 * MIN_EVENTS, loss_factor),
+                OutlierLimits { least: 2 * MIN_EVENTS, factor: loss_factor },
                 "reports of peers that lost it",
             )
         })
-        .or_else(|| find_highest(members, count_messages, (MIN_MESSAGES, FACTOR), "warnings and errors"))
+        .or_else(|| {
+            find_highest(
+                members,
+                count_messages,
+                OutlierLimits { least: MIN_MESSAGES, factor: FACTOR },
+                "warnings and errors",
+            )
+        })
 }
 
 fn find_highest(
     members: &[Member],
     count: impl Fn(&Member) -> u64,
-    (least, factor): (u64, u64),
+    OutlierLimits { least, factor }: OutlierLimits,
     what: &str,
 ) -> Option<Outlier> {
     let mut counts: Vec<_> = members.iter().map(|member| (count(member), &member.name)).collect();

@@ -99,6 +99,13 @@ impl KeyEvidence {
     }
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct ComparedCopy<'a, 'd> {
+    pub(super) copy: &'a DataCopy<'d>,
+    /// The keys of the other copy that were looked for in `copy`.
+    pub(super) evidence: &'a KeyEvidence,
+}
+
 /// What the samples say about a common past.
 pub(super) struct SharedPast {
     pub(super) kin: Kinship,
@@ -107,15 +114,11 @@ pub(super) struct SharedPast {
 }
 
 impl SharedPast {
-    /// Each copy comes with what it has of the other one.
-    pub(super) fn weigh(
-        one: (&DataCopy<'_>, &KeyEvidence),
-        other: (&DataCopy<'_>, &KeyEvidence),
-    ) -> SharedPast {
-        let Some((own, theirs)) = one.0.keys.zip(other.0.keys) else {
+    pub(super) fn weigh(one: ComparedCopy<'_, '_>, other: ComparedCopy<'_, '_>) -> SharedPast {
+        let Some((own, theirs)) = one.copy.keys.zip(other.copy.keys) else {
             return SharedPast { kin: Kinship::Unknown, agreed: 0, contradicted: 0 };
         };
-        let sides = [(own, one.1, theirs), (theirs, other.1, own)];
+        let sides = [(own, one.evidence, theirs), (theirs, other.evidence, own)];
         // A later state may have deleted what it lacks, and so may one that has no key left.
         let contradictions = sides.iter().flat_map(|(state, found, sample)| {
             [
@@ -127,18 +130,19 @@ impl SharedPast {
         });
         let contradicted = contradictions.clone().map(|keys| keys.count).sum();
         let has_other_birth = contradictions.clone().any(|keys| keys.has_unique);
-        let agreed = one.1.agreed.count.max(other.1.agreed.count);
-        let last_agreed = one.1.last_agreed.max(other.1.last_agreed);
+        let agreed = one.evidence.agreed.count.max(other.evidence.agreed.count);
+        let last_agreed = one.evidence.last_agreed.max(other.evidence.last_agreed);
         let has_unconfirmed_keys = sides.iter().any(|(earlier, _, later)| {
             let lasting = earlier.marks.iter().filter(|mark| !mark.is_leased && later.limits.covers(mark));
             earlier.position <= later.position
                 && lasting.filter(|mark| mark.created > last_agreed).count() > MOST_UNCONFIRMED_KEYS
         });
-        let has_equal_value = one.1.has_equal_value || other.1.has_equal_value;
+        let has_equal_value = one.evidence.has_equal_value || other.evidence.has_equal_value;
         // One script can give a new cluster the same names at the same positions.
-        let has_only_other_values = !has_equal_value && (one.1.has_other_value || other.1.has_other_value);
+        let has_only_other_values =
+            !has_equal_value && (one.evidence.has_other_value || other.evidence.has_other_value);
         let kin = match () {
-            _ if one.1.agreed.has_unique || other.1.agreed.has_unique => Kinship::Proven,
+            _ if one.evidence.agreed.has_unique || other.evidence.agreed.has_unique => Kinship::Proven,
             _ if has_other_birth || has_only_other_values || contradicted > 0 && agreed == 0 => {
                 Kinship::Foreign
             }

@@ -25,7 +25,7 @@ pub use verdict::{Has, Kinship, Lack, Proof, Rebirth, Relation, Verdict};
 use crate::facts::{KeyWrites, Landmarks, LogPosition, LogTrail, TermRun};
 use crate::profile::{BackendKind, Consensus};
 use jiff::Timestamp;
-use keys::KeyEvidence;
+use keys::{ComparedCopy, KeyEvidence};
 use logs::SharedLog;
 use std::cmp::Ordering;
 
@@ -246,7 +246,10 @@ impl<'a> DataCopy<'a> {
 pub fn relate(one: &DataCopy<'_>, other: &DataCopy<'_>) -> Verdict {
     let log = SharedLog::compare(one, other);
     let (in_one, in_other) = (KeyEvidence::find(one, other), KeyEvidence::find(other, one));
-    let past = keys::SharedPast::weigh((one, &in_one), (other, &in_other));
+    let past = keys::SharedPast::weigh(
+        ComparedCopy { copy: one, evidence: &in_one },
+        ComparedCopy { copy: other, evidence: &in_other },
+    );
     let mut kin = match () {
         _ if one.backend != other.backend => Kinship::Foreign,
         _ if log.shared_until.is_some() => Kinship::Proven,

@@ -6,7 +6,6 @@ use crate::facts::{
 };
 use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
-use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 const REVISION_SLACK: Threshold = Threshold {
@@ -63,11 +62,11 @@ fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 }
 
 /// A loss that an operator has accepted with a backup is accepted on every machine.
-fn has_lost_position(facts: &CommonFacts, (remembered, seen_at): (u64, Timestamp), now: u64) -> bool {
+fn has_lost_position(facts: &CommonFacts, remembered: RememberedPosition, now: u64) -> bool {
     let accepted_at = facts.backups.as_ref().and_then(|backups| backups.known()?.loss_accepted_at);
     // A manifest has whole seconds.
-    lacks_remembered(facts.backend, remembered, now)
-        && accepted_at.is_none_or(|at| at.as_second() < seen_at.as_second())
+    lacks_remembered(facts.backend, remembered.position, now)
+        && accepted_at.is_none_or(|at| at.as_second() < remembered.seen_at.as_second())
 }
 
 fn compare_positions(
@@ -82,7 +81,7 @@ fn compare_positions(
             "it needs a leader, and an earlier check from this machine to compare with".into(),
         );
     };
-    if !has_lost_position(facts, (before.position, before.seen_at), now) {
+    if !has_lost_position(facts, before, now) {
         return Outcome::clear();
     }
     let message = "the servers have started empty or with older data: the {what} was {before} (seen {seen_at}) and is now {now}";
@@ -259,7 +258,11 @@ fn lost_revision_problem(etcd: &EtcdFacts, facts: &CommonFacts) -> Option<Proble
     let (_, native, status) = etcd.leader(facts)?;
     let latest = native.status_again.known().unwrap_or(status);
     if latest.raft_applied < latest.raft_index
-        || !has_lost_position(facts, (remembered.revision, remembered.seen_at), latest.revision)
+        || !has_lost_position(
+            facts,
+            RememberedPosition { position: remembered.revision, seen_at: remembered.seen_at },
+            latest.revision,
+        )
     {
         return None;
     }

@@ -58,36 +58,34 @@ impl fmt::Display for Release {
 /// Labels of the members on each release.
 pub(super) type MembersByRelease = BTreeMap<Release, Vec<String>>;
 
-/// Groups the members that answered.
+/// Only members that answered are grouped.
+pub(super) struct ReleaseGroups {
+    pub(super) releases: MembersByRelease,
+    /// Has a gap for each member whose release is not known.
+    pub(super) tally: Tally,
+}
+
 pub(super) fn group_etcd_members(
     etcd: &EtcdFacts,
     common: &CommonFacts,
     at_worst: Severity,
-) -> (MembersByRelease, Tally) {
+) -> ReleaseGroups {
     let members = etcd.responding_members(common);
     group_by_release(members, |(_, status)| Observed::Known(status.version.clone()), at_worst)
 }
 
-/// Groups the servers that answered.
-pub(super) fn group_zookeeper_servers(
-    zookeeper: &ZookeeperFacts,
-    at_worst: Severity,
-) -> (MembersByRelease, Tally) {
+pub(super) fn group_zookeeper_servers(zookeeper: &ZookeeperFacts, at_worst: Severity) -> ReleaseGroups {
     let servers = zookeeper.responding_members();
     group_by_release(servers, |member| member.srvr.map(|srvr| srvr.version.clone()), at_worst)
 }
 
-/// Groups the servers that answered.
-pub(super) fn group_consul_servers(facts: &CommonFacts, at_worst: Severity) -> (MembersByRelease, Tally) {
+pub(super) fn group_consul_servers(facts: &CommonFacts, at_worst: Severity) -> ReleaseGroups {
     group_by_release(facts.answering_servers(), |member| member.version.clone(), at_worst)
 }
 
-/// Groups the servers that answered, and tells whether they run Vault Enterprise. OpenBao began with 2.0, and has the same numbers for
+/// Also returns whether the servers run Vault Enterprise. OpenBao began with 2.0, and has the same numbers for
 /// other releases. Unlike Vault of that age, it does not name its edition.
-pub(super) fn group_vault_servers(
-    vault: &VaultFacts,
-    facts: &CommonFacts,
-) -> ((MembersByRelease, Tally), bool) {
+pub(super) fn group_vault_servers(vault: &VaultFacts, facts: &CommonFacts) -> (ReleaseGroups, bool) {
     let is_enterprise = vault
         .servers
         .iter()
@@ -99,7 +97,7 @@ pub(super) fn group_vault_servers(
     if may_be_openbao {
         let mut tally = Tally::default();
         tally.add_gap("this may be OpenBao, of whose releases quorate has no list", Severity::Info);
-        return ((MembersByRelease::new(), tally), false);
+        return (ReleaseGroups { releases: MembersByRelease::new(), tally }, false);
     }
     (
         group_by_release(facts.answering_servers(), |member| member.version.clone(), Severity::Warning),
@@ -112,7 +110,7 @@ fn group_by_release<S: Subject>(
     members: impl IntoIterator<Item = S>,
     version: impl Fn(&S) -> Observed<String>,
     at_worst: Severity,
-) -> (MembersByRelease, Tally) {
+) -> ReleaseGroups {
     let mut releases = MembersByRelease::new();
     let tally = each_member(members, at_worst, |member, tally| {
         let version = version(&member);
@@ -122,7 +120,7 @@ fn group_by_release<S: Subject>(
             None => tally.add_gap(format!("`{text}` is not a version number"), at_worst),
         }
     });
-    (releases, tally)
+    ReleaseGroups { releases, tally }
 }
 
 /// Such as `3.6.14 on n1, n2`, one for each release.

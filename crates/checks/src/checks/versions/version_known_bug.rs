@@ -1,7 +1,7 @@
 mod zookeeper;
 
 use super::release::{
-    MembersByRelease, Release, group_consul_servers, group_etcd_members, group_vault_servers,
+    MembersByRelease, Release, ReleaseGroups, group_consul_servers, group_etcd_members, group_vault_servers,
 };
 use super::releases::{Bug, BugList, SystemReleases, known_releases};
 use crate::checks::consul_helpers::runs_enterprise;
@@ -56,20 +56,20 @@ pub(super) const CHECK: Check = Check {
 };
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, mut tally) = group_etcd_members(etcd, common, Severity::Critical);
+    let ReleaseGroups { releases, mut tally } = group_etcd_members(etcd, common, Severity::Critical);
     report_known_bugs(&known_releases().etcd, false, releases, &mut tally);
     tally.into_outcome()
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, mut tally) = group_consul_servers(facts, Severity::Warning);
+    let ReleaseGroups { releases, mut tally } = group_consul_servers(facts, Severity::Warning);
     let enterprise = runs_enterprise(consul, facts);
     report_known_bugs(&known_releases().consul, enterprise, releases, &mut tally);
     tally.into_outcome()
 }
 
 fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let ((releases, mut tally), enterprise) = group_vault_servers(vault, facts);
+    let (ReleaseGroups { releases, mut tally }, enterprise) = group_vault_servers(vault, facts);
     report_known_bugs(&known_releases().vault, enterprise, releases, &mut tally);
     tally.into_outcome()
 }

@@ -1,5 +1,5 @@
 use super::release::{
-    MembersByRelease, Release, describe_releases, group_consul_servers, group_etcd_members,
+    Release, ReleaseGroups, describe_releases, group_consul_servers, group_etcd_members,
     group_zookeeper_servers,
 };
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Observed, Reason, VaultFacts, ZookeeperFacts};
@@ -56,7 +56,7 @@ pub(super) const CHECK: Check = Check {
 };
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, mut tally) = group_etcd_members(etcd, common, Severity::Critical);
+    let ReleaseGroups { releases, mut tally } = group_etcd_members(etcd, common, Severity::Critical);
     let (Some(oldest), Some(newest)) = (releases.keys().next(), releases.keys().last()) else {
         return tally.into_outcome();
     };
@@ -126,7 +126,7 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
     judge_any_difference(group_zookeeper_servers(zookeeper, Severity::Warning))
 }
 
-fn judge_any_difference((releases, mut tally): (MembersByRelease, Tally)) -> Outcome {
+fn judge_any_difference(ReleaseGroups { releases, mut tally }: ReleaseGroups) -> Outcome {
     if releases.len() > 1 {
         let problem = Problem::new(Severity::Warning, "the servers run different versions: {versions}");
         tally.add_problem(problem.with_value("versions", describe_releases(&releases)));
@@ -156,7 +156,7 @@ fn consul_skew_severity(oldest: Release, newest: Release) -> Option<Severity> {
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, mut tally) = group_consul_servers(facts, Severity::Critical);
+    let ReleaseGroups { releases, mut tally } = group_consul_servers(facts, Severity::Critical);
     let (Some(oldest), Some(newest)) = (releases.keys().next(), releases.keys().last()) else {
         return tally.into_outcome();
     };

@@ -1,10 +1,10 @@
 use super::release::{
-    MembersByRelease, group_consul_servers, group_etcd_members, group_vault_servers, group_zookeeper_servers,
+    ReleaseGroups, group_consul_servers, group_etcd_members, group_vault_servers, group_zookeeper_servers,
 };
 use super::releases::{Support, SystemReleases, known_releases};
 use crate::checks::consul_helpers::runs_enterprise;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, VaultFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -80,7 +80,7 @@ fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 fn report_unsupported(
     system: &'static SystemReleases,
     enterprise: bool,
-    (releases, mut tally): (MembersByRelease, Tally),
+    ReleaseGroups { releases, mut tally }: ReleaseGroups,
 ) -> Outcome {
     let mut supported = Vec::new();
     for (release, members) in releases {

@@ -57,7 +57,7 @@ fn describe_quota(evidence: &Evidence<'_>) -> Option<Harm> {
         format!("The database takes {} of its quota of {}{outcome}.", format_size(file), format_size(quota));
     let percent = if has_alarm { 100.0 } else { (file / quota * 100.0).round() };
     (has_alarm || file >= quota * NEAR_QUOTA)
-        .then(|| Harm::new(HarmKind::Quota, summary, (percent, "percent")).on_members([&member.name]))
+        .then(|| Harm::new(HarmKind::Quota, summary, percent, "percent").on_members([&member.name]))
 }
 
 /// The part of a JVM's heap that its znodes need.
@@ -84,7 +84,7 @@ pub(in crate::explain) fn has_full_heap(member: &MemberActivity) -> bool {
 fn describe_heap(evidence: &Evidence<'_>) -> Option<Harm> {
     let Some(member) = evidence.list_members().find(|member| has_full_heap(member)) else {
         let lines = evidence.add_up_signs(&[SignKind::OutOfHeap])?;
-        let harm = Harm::new(HarmKind::Heap, "The JVM ran out of heap.".to_owned(), (100.0, "percent"));
+        let harm = Harm::new(HarmKind::Heap, "The JVM ran out of heap.".to_owned(), 100.0, "percent");
         return Some(harm.on_members(&lines.members).during(evidence.to_span(lines.period)));
     };
     let limit = member
@@ -102,7 +102,7 @@ fn describe_heap(evidence: &Evidence<'_>) -> Option<Harm> {
     let summary = format!("The heap{limit} of {} is nearly full{outcome}.", member.name);
     let full = evidence.list_members().filter(|member| has_full_heap(member));
     Some(
-        Harm::new(HarmKind::Heap, summary, (NEAR_LIMIT * 100.0, "percent"))
+        Harm::new(HarmKind::Heap, summary, NEAR_LIMIT * 100.0, "percent")
             .on_members(full.map(|member| &member.name)),
     )
 }
@@ -141,7 +141,7 @@ fn describe_memory(evidence: &Evidence<'_>) -> Option<Harm> {
             (used? / limit.unwrap_or(f64::MAX) * 100.0).round(),
         ),
     };
-    Some(Harm::new(HarmKind::Memory, summary, (percent, "percent")).on_members([&member.name]))
+    Some(Harm::new(HarmKind::Memory, summary, percent, "percent").on_members([&member.name]))
 }
 
 fn describe_disk(evidence: &Evidence<'_>) -> Option<Harm> {
@@ -154,7 +154,7 @@ fn describe_disk(evidence: &Evidence<'_>) -> Option<Harm> {
     let Some((member, free, total)) = full.next() else {
         let is_of_audit = evidence.list_signs(&[SignKind::AuditFailed]).next().is_some();
         let lines = evidence.add_up_signs(&[SignKind::OutOfSpace]).filter(|_| !is_of_audit)?;
-        let harm = Harm::new(HarmKind::Disk, "A write failed on a full disk.".to_owned(), (100.0, "percent"));
+        let harm = Harm::new(HarmKind::Disk, "A write failed on a full disk.".to_owned(), 100.0, "percent");
         return Some(harm.on_members(&lines.members).during(evidence.to_span(lines.period)));
     };
     let summary = format!(
@@ -164,7 +164,7 @@ fn describe_disk(evidence: &Evidence<'_>) -> Option<Harm> {
         format_size(total as f64)
     );
     Some(
-        Harm::new(HarmKind::Disk, summary, ((100.0 - free as f64 / total as f64 * 100.0).round(), "percent"))
+        Harm::new(HarmKind::Disk, summary, (100.0 - free as f64 / total as f64 * 100.0).round(), "percent")
             .on_members([&member.name]),
     )
 }
@@ -180,7 +180,7 @@ fn describe_forecast(evidence: &Evidence<'_>) -> Option<Harm> {
         forecast.limit
     );
     Some(
-        Harm::new(HarmKind::Growth, summary, (forecast.seconds.round(), "seconds left"))
+        Harm::new(HarmKind::Growth, summary, forecast.seconds.round(), "seconds left")
             .on_members([forecast.member]),
     )
 }
@@ -201,7 +201,8 @@ fn describe_size(evidence: &Evidence<'_>) -> Option<Harm> {
         Harm::new(
             HarmKind::Size,
             format!("The files of {} take {}.", member.name, format_size(bytes)),
-            (bytes, "bytes"),
+            bytes,
+            "bytes",
         )
         .on_members([&member.name]),
     )
@@ -231,5 +232,5 @@ fn describe_pile(
     let is_large = level >= LEAST_PILE && checks.iter().any(|check| evidence.find_failure(check).is_some());
     let more = if growth >= 1.0 { format!(", and {growth:.0} more each second") } else { String::new() };
     let summary = format!("{} has {level:.0} {noun}{more}.", member.name);
-    (is_leak || is_large).then(|| Harm::new(kind, summary, (level, "count")).on_members([&member.name]))
+    (is_leak || is_large).then(|| Harm::new(kind, summary, level, "count").on_members([&member.name]))
 }

@@ -2,7 +2,7 @@
 
 use crate::checks::list_crashes;
 use crate::explain::answer::{Harm, HarmKind, Span, Symptom};
-use crate::explain::evidence::{Evidence, FailedCheck, SignTotals, count_seconds};
+use crate::explain::evidence::{Evidence, FailedCheck, Period, SignTotals, count_seconds};
 use crate::explain::words::{agree, count_times, format_wait, join_names};
 use crate::facts::Role;
 use crate::facts::history::{Election, ElectionCause, Sign, SignKind, TimelineEvent};
@@ -53,14 +53,15 @@ fn describe_absence(evidence: &Evidence<'_>) -> Option<Harm> {
         .map(|member| member.label())
         .chain(with_fault)
         .collect();
-    let size = (out.len() as f64, "count");
+    let size = out.len() as f64;
     let harm = match state {
-        QuorumState::Lost => Harm::new(HarmKind::Outage, "No write can succeed.".to_owned(), size),
+        QuorumState::Lost => Harm::new(HarmKind::Outage, "No write can succeed.".to_owned(), size, "count"),
         _ if out.is_empty() => return None,
         _ => Harm::new(
             HarmKind::MemberOut,
             format!("{} {} not serve.", join_names(&out), agree(out.len(), "does", "do")),
             size,
+            "count",
         ),
     };
     Some(harm.on_members(out))
@@ -76,7 +77,7 @@ fn describe_lag(evidence: &Evidence<'_>) -> Option<Harm> {
     let summary =
         format!("{} {} far behind the leader.", join_names(&behind), agree(behind.len(), "is", "are"));
     (!behind.is_empty())
-        .then(|| Harm::new(HarmKind::MemberOut, summary, (behind.len() as f64, "count")).on_members(behind))
+        .then(|| Harm::new(HarmKind::MemberOut, summary, behind.len() as f64, "count").on_members(behind))
 }
 
 /// The last member that kept asking for votes while the others had a leader, and the lines about it. Before each election, and
@@ -98,8 +99,7 @@ pub(in crate::explain) fn find_lone_candidate<'a>(
         evidence.list_signs(&[SignKind::LoneCandidate]).filter(|sign| !is_in_election(sign)).collect();
     signs.chunk_by(|one, next| count_seconds(one.last, next.first) <= GAP_SECONDS).rev().find_map(|series| {
         let lines = SignTotals::add_up(series.iter().copied())?;
-        let lasted =
-            lines.count >= LEAST_LINES && count_seconds(lines.period.0, lines.period.1) >= LEAST_SECONDS;
+        let lasted = lines.count >= LEAST_LINES && lines.period.to_seconds() >= LEAST_SECONDS;
         Some((lines.find_culprit().filter(|_| lasted)?, lines))
     })
 }
@@ -109,7 +109,8 @@ fn describe_isolation(evidence: &Evidence<'_>) -> Option<Harm> {
     let harm = Harm::new(
         HarmKind::MemberOut,
         format!("{member} was without a leader while the others had one."),
-        (1.0, "count"),
+        1.0,
+        "count",
     );
     Some(harm.on_members([member]).during(evidence.to_span(lines.period)))
 }
@@ -125,8 +126,7 @@ pub(in crate::explain) fn find_divergence<'a>(evidence: &Evidence<'a>) -> Option
 fn describe_divergence(evidence: &Evidence<'_>) -> Option<Harm> {
     let summary = "Clients can get different answers from different members.".to_owned();
     Some(
-        Harm::new(HarmKind::Divergence, summary, (1.0, "count"))
-            .on_members(&find_divergence(evidence)?.member),
+        Harm::new(HarmKind::Divergence, summary, 1.0, "count").on_members(&find_divergence(evidence)?.member),
     )
 }
 
@@ -140,12 +140,15 @@ pub(in crate::explain) fn list_ends<'a>(evidence: &Evidence<'a>) -> Vec<&'a Time
 
 fn describe_crashes(evidence: &Evidence<'_>) -> Option<Harm> {
     let ends = list_ends(evidence);
-    let period = (ends.iter().map(|end| end.time).min()?, ends.iter().map(|end| end.until).max()?);
+    let period = Period {
+        first: ends.iter().map(|end| end.time).min()?,
+        last: ends.iter().map(|end| end.until).max()?,
+    };
     let members: BTreeSet<&String> = ends.iter().map(|end| &end.member).collect();
     let count = ends.iter().map(|end| end.count).fold(0, u64::saturating_add);
     let summary = format!("{} went down {}.", join_names(&members), count_times(count));
     Some(
-        Harm::new(HarmKind::Crashes, summary, (count as f64, "count"))
+        Harm::new(HarmKind::Crashes, summary, count as f64, "count")
             .on_members(members)
             .during(evidence.to_span(period)),
     )
@@ -178,13 +181,13 @@ fn describe_elections(evidence: &Evidence<'_>) -> Option<Harm> {
     let Some((first, last)) = elections.first().zip(elections.last()) else {
         let counted = evidence.find_failure("leader-churn").filter(|_| evidence.activity.history.is_none());
         return counted.map(|failed| {
-            Harm::new(HarmKind::Elections, format!("By its metrics, {}.", failed.summary), (1.0, "count"))
+            Harm::new(HarmKind::Elections, format!("By its metrics, {}.", failed.summary), 1.0, "count")
         });
     };
     let summary = format!("The leader changed {}.", count_times(elections.len() as u64));
     Some(
-        Harm::new(HarmKind::Elections, summary, (elections.len() as f64, "count"))
-            .during(evidence.to_span((first.time, last.time))),
+        Harm::new(HarmKind::Elections, summary, elections.len() as f64, "count")
+            .during(evidence.to_span(Period { first: first.time, last: last.time })),
     )
 }
 
@@ -201,6 +204,6 @@ fn describe_takeover(evidence: &Evidence<'_>) -> Option<Harm> {
         .filter(|(seconds, ..)| *seconds >= SLOW_TAKEOVER_SECONDS)?;
     let summary =
         format!("No server was active for {} after {} had won.", format_wait(seconds * 1000.0), end.member);
-    let harm = Harm::new(HarmKind::SlowTakeover, summary, (seconds * 1000.0, "ms")).on_members([&end.member]);
-    Some(harm.during(Span::between((began, end.last))))
+    let harm = Harm::new(HarmKind::SlowTakeover, summary, seconds * 1000.0, "ms").on_members([&end.member]);
+    Some(harm.during(Span::between(Period { first: began, last: end.last })))
 }

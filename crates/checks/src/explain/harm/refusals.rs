@@ -1,7 +1,7 @@
 //! Clients that are refused or lose their sessions, and other work of a server that fails.
 
 use crate::explain::answer::{Harm, HarmKind, Span, Symptom};
-use crate::explain::evidence::{Evidence, SignTotals, overlaps};
+use crate::explain::evidence::{Evidence, Period, SignTotals, overlaps};
 use crate::explain::words::join_names;
 use crate::facts::activity::{Client, Counter, Gauge, MemberActivity, RequestKind};
 use crate::facts::history::{EventKind, Level, MessageGroup, Sign, SignKind};
@@ -74,7 +74,8 @@ pub(super) fn list_harms(evidence: &Evidence<'_>, found: &[Harm]) -> Vec<Harm> {
         let harm = Harm::new(
             *kind,
             format!("{} {predicate}.", format_count(lines.count, noun)),
-            (lines.count as f64, "count"),
+            lines.count as f64,
+            "count",
         );
         let clients = lines
             .subjects
@@ -135,14 +136,15 @@ fn describe_repeated_error(evidence: &Evidence<'_>) -> Option<Harm> {
     let summary =
         format!("{} logged the same error {} times.", join_names(group.members.keys()), group.count);
     let harm =
-        Harm::new(HarmKind::Errors, summary, (group.count as f64, "count")).on_members(group.members.keys());
-    Some(harm.during(evidence.to_span(group.first.zip(group.last)?)))
+        Harm::new(HarmKind::Errors, summary, group.count as f64, "count").on_members(group.members.keys());
+    Some(harm.during(evidence.to_span(Period { first: group.first?, last: group.last? })))
 }
 
 fn is_side_effect(sign: &Sign, evidence: &Evidence<'_>) -> bool {
     /// Vault notices a lost leader after 5 to 10 s, and its standbys take as long to find the new one.
     const ELECTION_SECONDS: f64 = 20.0;
-    let is_near = |time| overlaps((sign.last, sign.last), (time, time), ELECTION_SECONDS);
+    let is_near =
+        |time| overlaps(Period::from_moment(sign.last), Period::from_moment(time), ELECTION_SECONDS);
     match sign.kind {
         SignKind::ForwardingFailed => {
             let elections = || evidence.list_elections().iter().map(|election| election.time);
@@ -198,7 +200,8 @@ fn list_counted(evidence: &Evidence<'_>) -> Vec<Harm> {
             Harm::new(
                 kind,
                 format!("In {seconds:.0} s, {} {predicate}.", format_count(count as u64, noun)),
-                (count, "count"),
+                count,
+                "count",
             )
         })
     };
@@ -257,7 +260,7 @@ fn describe_connections(evidence: &Evidence<'_>) -> Option<Harm> {
                 )
             }
         };
-        Some(Harm::new(HarmKind::Connections, summary, (size as f64, "count")).on_members([&member.name]))
+        Some(Harm::new(HarmKind::Connections, summary, size as f64, "count").on_members([&member.name]))
     })
 }
 
@@ -270,7 +273,8 @@ fn describe_timeouts(evidence: &Evidence<'_>) -> Option<Harm> {
     let harm = Harm::new(
         HarmKind::SessionsLost,
         format!("{} timed out.", format_count(lines.count, "session")),
-        (lines.count as f64, "count"),
+        lines.count as f64,
+        "count",
     );
     Some(harm.during(evidence.to_span(lines.period)))
 }
@@ -288,7 +292,8 @@ fn describe_answers(evidence: &Evidence<'_>) -> Option<Harm> {
     Some(Harm::new(
         HarmKind::TooLarge,
         format!("Clients connect again {connects:.1} times a second."),
-        (bytes, "bytes"),
+        bytes,
+        "bytes",
     ))
 }
 
@@ -319,7 +324,8 @@ fn describe_agents(evidence: &Evidence<'_>) -> Option<Harm> {
     let harm = Harm::new(
         HarmKind::AgentsFail,
         format!("Gossip has marked agents as failed {} times, which takes their services out.", lines.count),
-        (lines.count as f64, "count"),
+        lines.count as f64,
+        "count",
     );
     (*most >= 3 || *most >= 2 && lines.count >= 5).then(|| harm.during(evidence.to_span(lines.period)))
 }
@@ -337,7 +343,7 @@ fn describe_catalog(evidence: &Evidence<'_>) -> Option<Harm> {
     } else {
         MANY_DEAD_ENTRIES
     };
-    (dead >= least).then(|| Harm::new(HarmKind::DeadEntries, summary, (dead as f64, "count")))
+    (dead >= least).then(|| Harm::new(HarmKind::DeadEntries, summary, dead as f64, "count"))
 }
 
 fn describe_leases(evidence: &Evidence<'_>) -> Option<Harm> {
@@ -346,7 +352,8 @@ fn describe_leases(evidence: &Evidence<'_>) -> Option<Harm> {
         Harm::new(
             HarmKind::Revocations,
             format!("Vault has given up revoking {}.", format_count(count, "lease")),
-            (count, "count"),
+            count,
+            "count",
         )
         .during(Span::NOW),
     )

@@ -78,7 +78,7 @@ fn list_waits<'a>(evidence: &Evidence<'a>) -> Vec<&'a Sign> {
     let traced: Vec<&Sign> = evidence.list_signs(&TRACED).collect();
     let is_traced = |slow: &Sign| {
         traced.iter().any(|trace| {
-            trace.member == slow.member && overlaps((trace.first, trace.last), (slow.first, slow.last), 0.0)
+            trace.member == slow.member && overlaps(Period::from_sign(trace), Period::from_sign(slow), 0.0)
         })
     };
     let others = evidence.list_signs(&[SignKind::SlowRequest]).filter(|slow| !is_traced(slow));
@@ -113,13 +113,13 @@ fn describe_logged(kind: HarmKind, logged: &SignTotals<'_>) -> Harm {
             format_wait(logged.worst_ms)
         ),
     };
-    Harm::new(kind, summary, (mean_ms.round(), "ms")).on_members(&logged.members)
+    Harm::new(kind, summary, mean_ms.round(), "ms").on_members(&logged.members)
 }
 
 fn describe_timed(timed: &Timed) -> Harm {
     let summary =
         format!("{} {}{}.", timed.subject, format_wait(timed.ms), describe_usual(timed.usual_ms, timed.ms));
-    Harm::new(HarmKind::Slow, summary, (timed.ms, "ms")).on_members([&timed.member])
+    Harm::new(HarmKind::Slow, summary, timed.ms, "ms").on_members([&timed.member])
 }
 
 /// Servers can be so slow that they give neither their timers nor the state of their quorum.
@@ -135,7 +135,7 @@ fn describe_silence(evidence: &Evidence<'_>) -> Option<Harm> {
     let ms =
         waits.into_iter().reduce(f64::max).filter(|_| assess_quorum(facts).state == QuorumState::Unknown)?;
     Some(
-        Harm::new(HarmKind::Slow, format!("A read got no answer within {}.", format_wait(ms)), (ms, "ms"))
+        Harm::new(HarmKind::Slow, format!("A read got no answer within {}.", format_wait(ms)), ms, "ms")
             .on_members(members),
     )
 }
@@ -194,27 +194,27 @@ fn list_timers(usage: &Usage, limit: f64) -> Vec<(String, f64, Option<f64>)> {
 fn describe_stalls(evidence: &Evidence<'_>) -> Option<Harm> {
     let stalls: Vec<_> = evidence.list_events(&[EventKind::DiskStall, EventKind::Pause]).collect();
     let worst_ms = stalls.iter().filter_map(|stall| stall.worst_ms).reduce(f64::max)?;
-    let span = evidence.to_span((
-        stalls.iter().map(|stall| find_period(stall).0).min()?,
-        stalls.iter().map(|stall| stall.until).max()?,
-    ));
+    let span = evidence.to_span(Period {
+        first: stalls.iter().map(|stall| find_period(stall).first).min()?,
+        last: stalls.iter().map(|stall| stall.until).max()?,
+    });
     let members: std::collections::BTreeSet<&String> = stalls.iter().map(|stall| &stall.member).collect();
     let summary = format!("Clients of {} waited up to {}.", join_names(&members), format_wait(worst_ms));
     let kind = if span.goes_on() { HarmKind::Slow } else { HarmKind::SlowEarlier };
-    Some(Harm::new(kind, summary, (worst_ms, "ms")).on_members(members).during(span))
+    Some(Harm::new(kind, summary, worst_ms, "ms").on_members(members).during(span))
 }
 
 pub(in crate::explain) fn is_part_of(period: Period, harm: &Harm) -> bool {
-    harm.span.since.is_some_and(|since| period.1 >= since)
-        && harm.span.ended_at.is_none_or(|end| period.0 <= end)
+    harm.span.since.is_some_and(|since| period.last >= since)
+        && harm.span.ended_at.is_none_or(|end| period.first <= end)
 }
 
-/// Of the logged waiting time of this harm, or else of its stalls.
+/// The share of the harm's logged waiting time that is within `periods`. Without logged waits, its stalls are used.
 pub(in crate::explain) fn find_share_within(periods: &[Period], harm: &Harm, evidence: &Evidence<'_>) -> f64 {
     /// The requests that have queued up need a moment.
     const MARGIN_SECONDS: f64 = 2.0;
     let mut waits: Vec<(Period, f64)> =
-        list_waits(evidence).iter().map(|sign| ((sign.first, sign.last), sign.total_ms)).collect();
+        list_waits(evidence).iter().map(|sign| (Period::from_sign(sign), sign.total_ms)).collect();
     if !waits.iter().any(|(period, _)| is_part_of(*period, harm)) {
         let stalls = evidence.list_events(&[EventKind::DiskStall, EventKind::Pause]);
         waits = stalls
@@ -224,8 +224,8 @@ pub(in crate::explain) fn find_share_within(periods: &[Period], harm: &Harm, evi
     waits.retain(|(period, _)| is_part_of(*period, harm));
     let count_covered = |(wait, ms): &(Period, f64)| {
         let near = periods.iter().filter(|period| overlaps(**period, *wait, MARGIN_SECONDS));
-        let covered: f64 = near.map(|period| count_seconds(period.0, period.1) + 2.0 * MARGIN_SECONDS).sum();
-        ms * (covered / count_seconds(wait.0, wait.1).max(0.001)).min(1.0)
+        let covered: f64 = near.map(|period| period.to_seconds() + 2.0 * MARGIN_SECONDS).sum();
+        ms * (covered / wait.to_seconds().max(0.001)).min(1.0)
     };
     waits.iter().map(count_covered).sum::<f64>() / waits.iter().map(|(_, ms)| ms).sum::<f64>().max(1.0)
 }
@@ -235,7 +235,7 @@ pub(in crate::explain) fn find_share_of_step(kind: SignKind, harm: &Harm, eviden
     let sum = |kinds: &[SignKind]| -> f64 {
         evidence
             .list_signs(kinds)
-            .filter(|sign| is_part_of((sign.first, sign.last), harm))
+            .filter(|sign| is_part_of(Period::from_sign(sign), harm))
             .map(|sign| sign.total_ms)
             .sum()
     };

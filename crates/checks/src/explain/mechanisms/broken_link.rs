@@ -1,7 +1,8 @@
 //! Members run, and cannot reach each other at their peer ports.
 
 use super::effects::{
-    claim_absence, claim_elections, claim_past, count_elections, describe_elections, find_vacancy,
+    ElectionCounts, claim_absence, claim_elections, claim_past, count_elections, describe_elections,
+    find_vacancy,
 };
 use crate::explain::answer::{Explanation, HarmKind};
 use crate::explain::evidence::{Evidence, Period, find_period, overlaps};
@@ -99,7 +100,10 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         .because(lone.as_ref().map(|(member, _)| {
             format!("{member} kept asking for votes: it ran, and did not hear the leader.")
         }))
-        .because(describe_elections((cut_off.len(), elections.1), "a loss of contact while both sides ran"))
+        .because(describe_elections(
+            ElectionCounts { own: cut_off.len(), all: elections.all },
+            "a loss of contact while both sides ran",
+        ))
         .explaining_all([
             claim_elections(elections),
             (HarmKind::Forwarding, if attempts.is_empty() { 0.0 } else { 0.9 }),

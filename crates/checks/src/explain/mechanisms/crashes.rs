@@ -56,7 +56,8 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         ),
     };
     let elections = count_elections(&[ElectionCause::Restart, ElectionCause::NotKnown], &members, evidence);
-    let periods: Vec<Period> = outage::list_ends(evidence).iter().map(|end| (end.time, end.until)).collect();
+    let periods: Vec<Period> =
+        outage::list_ends(evidence).iter().map(|end| Period { first: end.time, last: end.until }).collect();
     let explanation = Explanation::new("crashes", title)
         .on_members(&members)
         .because(figure)

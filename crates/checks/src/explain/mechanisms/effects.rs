@@ -29,7 +29,7 @@ pub(super) fn claim_past(periods: &[Period], evidence: &Evidence<'_>) -> Vec<(Ha
     let (mut near, mut all) = (0.0, 0.0);
     for sign in evidence.list_signs(&[SignKind::SessionLost, SignKind::SessionTimeout]) {
         all += sign.count as f64;
-        if periods.iter().any(|period| overlaps(*period, (sign.first, sign.last), RECONNECT_SECONDS)) {
+        if periods.iter().any(|period| overlaps(*period, Period::from_sign(sign), RECONNECT_SECONDS)) {
             near += sign.count as f64;
         }
     }
@@ -41,28 +41,36 @@ pub(super) fn claim_past(periods: &[Period], evidence: &Evidence<'_>) -> Vec<(Ha
 pub(super) fn find_vacancy(election: &Election) -> Period {
     let shift =
         |seconds| election.time.checked_add(SignedDuration::from_secs(seconds)).unwrap_or(election.time);
-    (shift(-20), shift(5))
+    Period { first: shift(-20), last: shift(5) }
 }
 
-/// Those with one of these causes on one of these members, and all that are harm. An election without a cause has no member.
+#[derive(Clone, Copy)]
+pub(super) struct ElectionCounts {
+    /// The elections that one mechanism explains.
+    pub(super) own: usize,
+    /// The elections that count as harm.
+    pub(super) all: usize,
+}
+
+/// Counts an election as `own` if it has one of `causes` on one of `members`. An election without a cause has no member.
 pub(super) fn count_elections(
     causes: &[ElectionCause],
     members: &BTreeSet<&str>,
     evidence: &Evidence<'_>,
-) -> (usize, usize) {
+) -> ElectionCounts {
     let all = outage::list_unplanned(evidence);
     let own = all.iter().filter(|election| {
         causes.contains(&election.cause)
             && election.member.as_deref().is_none_or(|member| members.contains(member))
     });
-    (own.count(), all.len())
+    ElectionCounts { own: own.count(), all: all.len() }
 }
 
-pub(super) fn claim_elections((own, all): (usize, usize)) -> (HarmKind, f64) {
+pub(super) fn claim_elections(ElectionCounts { own, all }: ElectionCounts) -> (HarmKind, f64) {
     (HarmKind::Elections, own as f64 / all as f64)
 }
 
-pub(super) fn describe_elections((own, all): (usize, usize), event: &str) -> Option<String> {
+pub(super) fn describe_elections(ElectionCounts { own, all }: ElectionCounts, event: &str) -> Option<String> {
     match own {
         0 => None,
         _ if all == 1 => Some(format!("The election followed {event}.")),

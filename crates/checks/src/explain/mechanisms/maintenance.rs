@@ -13,7 +13,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
         .collect();
     let weigh = |kind| {
         let runs = || evidence.list_signs(std::slice::from_ref(kind)).filter(|run| run.worst_ms >= 100.0);
-        let periods: Vec<Period> = runs().map(|run| (run.first, run.last)).collect();
+        let periods: Vec<Period> = runs().map(Period::from_sign).collect();
         let claims: Vec<_> =
             slow.iter().map(|harm| (harm.kind, waits::find_share_within(&periods, harm, evidence))).collect();
         let best = claims.iter().map(|(_, share)| *share).reduce(f64::max).filter(|share| *share >= 0.6)?;

@@ -1,7 +1,8 @@
 //! A server does not run for seconds: garbage collection, swapping, a frozen machine, or a signal.
 
 use super::effects::{
-    claim_absence, claim_elections, claim_past, count_elections, describe_elections, find_vacancy,
+    ElectionCounts, claim_absence, claim_elections, claim_past, count_elections, describe_elections,
+    find_vacancy,
 };
 use super::slow_disk;
 use crate::explain::answer::{Explanation, HarmKind};
@@ -89,7 +90,10 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
                     .then(|| format!("A signal has suspended {}.", join_names(&suspended))),
             )
             .because(longest.map(|ms| format!("The longest pause took {}.", format_wait(ms))))
-            .because(describe_elections((elections.len(), all), "a pause of the leader"))
+            .because(describe_elections(
+                ElectionCounts { own: elections.len(), all },
+                "a pause of the leader",
+            ))
             .because(elections.last().map(|last| format!("At the last one, {}.", last.evidence)))
             .because(swapped.map(|(name, bytes)| {
                 format!("{name} has {} of its memory in swap.", format_size(bytes as f64))
@@ -100,7 +104,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
                     &members,
                     evidence,
                 )),
-                claim_elections((elections.len(), all)),
+                claim_elections(ElectionCounts { own: elections.len(), all }),
             ])
             .explaining(HarmKind::Slow, if swapped.is_some() || !suspended.is_empty() { 0.5 } else { 0.0 })
             .explaining_all(claim_past(&periods, evidence))

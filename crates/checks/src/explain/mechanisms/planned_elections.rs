@@ -1,6 +1,6 @@
 //! Elections that were asked for, or that the protocol needs.
 
-use super::effects::{claim_elections, describe_elections};
+use super::effects::{ElectionCounts, claim_elections, describe_elections};
 use crate::explain::answer::{Explanation, HarmKind};
 use crate::explain::evidence::Evidence;
 use crate::explain::harm::outage;
@@ -8,12 +8,13 @@ use crate::facts::history::ElectionCause;
 
 pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let elections = outage::list_unplanned(evidence);
-    let count = |causes: &[ElectionCause]| {
-        (elections.iter().filter(|election| causes.contains(&election.cause)).count(), elections.len())
+    let count = |causes: &[ElectionCause]| ElectionCounts {
+        own: elections.iter().filter(|election| causes.contains(&election.cause)).count(),
+        all: elections.len(),
     };
-    let (rollovers, asked) =
-        (count(&[ElectionCause::Rollover]), count(&[ElectionCause::Handover, ElectionCause::Restart]));
-    if rollovers.0 > asked.0 {
+    let rollovers = count(&[ElectionCause::Rollover]);
+    let asked = count(&[ElectionCause::Handover, ElectionCause::Restart]);
+    if rollovers.own > asked.own {
         let explanation =
             Explanation::new("zxid-rollover", "the leader uses up the 2^32 transactions of its epoch")
                 .because(describe_elections(rollovers, "a rollover"));

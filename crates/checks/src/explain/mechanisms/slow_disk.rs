@@ -83,7 +83,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     let periods: Vec<Period> = stalls
         .iter()
         .map(|stall| find_period(stall))
-        .chain(late.iter().map(|sign| (sign.first, sign.last)))
+        .chain(late.iter().map(|sign| Period::from_sign(sign)))
         .collect();
 
     let now: BTreeSet<&str> = slow.iter().map(|(member, _)| member.name.as_str()).collect();

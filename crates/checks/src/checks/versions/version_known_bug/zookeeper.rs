@@ -1,14 +1,14 @@
 //! version-known-bug for ZooKeeper.
 
 use super::report_known_bugs;
-use crate::checks::versions::release::{Release, group_zookeeper_servers};
+use crate::checks::versions::release::{Release, ReleaseGroups, group_zookeeper_servers};
 use crate::checks::versions::releases::known_releases;
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
 use crate::finding::{Fix, Outcome, Problem, Severity};
 use crate::policy::Policy;
 
 pub(super) fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, mut tally) = group_zookeeper_servers(zookeeper, Severity::Critical);
+    let ReleaseGroups { releases, mut tally } = group_zookeeper_servers(zookeeper, Severity::Critical);
     report_known_bugs(&known_releases().zookeeper, false, releases, &mut tally);
     tally.judge_each(zookeeper.responding_members(), |member, tally| {
         tally.add_problems(find_logged_password(member));
