@@ -97,8 +97,8 @@ impl Receiver<'_> {
         written: WriteProgress,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<ComputedDigest, SaveError> {
-        let into = (self.dir, self.clone_handle()?);
-        stream_to_file(stream, into, written, progress).await.map_err(|error| match error {
+        let file = self.clone_handle()?;
+        stream_to_file(stream, self.dir, file, written, progress).await.map_err(|error| match error {
             StreamError::Disk(error) => self.disk_error(error),
             StreamError::Stream(error) => error,
         })

@@ -46,10 +46,11 @@ pub(super) enum StreamError {
     Disk(io::Error),
 }
 
-/// Streams into the file of `dir`; returns the digest at its end, and the SHA-256 of all bytes.
+/// `file` is in `dir`. Returns the digest at the end of the stream, and the SHA-256 of all bytes.
 pub(super) async fn stream_to_file(
     stream: &mut dyn SnapshotStream,
-    (dir, file): (&Path, File),
+    dir: &Path,
+    file: File,
     written: WriteProgress,
     progress: &mut dyn FnMut(u64, Option<u64>),
 ) -> Result<ComputedDigest, StreamError> {

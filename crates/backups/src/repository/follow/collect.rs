@@ -74,27 +74,27 @@ pub(super) trait ChangeSource {
 /// With the header of an empty segment that ends where the source begins.
 pub(super) type OpenedSource = (Box<dyn ChangeSource>, SegmentHeader);
 
+/// The state that outlasts the connection to one member.
+struct CollectorState {
+    cursor: Option<Cursor>,
+    /// The id of the member that was tried last. The next attempt prefers another member.
+    failed: Option<String>,
+}
+
 impl Follower {
     /// Returns when the turn ends.
     pub(super) async fn collect_changes(
         &self,
-        mut cursor: Option<Cursor>,
+        cursor: Option<Cursor>,
         progress: &Progress,
         outbox: &Outbox,
     ) -> Result<(), Failure> {
         let mut complaint = Complaint::default();
-        let mut failed: Option<String> = None;
+        let mut state = CollectorState { cursor, failed: None };
         for number in (0..).take_while(|_| !progress.is_ending()) {
             let end = match self.observe().await {
                 Ok(facts) => {
-                    self.follow_member(
-                        &facts,
-                        number,
-                        (&mut cursor, &mut failed),
-                        &mut complaint,
-                        (progress, outbox),
-                    )
-                    .await
+                    self.follow_member(&facts, number, &mut state, &mut complaint, progress, outbox).await
                 }
                 Err(why) => Err(SourceEnd::Lost(why.to_string())),
             };
@@ -107,7 +107,7 @@ impl Follower {
                     (self.notify)(&format!("{why}: beginning again with a full snapshot"));
                     progress.hash.set(None);
                     progress.leases.take();
-                    if cursor.take().is_none_or(|ended| ended.next_number <= 1) {
+                    if state.cursor.take().is_none_or(|ended| ended.next_number <= 1) {
                         diagnostic::pause(RETRY_PAUSE).await;
                     }
                 }
@@ -120,14 +120,14 @@ impl Follower {
         Ok(())
     }
 
-    /// `failed` is the member that was tried last.
     async fn follow_member(
         &self,
         facts: &Facts,
         number: u64,
-        (cursor, failed): (&mut Option<Cursor>, &mut Option<String>),
+        CollectorState { cursor, failed }: &mut CollectorState,
         complaint: &mut Complaint,
-        (progress, outbox): (&Progress, &Outbox),
+        progress: &Progress,
+        outbox: &Outbox,
     ) -> Result<(), SourceEnd> {
         let mut members = rank_candidates(facts).map_err(|error| SourceEnd::Lost(error.to_string()))?;
         let backend =

@@ -199,7 +199,7 @@ impl<'a> Walk<'a> {
             let path = check_path(&entry.path_bytes())?;
             let modified = entry.header().mtime().ok();
             let size = entry.size();
-            self.visit_member(path, kind, (size, modified), &mut entry, visit)?;
+            self.visit_member(path, kind, size, modified, &mut entry, visit)?;
             headers.left.set(MAX_TAR_HEADER_BYTES);
         }
         // The library has read the first of the two empty blocks at the end, and takes a file without them as complete.
@@ -224,7 +224,7 @@ impl<'a> Walk<'a> {
             };
             let path = check_path(entry.name().map_err(convert_zip_error)?.as_bytes())?;
             // Its times have no time zone.
-            self.visit_member(path, kind, (entry.size(), None), &mut entry, visit)?;
+            self.visit_member(path, kind, entry.size(), None, &mut entry, visit)?;
         }
         Ok(())
     }
@@ -233,7 +233,8 @@ impl<'a> Walk<'a> {
         &self,
         path: PathBuf,
         kind: EntryKind,
-        (size, modified): (u64, Option<u64>),
+        size: u64,
+        modified: Option<u64>,
         input: &mut dyn Read,
         visit: Visitor<'_>,
     ) -> Result<(), WalkError> {

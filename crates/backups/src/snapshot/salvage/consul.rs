@@ -5,7 +5,7 @@ use super::super::ClearTextDir;
 use super::super::error::file_error;
 use super::super::server_files::create_file;
 use super::{Rescued, SalvageError, SalvageRequest, write_archive};
-use crate::facts::{BackendKind, KeyDoubt, ProofRule, Trouble, TroubleKind};
+use crate::facts::{BackendKind, KeyDoubt, LogPosition, ProofRule, Trouble, TroubleKind};
 use crate::format::consul::{META_FILE, NewArchive, RescuedRaftLog, STATE_FILE, SnapshotMeta, SnapshotName};
 use crate::format::consul::{RaftClaim, check_entries, find_last_servers, list_written_keys};
 use crate::lab::find_server;
@@ -35,14 +35,17 @@ pub(super) async fn salvage(
     let files = RaftLogFiles::open(&raft)?;
     let log = files.rescue();
     let (base, newest) = find_sound_snapshot(&raft)?;
-    let from = base.as_ref().map_or((0, 0), |(_, meta)| (meta.index, meta.term));
+    let from = match &base {
+        Some((_, meta)) => LogPosition { index: meta.index, term: meta.term },
+        None => LogPosition { index: 0, term: 0 },
+    };
     let mut index = log.find_run_end(from);
-    if base.is_none() && !log.has_commands(from.0, index) {
+    if base.is_none() && !log.has_commands(from.index, index) {
         let why = "no snapshot is sound, and the log does not begin with the first entry";
         return Err(SalvageError::Nothing(why.to_owned()));
     }
     let stored = base.as_ref().map(|(_, meta)| meta.servers.clone()).unwrap_or_default();
-    let servers = find_last_servers(&log, from.0, index)?.unwrap_or(stored);
+    let servers = find_last_servers(&log, from.index, index)?.unwrap_or(stored);
     let voters = servers.iter().filter(|server| server.voter).count();
     let claim = RaftClaim { base: from, last: index, applied: newest, voters };
     let mut verdict = check_entries(&log, &claim)?;
@@ -53,12 +56,12 @@ pub(super) async fn salvage(
     if base.is_some() {
         verdict.prove(ProofRule::Checksum);
     }
-    let has_commands = log.has_commands(from.0, index);
+    let has_commands = log.has_commands(from.index, index);
     if base.is_none() && !has_commands {
         return Err(SalvageError::NothingConfirmed);
     }
-    let term = log.find_term(index).filter(|_| index > from.0).unwrap_or(from.1);
-    let later = list_written_keys(&log, log.list_later((index, term)))?;
+    let term = log.find_term(index).filter(|_| index > from.index).unwrap_or(from.term);
+    let later = list_written_keys(&log, log.list_later(LogPosition { index, term }))?;
     let unconfirmed =
         list_written_keys(&log, verdict.loss.unconfirmed.map_or(index, |entries| entries.after) + 1..=index)?;
     unconfirmed
@@ -73,7 +76,7 @@ pub(super) async fn salvage(
         Some((path, _)) if !has_commands => path.join(STATE_FILE),
         _ => {
             let (state, version) = apply_log(request, base.as_ref(), &log, index, scratch.path()).await?;
-            let entries = format_count(index - from.0, "entry");
+            let entries = format_count(index - from.index, "entry");
             notes.push(format!("Consul {version} has applied {entries} of the log, in a sandbox. An older Consul may refuse the result."));
             state
         }

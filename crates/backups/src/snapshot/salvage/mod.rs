@@ -98,7 +98,7 @@ impl SalvageRequest<'_> {
         let file = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let sources = self.sources.iter().map(|path| path.display().to_string()).collect();
         let mark = SalvageMark { sources, loss: describe_loss(&verdict.loss, &content) };
-        let manifest = self.describe(content, file, (cluster_id, origin), mark);
+        let manifest = self.describe(content, file, cluster_id, origin, mark);
         snapshot.save_with_manifest(&place, self.now, false, |_, _| manifest.clone())?;
         Ok(SalvageReport::new(self.file, manifest, verdict, notes))
     }
@@ -150,7 +150,8 @@ impl SalvageRequest<'_> {
         &self,
         content: SnapshotContent,
         file: String,
-        (cluster_id, origin): (String, ClusterTraits),
+        cluster_id: String,
+        origin: ClusterTraits,
         mark: SalvageMark,
     ) -> SnapshotManifest {
         SnapshotManifest {

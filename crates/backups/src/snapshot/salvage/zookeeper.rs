@@ -66,7 +66,8 @@ fn salvage_until(
     let summary = summarize_snapshot(&copied, compression);
     CopiedSnapshot { path, zxid, compression, summary }.repair(log.as_slice())?;
     let verdict = check_zookeeper_salvage(
-        (source, log_dir),
+        source,
+        log_dir,
         remains.snapshot.as_ref(),
         log.as_deref(),
         confirmed.unwrap_or_default(),

@@ -3,14 +3,14 @@
 
 use super::command_parts::{Command, CommandParts};
 use super::rescue::{NOOP, RescuedRaftLog};
-use crate::facts::{ProofRule, SalvageVerdict, UnconfirmedEntries};
+use crate::facts::{LogPosition, ProofRule, SalvageVerdict, UnconfirmedEntries};
 use crate::format::source::Damage;
 
-/// What was applied to what.
+/// The range of the log that a salvage has applied to its base.
 pub struct RaftClaim {
-    /// Index and term of the last entry in the base; zeros for an empty store.
-    pub base: (u64, u64),
-    /// The last entry that was applied to it.
+    /// The last entry in the base; zeros for an empty store.
+    pub base: LogPosition,
+    /// The last entry that was applied to the base.
     pub last: u64,
     /// The last entry that any snapshot or database has applied, damaged or not.
     pub applied: u64,
@@ -19,7 +19,7 @@ pub struct RaftClaim {
 
 pub fn check_entries(log: &RescuedRaftLog<'_>, claim: &RaftClaim) -> Result<SalvageVerdict, Damage> {
     let mut verdict = SalvageVerdict::default();
-    let (after, mut term) = claim.base;
+    let LogPosition { index: after, mut term } = claim.base;
     if after == 0 {
         verdict.prove(ProofRule::EmptyStore);
     }
@@ -63,7 +63,7 @@ pub fn check_entries(log: &RescuedRaftLog<'_>, claim: &RaftClaim) -> Result<Salv
 
 fn explain_open_end(log: &RescuedRaftLog<'_>, claim: &RaftClaim, term: u64) -> Option<String> {
     let (index, next) = (claim.last, claim.last + 1);
-    match log.list_later((index, term)).last().max(log.known_end).max(log.last_named) {
+    match log.list_later(LogPosition { index, term }).last().max(log.known_end).max(log.last_named) {
         _ if log.find_term(next) >= Some(term) => {
             Some(format!("the log is applied only up to entry {index}"))
         }
@@ -83,7 +83,7 @@ fn find_unconfirmed(
     claim: &RaftClaim,
 ) -> Result<Option<UnconfirmedEntries>, Damage> {
     let (mut after, mut later_batch) = (log.find_run_end(claim.base).max(claim.last), None);
-    while claim.voters != 1 && after > claim.applied.max(claim.base.0) {
+    while claim.voters != 1 && after > claim.applied.max(claim.base.index) {
         let entry = log.read(after)?;
         if entry.is_coordinate_batch() && later_batch.replace(entry.term) == Some(entry.term) {
             break;
@@ -124,7 +124,7 @@ mod tests {
         let (metas, _) = database.commit().expect("it is written");
         file[..metas.len()].copy_from_slice(&metas);
         let last = entries.len() as u64;
-        let claim = RaftClaim { base: (0, 0), last, applied: 0, voters };
+        let claim = RaftClaim { base: LogPosition { index: 0, term: 0 }, last, applied: 0, voters };
         let verdict = check_entries(&RescuedRaftLog::from_raft_db(&file), &claim).expect("the log is read");
         verdict.loss.unconfirmed.map_or(last, |entries| entries.after)
     }

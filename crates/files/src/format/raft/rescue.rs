@@ -6,6 +6,7 @@ use super::log_store::{LogStore, read_log_store};
 use super::msgpack::{encode_bytes, encode_map, encode_number};
 use super::raft_db::read_entry;
 use super::wal::{read_entry_at, scan_segment};
+use crate::facts::LogPosition;
 use crate::format::bbolt::loose::LoosePages;
 use crate::format::bbolt::{AppendError, Database, GrowingDatabase, TreeBuilder, build_database_file};
 use crate::format::consul::kinds::KEY_VALUE;
@@ -117,15 +118,15 @@ impl<'s> RescuedRaftLog<'s> {
         self.entries.get(&index).map(|entry| entry.term)
     }
 
-    /// The last index up to which entries follow this one without a gap. Terms never fall.
-    pub fn find_run_end(&self, (mut index, mut term): (u64, u64)) -> u64 {
+    /// The last index up to which entries follow the given entry without a gap. Terms never fall.
+    pub fn find_run_end(&self, LogPosition { mut index, mut term }: LogPosition) -> u64 {
         while let Some(next) = self.find_term(index.saturating_add(1)).filter(|next| *next >= term) {
             (index, term) = (index + 1, next);
         }
         index
     }
 
-    /// The first index from which entries lead to this one without a gap.
+    /// The first index from which entries lead to the given index without a gap.
     pub fn find_run_start(&self, mut index: u64) -> u64 {
         while self.find_term(index - 1).is_some_and(|term| Some(term) <= self.find_term(index)) {
             index -= 1;
@@ -133,8 +134,8 @@ impl<'s> RescuedRaftLog<'s> {
         index
     }
 
-    /// The entries after this one that an earlier leader has not merely left behind.
-    pub fn list_later(&self, (index, term): (u64, u64)) -> impl Iterator<Item = u64> + '_ {
+    /// The indexes after the given entry. Entries of an earlier term are skipped, because an earlier leader has left them behind.
+    pub fn list_later(&self, LogPosition { index, term }: LogPosition) -> impl Iterator<Item = u64> + '_ {
         let later = self.entries.range(index.saturating_add(1)..);
         later.filter(move |(_, entry)| entry.term >= term).map(|(index, _)| *index)
     }

@@ -1,6 +1,6 @@
 use super::snapshot::StorageEntry;
 use super::*;
-use crate::facts::ConsulStoredServer;
+use crate::facts::{ConsulStoredServer, LogPosition};
 use crate::format::bbolt::{Database, GrowingDatabase, TreeBuilder, build_database_file};
 use crate::format::raft::tar::handmade::encode_file;
 use crate::value::format_hex;
@@ -174,7 +174,7 @@ fn salvage_with_log(commands: &[LoggedCommand<'_>]) -> ([u8; 32], crate::facts::
     let metas = growing.commit_with_empty_freelist().expect("memory").0;
     raft_db[..metas.len()].copy_from_slice(&metas);
     let log = crate::format::raft::rescue::RescuedRaftLog::from_raft_db(&raft_db);
-    assert_eq!(log.find_run_end((0, 0)), commands.len() as u64);
+    assert_eq!(log.find_run_end(LogPosition { index: 0, term: 0 }), commands.len() as u64);
     let salvage = VaultSalvage::examine(database.get_ref(), log, false).expect("read").expect("a state");
     let mut result = Vec::new();
     salvage.write_archive(&mut result).expect("memory");

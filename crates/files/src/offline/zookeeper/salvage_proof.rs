@@ -36,7 +36,8 @@ struct Chain {
 /// `snapshot` is the damaged directory's file that the result builds on, and `written` is the log of the result. `confirmed` is what a
 /// check of a longer log has found to have had a majority.
 pub fn check_zookeeper_salvage(
-    (dir, log_dir): (&Path, Option<&Path>),
+    dir: &Path,
+    log_dir: Option<&Path>,
     snapshot: Option<&(Zxid, PathBuf)>,
     written: Option<&Path>,
     confirmed: Zxid,
@@ -228,7 +229,7 @@ mod tests {
             LOG.windows(3).position(|path| path == b"/a4").expect("the last node of the first epoch");
         for (length, is_doubted) in [(LOG.len(), false), (last_before, true)] {
             std::fs::write(dir.join("log.100000001"), &LOG[..length]).expect("it is written");
-            let verdict = check_zookeeper_salvage((home.path(), None), None, Some(&written), Zxid::default());
+            let verdict = check_zookeeper_salvage(home.path(), None, None, Some(&written), Zxid::default());
             let other = verdict.expect("the files are read").loss.other;
             assert_eq!(!other.is_empty(), is_doubted, "{other:?}");
         }

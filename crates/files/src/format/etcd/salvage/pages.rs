@@ -25,8 +25,12 @@ pub(super) const END: Revision = Revision { main: i64::MAX, sub: 0 };
 /// No tree of etcd is nearly as deep.
 pub(super) const MAX_DEPTH: usize = 12;
 
-/// From the first revision up to the second, which is not included.
-pub(super) type Span = (Revision, Revision);
+/// From `low` up to `high`, which is not included. Spans sort by `low` first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RevisionSpan {
+    pub(super) low: Revision,
+    pub(super) high: Revision,
+}
 
 pub(super) fn after(revision: Revision) -> Revision {
     Revision { sub: revision.sub + 1, ..revision }
@@ -36,21 +40,26 @@ pub(super) fn first_above(main: i64) -> Revision {
     Revision { main: main + 1, sub: 0 }
 }
 
-/// Ascending: what lies in none of the spans.
-pub(super) fn list_uncovered(mut spans: Vec<Span>) -> Vec<Span> {
+/// The holes that the spans leave, in ascending order.
+pub(super) fn list_uncovered(mut spans: Vec<RevisionSpan>) -> Vec<RevisionSpan> {
     spans.sort_unstable();
     let (mut holes, mut reached) = (Vec::new(), START);
-    for (low, high) in spans.into_iter().chain([(END, END)]) {
-        holes.extend((reached < low).then_some((reached, low)));
+    for RevisionSpan { low, high } in spans.into_iter().chain([RevisionSpan { low: END, high: END }]) {
+        holes.extend((reached < low).then_some(RevisionSpan { low: reached, high: low }));
         reached = reached.max(high);
     }
     holes
 }
 
 /// The parts of ascending holes that lie within the span.
-pub(super) fn list_within(holes: &[Span], (low, high): Span) -> impl Iterator<Item = Span> + '_ {
-    let later = holes[holes.partition_point(|hole| hole.1 <= low)..].iter();
-    later.map(move |hole| (hole.0.max(low), hole.1.min(high))).take_while(|(low, high)| low < high)
+pub(super) fn list_within(
+    holes: &[RevisionSpan],
+    RevisionSpan { low, high }: RevisionSpan,
+) -> impl Iterator<Item = RevisionSpan> + '_ {
+    let later = holes[holes.partition_point(|hole| hole.high <= low)..].iter();
+    later
+        .map(move |hole| RevisionSpan { low: hole.low.max(low), high: hole.high.min(high) })
+        .take_while(|part| part.low < part.high)
 }
 
 /// Length and CRC-32C.

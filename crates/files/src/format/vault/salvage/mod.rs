@@ -8,7 +8,7 @@ mod proof;
 use super::database::{AppliedPosition, DATA, LATEST_CONFIG, LATEST_INDEXES};
 use super::log::{CHECKPOINT, LogOperation, PUT};
 use super::snapshot::StorageEntry;
-use crate::facts::SalvageVerdict;
+use crate::facts::{LogPosition, SalvageVerdict};
 use crate::format::bbolt::Cursor;
 use crate::format::bbolt::loose::LoosePages;
 use crate::format::raft::command_parts::{Command, CommandParts};
@@ -65,7 +65,9 @@ impl<'s> VaultSalvage<'s> {
         let mut bases: Vec<Base> = trees.collect();
         let servers = bases.first().map(|base| base.position.servers.clone()).unwrap_or_default();
         bases.extend(log.find_term(1).map(|_| Base::default()));
-        let reach = |base: &Base| log.find_run_end((base.position.index, base.position.term));
+        let reach = |base: &Base| {
+            log.find_run_end(LogPosition { index: base.position.index, term: base.position.term })
+        };
         let best = bases
             .into_iter()
             .rev()

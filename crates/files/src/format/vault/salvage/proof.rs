@@ -3,7 +3,7 @@
 use super::super::log::{CHECKPOINT, PUT};
 use super::pages::{PageSurvey, read_command};
 use super::{PARTS_PREFIX, VaultSalvage};
-use crate::facts::{KeyDoubt, MissingPaths, ProofRule, SalvageVerdict, name_key};
+use crate::facts::{KeyDoubt, LogPosition, MissingPaths, ProofRule, SalvageVerdict, name_key};
 use crate::format::raft::command_parts::{Command, CommandParts};
 use crate::format::raft::proof::{RaftClaim, check_entries};
 use crate::format::source::Damage;
@@ -28,14 +28,14 @@ pub(super) fn check(result: &VaultSalvage<'_>, survey: &PageSurvey) -> Result<Sa
     paths.retain(|_, _| base.has_top);
     let applied = survey.find_applied(pages);
     let voters = result.position.servers.iter().filter(|server| server.voter).count();
-    let stored = (base.position.index, base.position.term);
+    let stored = LogPosition { index: base.position.index, term: base.position.term };
     let mut verdict = check_entries(log, &RaftClaim { base: stored, last, applied, voters })?;
     if base.has_top {
         verdict.prove(ProofRule::Tree);
     }
 
     // After a restore, the log has entries of another state before a gap.
-    let term = log.find_term(last).filter(|term| last > stored.0 || *term == stored.1);
+    let term = log.find_term(last).filter(|term| last > stored.index || *term == stored.term);
     let first = if term.is_some() { log.find_run_start(last) } else { last + 1 };
     let (mut logged, mut commands) = (BTreeMap::new(), CommandParts::default());
     let confirmed = verdict.loss.unconfirmed.map_or(last, |entries| entries.after);
@@ -46,7 +46,7 @@ pub(super) fn check(result: &VaultSalvage<'_>, survey: &PageSurvey) -> Result<Sa
         }
         let Command::Whole(parts) = commands.add(index, &entry) else { continue };
         let Ok(writes) = read_command(log, &parts) else {
-            if index <= stored.0 {
+            if index <= stored.index {
                 logged.clear();
             } else {
                 verdict
@@ -61,7 +61,7 @@ pub(super) fn check(result: &VaultSalvage<'_>, survey: &PageSurvey) -> Result<Sa
             let doubt = (index > confirmed)
                 .then_some(KeyDoubt::Unconfirmed)
                 .or(writes.is_transaction.then_some(KeyDoubt::UnclearRequest));
-            match writes.is_transaction && index <= stored.0 {
+            match writes.is_transaction && index <= stored.index {
                 true => logged.remove(&write.key),
                 false => logged.insert(
                     write.key,
@@ -71,7 +71,7 @@ pub(super) fn check(result: &VaultSalvage<'_>, survey: &PageSurvey) -> Result<Sa
         }
     }
     paths.append(&mut logged);
-    for index in log.list_later((last, term.unwrap_or(stored.1))) {
+    for index in log.list_later(LogPosition { index: last, term: term.unwrap_or(stored.term) }) {
         for write in read_command(log, &[index]).into_iter().flat_map(|writes| writes.operations) {
             paths.entry(write.key).or_default().doubt = Some(KeyDoubt::LaterWrite);
         }

@@ -75,7 +75,7 @@ pub(super) fn check(remains: &Remains<'_>, claim: &Claim<'_>) -> Result<(Salvage
             limit = date;
             continue;
         }
-        report::judge_end(&mut walk, remains, &lists, (claim.revision, is_tied))?;
+        report::judge_end(&mut walk, remains, &lists, claim.revision, is_tied)?;
         let mut verdict = report::conclude(walk, claim, date)?;
         if remains.strangers.iter().any(|(_, why)| *why == Stranger::Unproven) {
             let why = "Nothing shows that the backup is of the same cluster as the log. If it is not, all its keys are foreign.";

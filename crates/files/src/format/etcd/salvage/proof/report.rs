@@ -22,7 +22,8 @@ pub(super) fn judge_end(
     walk: &mut Walk<'_, '_>,
     remains: &Remains<'_>,
     lists: &Lists,
-    (revision, is_tied): (i64, bool),
+    revision: i64,
+    is_tied: bool,
 ) -> Result<(), Damage> {
     let (log, logged) = (&remains.log, walk.revision);
     if is_tied && !log.entries.is_empty() {
@@ -111,7 +112,7 @@ pub(super) fn conclude(
     loss.unconfirmed = (count > 0).then_some(UnconfirmedEntries { count, after: confirmed });
     let has_older_keys = loss.keys.iter().any(|key| key.why == KeyDoubt::OlderThanGap);
     for hole in missing {
-        let (first, last) = (hole.0.main, find_last_revision(hole));
+        let (first, last) = (hole.low.main, find_last_revision(hole));
         let span = MissingSpan {
             first: first.cast_unsigned(),
             last: last.cast_unsigned(),

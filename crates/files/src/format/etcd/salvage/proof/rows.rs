@@ -1,6 +1,6 @@
 //! The rows of all pages in the order of their revisions, and the gaps between them. A row never changes, so any copy of it is true.
 
-use super::super::pages::{FilePages, Span, after, first_above};
+use super::super::pages::{FilePages, RevisionSpan, after, first_above};
 use super::keys::Value;
 use super::trees::{Cover, Covers};
 use crate::format::etcd::{Revision, Row, RowChange};
@@ -42,7 +42,7 @@ impl<'a, 's> PageRows<'a, 's> {
     /// The next row, if it is not above this revision.
     pub(super) fn next_until(&mut self, last: i64) -> Result<Option<PageRow>, Damage> {
         while let Some((cover, rest)) = self.unread.split_first()
-            && self.pending.first_key_value().is_none_or(|(next, _)| cover.span.0 <= *next)
+            && self.pending.first_key_value().is_none_or(|(next, _)| cover.span.low <= *next)
         {
             self.unread = rest;
             self.read_leaf(cover)?;
@@ -62,7 +62,7 @@ impl<'a, 's> PageRows<'a, 's> {
 
     /// The rows of one revision, without passing any.
     pub(super) fn peek_at(&mut self, main: i64) -> Result<impl Iterator<Item = &PageRow>, Damage> {
-        while let Some(cover) = self.unread.first().filter(|cover| cover.span.0.main <= main) {
+        while let Some(cover) = self.unread.first().filter(|cover| cover.span.low.main <= main) {
             self.unread = &self.unread[1..];
             self.read_leaf(cover)?;
         }
@@ -129,20 +129,20 @@ impl<'a> Gaps<'a> {
         Gaps { covers, next: first_above(revision), may_be_part: false }
     }
 
-    pub(super) fn pass(&mut self, row: &PageRow) -> Option<Span> {
+    pub(super) fn pass(&mut self, row: &PageRow) -> Option<RevisionSpan> {
         let gap = self.find_before(row.revision);
         (self.next, self.may_be_part) = (after(row.revision), row.revision.sub > 0 || row.value.is_none());
         gap
     }
 
     /// No row says that it is the last of its revision, so a lost leaf can have the rest.
-    pub(super) fn find_before(&self, row: Revision) -> Option<Span> {
+    pub(super) fn find_before(&self, row: Revision) -> Option<RevisionSpan> {
         let end = if self.next.sub == 0 { self.next } else { first_above(self.next.main) };
         let may_go_on = || {
-            self.covers.list_holes((self.next, end)).next().is_some()
+            self.covers.list_holes(RevisionSpan { low: self.next, high: end }).next().is_some()
                 && (self.may_be_part || row > end || self.covers.named.range(self.next..end).next().is_some())
         };
         let low = if row < end || may_go_on() { self.next } else { end };
-        (low < row).then_some((low, row))
+        (low < row).then_some(RevisionSpan { low, high: row })
     }
 }

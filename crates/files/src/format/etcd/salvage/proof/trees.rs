@@ -7,7 +7,7 @@
 use super::super::Remains;
 use super::super::log::Tie;
 use super::super::pages::{BucketList, FilePages, Leaf, LeafAt, MAX_DEPTH};
-use super::super::pages::{END, START, Span, after, first_above, list_uncovered, list_within};
+use super::super::pages::{END, RevisionSpan, START, after, first_above, list_uncovered, list_within};
 use crate::format::bbolt::loose::BucketPlace;
 use crate::format::etcd::Revision;
 use std::cmp::Reverse;
@@ -21,7 +21,7 @@ pub(in super::super) const MAX_LISTS: usize = 8;
 pub(in super::super) struct Cover {
     pub(in super::super) at: LeafAt,
     /// No row in it is alive unless the leaf has it.
-    pub(in super::super) span: Span,
+    pub(in super::super) span: RevisionSpan,
     /// No deletion up to this revision is hidden from the leaf's rows.
     pub(in super::super) alive_until: i64,
     pub(in super::super) is_in_tree: bool,
@@ -32,12 +32,12 @@ pub(in super::super) struct Covers {
     /// By their first rows.
     pub(in super::super) leaves: Vec<Cover>,
     /// The span before the first leaf of a tree, and the compaction that has emptied it.
-    pub(in super::super) heads: Vec<(Span, i64)>,
+    pub(in super::super) heads: Vec<(RevisionSpan, i64)>,
     /// Both ends of all spans, each ascending.
     starts: Vec<Revision>,
     ends: Vec<Revision>,
     /// Ascending: where no page says which rows there are.
-    holes: Vec<Span>,
+    holes: Vec<RevisionSpan>,
     /// Rows that a branch names.
     pub(in super::super) named: BTreeSet<Revision>,
 }
@@ -65,19 +65,19 @@ impl Covers {
                 .extend(file.branches.values().flatten().map(|(first, _)| *first).filter(|_| !is_as_saved));
         }
         // Another file can have the rows that a tree lacks. After a contradiction, any such row is enough.
-        covers.heads.retain(|((_, first), date)| {
+        covers.heads.retain(|(head, date)| {
             let is_believed =
                 |cover: &Cover| limit < i64::MAX || cover.is_in_tree && cover.alive_until >= *date;
-            !covers.leaves.iter().any(|cover| cover.span.0 < *first && is_believed(cover))
+            !covers.leaves.iter().any(|cover| cover.span.low < head.high && is_believed(cover))
         });
-        covers.leaves.sort_unstable_by_key(|cover| (cover.span.0, cover.at));
-        let spans: Vec<Span> = covers
+        covers.leaves.sort_unstable_by_key(|cover| (cover.span.low, cover.at));
+        let spans: Vec<RevisionSpan> = covers
             .leaves
             .iter()
             .map(|cover| cover.span)
             .chain(covers.heads.iter().map(|(span, _)| *span))
             .collect();
-        (covers.starts, covers.ends) = spans.iter().copied().unzip();
+        (covers.starts, covers.ends) = spans.iter().map(|span| (span.low, span.high)).unzip();
         covers.starts.sort_unstable();
         covers.ends.sort_unstable();
         covers.holes = list_uncovered(spans);
@@ -89,7 +89,7 @@ impl Covers {
         self.starts.partition_point(|start| *start <= row) - self.ends.partition_point(|end| *end <= row)
     }
 
-    pub(in super::super) fn list_holes(&self, span: Span) -> impl Iterator<Item = Span> + '_ {
+    pub(in super::super) fn list_holes(&self, span: RevisionSpan) -> impl Iterator<Item = RevisionSpan> + '_ {
         list_within(&self.holes, span)
     }
 }
@@ -109,7 +109,8 @@ pub(in super::super) fn find_list_revision(file: &FilePages<'_>, list: &BucketLi
 fn find_earliest_top(file: &FilePages<'_>, compaction: i64) -> Option<Revision> {
     let first = |list: &BucketList| {
         let BucketPlace::Root(page) = list.rows else { return None };
-        let leaf = || Some(file.leaves[find_leaf(file, page, false, (START, END))?].first);
+        let leaf =
+            || Some(file.leaves[find_leaf(file, page, false, RevisionSpan { low: START, high: END })?].first);
         file.branches.get(&page).map(|children| children[0].0).or_else(leaf)
     };
     file.lists.iter().filter(|list| list.finished() >= compaction).filter_map(first).min()
@@ -130,14 +131,15 @@ impl<'a, 's> FileCovers<'a, 's> {
     fn new(file: &'a FilePages<'s>) -> FileCovers<'a, 's> {
         let cover = |leaf: &Leaf| Cover {
             at: leaf.at,
-            span: (leaf.first, after(leaf.last)),
+            span: RevisionSpan { low: leaf.first, high: after(leaf.last) },
             alive_until: 0,
             is_in_tree: false,
         };
         let mut covers = FileCovers { file, covers: file.leaves.iter().map(cover).collect() };
         for [(first, page), (next, _)] in file.branches.values().flat_map(|children| children.array_windows())
         {
-            find_leaf(file, *page, false, (*first, *next)).inspect(|leaf| covers.extend(*leaf, *next, 0));
+            find_leaf(file, *page, false, RevisionSpan { low: *first, high: *next })
+                .inspect(|leaf| covers.extend(*leaf, *next, 0));
         }
         covers
     }
@@ -145,7 +147,7 @@ impl<'a, 's> FileCovers<'a, 's> {
     /// A leaf that ends too early is a copy from the time when it was the last one, and proves nothing beyond its rows.
     fn extend(&mut self, leaf: usize, next: Revision, compaction: i64) {
         if next <= first_above(self.file.leaves[leaf].last.main.max(compaction)) {
-            self.covers[leaf].span.1 = self.covers[leaf].span.1.max(next);
+            self.covers[leaf].span.high = self.covers[leaf].span.high.max(next);
         }
     }
 
@@ -155,7 +157,7 @@ impl<'a, 's> FileCovers<'a, 's> {
         limit: i64,
         is_as_saved: bool,
         find_later_revision: &dyn Fn(i64) -> Option<i64>,
-    ) -> Option<(Span, i64)> {
+    ) -> Option<(RevisionSpan, i64)> {
         let file = self.file;
         let newest_leaf = file.leaves.iter().max_by_key(|leaf| leaf.last);
         let (current, others): (Vec<&BucketList>, Vec<_>) =
@@ -174,7 +176,9 @@ impl<'a, 's> FileCovers<'a, 's> {
         for (root, list, is_listed) in listed.map(|list| (list.rows, list, true)).chain(unlisted) {
             let tree = Tree::walk(file, root, false);
             let date = list.scheduled().min(limit);
-            let (Some(reach), Some((_, (first, _)))) = (tree.find_reach(), tree.parts.first()) else {
+            let (Some(reach), Some((_, RevisionSpan { low: first, .. }))) =
+                (tree.find_reach(), tree.parts.first())
+            else {
                 heads.extend(matches!(root, BucketPlace::Inline(_)).then_some((END, date, true)));
                 continue;
             };
@@ -205,17 +209,17 @@ impl<'a, 's> FileCovers<'a, 's> {
         let (first, _, is_top) =
             heads.into_iter().filter(|head| head.1 == date).min_by_key(|head| (head.0, !head.2))?;
         let is_top = is_top && (is_as_saved || find_earliest_top(file, date).is_none_or(|row| row >= first));
-        is_top.then_some(((START, first.min(first_above(date))), date))
+        is_top.then_some((RevisionSpan { low: START, high: first.min(first_above(date)) }, date))
     }
 
-    /// Returns whether it has a hole.
+    /// Returns whether the tree has a hole.
     fn add_tree(&mut self, tree: &Tree<'_, '_>, list: &BucketList, date: i64, has_end: bool) -> bool {
         // A restore can mark revisions as compacted without removing a row.
         let is_only_marked = self.file.bumps.contains(&(list.finished() + 1));
         let finished = if is_only_marked { 0 } else { list.finished().min(date) };
         // A compaction goes from old rows to new ones. While it runs, only a hole can hide a deletion from an earlier row.
         let mut first_hole = END;
-        for (leaf, (low, high)) in tree.parts.iter().rev() {
+        for (leaf, RevisionSpan { low, high }) in tree.parts.iter().rev() {
             let Some(leaf) = *leaf else {
                 first_hole = *low;
                 continue;
@@ -223,8 +227,8 @@ impl<'a, 's> FileCovers<'a, 's> {
             let end = first_above(self.file.leaves[leaf].last.main.max(date));
             self.extend(leaf, if *high == END && has_end { end } else { *high }, date);
             let cover = &mut self.covers[leaf];
-            if cover.span.1 < *high && !(*high == END && has_end) {
-                first_hole = cover.span.1;
+            if cover.span.high < *high && !(*high == END && has_end) {
+                first_hole = cover.span.high;
             }
             let alive_until = date.min(first_hole.main - 1).max(finished);
             (cover.alive_until, cover.is_in_tree) = (cover.alive_until.max(alive_until), true);
@@ -233,8 +237,13 @@ impl<'a, 's> FileCovers<'a, 's> {
     }
 }
 
-/// Its position among the leaves of the file.
-fn find_leaf(file: &FilePages<'_>, page: u64, is_inline: bool, (low, high): Span) -> Option<usize> {
+/// The position of the page among the leaves of the file, if its rows fit the span.
+fn find_leaf(
+    file: &FilePages<'_>,
+    page: u64,
+    is_inline: bool,
+    RevisionSpan { low, high }: RevisionSpan,
+) -> Option<usize> {
     let at = file.leaves.binary_search_by_key(&page, |leaf| leaf.at.page.into()).ok()?;
     let leaf = &file.leaves[at];
     (leaf.at.is_inline == is_inline && (low == START || leaf.first == low) && leaf.last < high).then_some(at)
@@ -244,28 +253,30 @@ struct Tree<'a, 's> {
     file: &'a FilePages<'s>,
     is_right_edge: bool,
     /// In order: each leaf, or `None` for a lost page, with the span that its parent gives it.
-    parts: Vec<(Option<usize>, Span)>,
+    parts: Vec<(Option<usize>, RevisionSpan)>,
 }
 
 impl<'a, 's> Tree<'a, 's> {
     fn walk(file: &'a FilePages<'s>, root: BucketPlace, is_right_edge: bool) -> Tree<'a, 's> {
         let mut tree = Tree { file, is_right_edge, parts: Vec::new() };
         let (BucketPlace::Root(page) | BucketPlace::Inline(page)) = root;
-        if let Some(leaf) = find_leaf(file, page, root == BucketPlace::Inline(page), (START, END)) {
-            tree.parts.push((Some(leaf), (file.leaves[leaf].first, END)));
+        if let Some(leaf) =
+            find_leaf(file, page, root == BucketPlace::Inline(page), RevisionSpan { low: START, high: END })
+        {
+            tree.parts.push((Some(leaf), RevisionSpan { low: file.leaves[leaf].first, high: END }));
         } else if let Some(children) = file.branches.get(&page) {
-            tree.visit(page, (children[0].0, END), 0);
+            tree.visit(page, RevisionSpan { low: children[0].0, high: END }, 0);
         }
         tree
     }
 
-    /// The last row that it has or names.
+    /// The last row that the tree has or names.
     fn find_reach(&self) -> Option<Revision> {
-        self.parts.last().map(|(leaf, (low, _))| leaf.map_or(*low, |leaf| self.file.leaves[leaf].last))
+        self.parts.last().map(|(leaf, span)| leaf.map_or(span.low, |leaf| self.file.leaves[leaf].last))
     }
 
     /// A page is of another time if it does not begin with its key in the parent, or has fewer levels below it than a sibling.
-    fn visit(&mut self, page: u64, span: Span, depth: usize) {
+    fn visit(&mut self, page: u64, span: RevisionSpan, depth: usize) {
         let children: Vec<_> = self.list_children(page, span, depth).collect();
         let levels: Vec<_> =
             children.iter().map(|(child, span)| self.count_levels(*child, *span, depth + 1)).collect();
@@ -283,19 +294,22 @@ impl<'a, 's> Tree<'a, 's> {
     fn list_children(
         &self,
         page: u64,
-        (low, high): Span,
+        RevisionSpan { low, high }: RevisionSpan,
         depth: usize,
-    ) -> impl Iterator<Item = (u64, Span)> + use<'a> {
+    ) -> impl Iterator<Item = (u64, RevisionSpan)> + use<'a> {
         let fits =
             |children: &&Vec<(Revision, u64)>| children[0].0 == low && children[children.len() - 1].0 < high;
         let children = self.file.branches.get(&page).filter(|children| depth < MAX_DEPTH && fits(children));
         let children = children.map_or(&[][..], Vec::as_slice);
         let ends = children.iter().skip(1).map(|(first, _)| *first).chain([high]);
-        children.iter().zip(ends).map(|((first, child), end)| (*child, (*first, end)))
+        children
+            .iter()
+            .zip(ends)
+            .map(|((first, child), end)| (*child, RevisionSpan { low: *first, high: end }))
     }
 
     /// By two children, because one may be of another time. `None` if the page is lost.
-    fn count_levels(&self, page: u64, span: Span, depth: usize) -> Option<usize> {
+    fn count_levels(&self, page: u64, span: RevisionSpan, depth: usize) -> Option<usize> {
         if find_leaf(self.file, page, false, span).is_some() {
             return Some(0);
         }

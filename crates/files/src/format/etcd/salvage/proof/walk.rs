@@ -2,7 +2,7 @@
 //! or unseen.
 
 use super::super::log::{JoinedLog, Write, list_writes, read_request};
-use super::super::pages::{Span, digest_value, first_above};
+use super::super::pages::{RevisionSpan, digest_value, first_above};
 use super::gate::Gate;
 use super::keys::{Key, Keys, Value};
 use super::requests::{Outcome, Store, explains, find_only_writes};
@@ -36,7 +36,7 @@ pub(super) struct Walk<'a, 's> {
     pub(super) confirmed: u64,
     pub(super) unconfirmed: BTreeSet<Vec<u8>>,
     /// Revisions whose live rows may be lost.
-    pub(super) missing: Vec<Span>,
+    pub(super) missing: Vec<RevisionSpan>,
     /// Revisions at which the log contradicts the pages.
     pub(super) contradictions: Vec<i64>,
     /// Whether a row shows that a tree is older than its compaction.
@@ -61,7 +61,7 @@ impl<'s> Walk<'_, 's> {
         Ok(())
     }
 
-    fn add_unseen(&mut self, gap: Span) {
+    fn add_unseen(&mut self, gap: RevisionSpan) {
         self.keys.last_unseen = find_last_revision(gap);
         for hole in self.covers.list_holes(gap) {
             self.keys.last_missing = find_last_revision(hole);
@@ -72,8 +72,12 @@ impl<'s> Walk<'_, 's> {
     fn add_row(&mut self, row: &PageRow) {
         let is_old = row.revision.main <= row.alive_until;
         // A compaction leaves no deletion before it. That matters only where a hole can hide others.
-        let has_hole =
-            || self.covers.list_holes((first_above(1), first_above(row.alive_until))).next().is_some();
+        let has_hole = || {
+            self.covers
+                .list_holes(RevisionSpan { low: first_above(1), high: first_above(row.alive_until) })
+                .next()
+                .is_some()
+        };
         let is_deletion = row.value.is_none() && !row.key.is_empty() && row.revision.main < row.alive_until;
         self.is_misdated |=
             is_old && row.is_removed && row.alive_until >= self.keys.ceiling || is_deletion && has_hole();
@@ -156,7 +160,11 @@ impl<'s> Walk<'_, 's> {
         if !rows.is_empty() && index > self.confirmed {
             (self.confirmed, self.unconfirmed) = (index, BTreeSet::new());
         }
-        let is_covered = self.covers.list_holes((first_above(now), first_above(next))).next().is_none();
+        let is_covered = self
+            .covers
+            .list_holes(RevisionSpan { low: first_above(now), high: first_above(next) })
+            .next()
+            .is_none();
         for write in writes {
             let Write::Put(put) = write else {
                 self.delete(index, write, next);
@@ -225,7 +233,7 @@ impl<'s> Walk<'_, 's> {
         };
         let mut rows = self.rows.take_until(last)?;
         let mut gaps = Gaps::after_revision(self.covers, self.revision);
-        let mut found: Vec<Span> = rows.iter().filter_map(|row| gaps.pass(row)).collect();
+        let mut found: Vec<RevisionSpan> = rows.iter().filter_map(|row| gaps.pass(row)).collect();
         let end = gaps.find_before(first_above(last));
         // Where the log is damaged, a revision without rows can be that of a lost entry.
         let is_last = entries.last().is_some_and(|last| last.index == self.log.last_index());
@@ -314,7 +322,7 @@ impl<'s> Walk<'_, 's> {
     }
 }
 
-pub(super) fn find_last_revision((_, high): Span) -> i64 {
+pub(super) fn find_last_revision(RevisionSpan { high, .. }: RevisionSpan) -> i64 {
     high.main - i64::from(high.sub == 0)
 }
 

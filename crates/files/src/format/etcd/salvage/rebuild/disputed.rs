@@ -4,7 +4,7 @@ use super::super::log::JoinedLog;
 use super::super::pages::{BucketList, FilePages};
 use super::super::{EtcdRemains, EtcdSalvageError, RemainingDatabase, Remains};
 use super::Evidence;
-use super::history::History;
+use super::history::{History, ReplayBounds};
 use super::trees::Coverage;
 use crate::format::bbolt::loose::BucketPlace;
 use crate::format::etcd::Revision;
@@ -42,7 +42,8 @@ pub fn find_disputed_write(
     let Some(list) = evidence.files[0].lists.first() else { return Ok(None) };
     let floor = evidence.stored_compaction();
     let coverage = Coverage::of_tree(&evidence.files[0], list.rows, floor);
-    let (found, _) = History::new(&evidence, &coverage, (floor, floor), false).run(None)?;
+    let (found, _) =
+        History::new(&evidence, &coverage, ReplayBounds { floor, ceiling: floor }, false).run(None)?;
     let lacking = found.first_unstored.filter(|(index, _)| *index <= list.applied());
     // A server would apply it a second time.
     let early = found.last_stored.filter(|(index, _)| *index > list.applied());

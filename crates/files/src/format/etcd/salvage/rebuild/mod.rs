@@ -26,7 +26,7 @@ use crate::format::bbolt::loose::BucketPlace;
 use crate::format::etcd::{Row, RowChange, SnapFile};
 use crate::format::source::{Damage, Location};
 use earlier_life::{find_stored_state, forget_earlier_life};
-use history::History;
+use history::{History, ReplayBounds};
 use keys::ValueAt;
 use outcome::conclude;
 use settings::StoredSettings;
@@ -146,7 +146,7 @@ impl<'s> Evidence<'s> {
         let stored = Tie { index: self.newest_index(), revision: self.find_last_row().max(floor) };
         let stored = (coverage.is_whole && stored.index > 0).then_some(stored);
         let (found, settings) =
-            History::new(self, &coverage, (floor, ceiling), is_server_strict).run(stored)?;
+            History::new(self, &coverage, ReplayBounds { floor, ceiling }, is_server_strict).run(stored)?;
         if found.disputed_rows > MAX_DISPUTED_ROWS {
             return Err(EtcdSalvageError::OtherHistory);
         }

@@ -5,7 +5,7 @@ use super::super::rows::RowSigns;
 use super::{History, Requests};
 use crate::format::etcd::revision::{Revision, RowChange};
 use crate::format::etcd::salvage::log::{list_writes, read_request};
-use crate::format::etcd::salvage::pages::{Span, after, first_above};
+use crate::format::etcd::salvage::pages::{RevisionSpan, after, first_above};
 use crate::format::source::Damage;
 
 impl History<'_, '_> {
@@ -28,7 +28,7 @@ impl History<'_, '_> {
                 RowChange::Bump => {
                     // The revisions before it never existed, but a hole may have had the last ones that did.
                     let coverage = self.coverage;
-                    let holes = coverage.list_holes((self.next_row, revision));
+                    let holes = coverage.list_holes(RevisionSpan { low: self.next_row, high: revision });
                     for hole in holes.filter(|_| !signs.is_gap_spanned) {
                         self.add_gap(hole, requests);
                     }
@@ -54,7 +54,7 @@ impl History<'_, '_> {
             // A replay goes on from here, and would not notice that the end of this revision is lost.
             let (later, end) = (self.rows.peek(), first_above(self.next_row.main));
             if self.is_cut(later) && !self.is_one_put(self.next_row.main)? {
-                self.add_gap((self.next_row, end), requests);
+                self.add_gap(RevisionSpan { low: self.next_row, high: end }, requests);
             }
             self.next_row = end;
         }
@@ -68,12 +68,15 @@ impl History<'_, '_> {
         let (low, border) = (if has_ended { first_above(next.main) } else { next }, first_above(self.floor));
         if low < revision {
             let coverage = self.coverage;
-            for hole in coverage.list_holes((low, revision.min(border))).filter(|_| !signs.is_gap_spanned) {
+            for hole in coverage
+                .list_holes(RevisionSpan { low, high: revision.min(border) })
+                .filter(|_| !signs.is_gap_spanned)
+            {
                 self.add_gap(hole, requests);
             }
             if revision > border {
                 self.pass_floor();
-                self.add_gap((low.max(border), revision), requests);
+                self.add_gap(RevisionSpan { low: low.max(border), high: revision }, requests);
             }
         }
         (self.next_row, self.found.revision) = (after(revision), revision.main);
@@ -103,7 +106,7 @@ impl History<'_, '_> {
         Ok(list_writes(&read_request(entry)?).len() == 1)
     }
 
-    fn add_gap(&mut self, (low, high): Span, requests: Requests) {
+    fn add_gap(&mut self, RevisionSpan { low, high }: RevisionSpan, requests: Requests) {
         let (first, last) = (low.main.max(2), high.main - i64::from(high.sub == 0));
         if first > last || low >= high {
             return;

@@ -12,7 +12,7 @@ use super::trees::Coverage;
 use crate::facts::KeyDoubt;
 use crate::format::etcd::revision::Revision;
 use crate::format::etcd::salvage::log::{Tie, Write, list_writes, read_request};
-use crate::format::etcd::salvage::pages::{Span, after, first_above};
+use crate::format::etcd::salvage::pages::{RevisionSpan, after, first_above};
 use crate::format::source::Damage;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -48,6 +48,13 @@ enum Requests {
     Lost,
 }
 
+/// The revisions with which the `KeyTable` of a history begins.
+#[derive(Clone, Copy)]
+pub(super) struct ReplayBounds {
+    pub(super) floor: i64,
+    pub(super) ceiling: i64,
+}
+
 pub(super) struct History<'e, 's> {
     evidence: &'e Evidence<'s>,
     coverage: &'e Coverage,
@@ -55,7 +62,7 @@ pub(super) struct History<'e, 's> {
     settings: Settings<'e>,
     found: Findings,
     floor: i64,
-    /// As that of the keys, which is 0 as long as every request since the first is replayed.
+    /// Equals the ceiling of the key table, which is 0 as long as every request since the first is replayed.
     ceiling: i64,
     /// The lowest row that can follow. It is within a revision until that one is known to have ended.
     next_row: Revision,
@@ -68,7 +75,7 @@ impl<'e, 's> History<'e, 's> {
     pub(super) fn new(
         evidence: &'e Evidence<'s>,
         coverage: &'e Coverage,
-        (floor, ceiling): (i64, i64),
+        ReplayBounds { floor, ceiling }: ReplayBounds,
         is_server_strict: bool,
     ) -> History<'e, 's> {
         let merge = RowMerge::new(&evidence.files, coverage);
@@ -227,14 +234,17 @@ impl<'e, 's> History<'e, 's> {
         (self.found.revision, self.found.index) = (stretch.revision, index);
         let Some(guess) = guess else { return Ok(()) };
         self.seen_after = index;
-        let span = (first_above(guess.revision), first_above(stretch.revision));
+        let span = RevisionSpan { low: first_above(guess.revision), high: first_above(stretch.revision) };
         unsure.iter().for_each(|key| self.doubt_key(key, span));
         self.doubt_requests(guess, index, stretch.revision)
     }
 
     /// The keys that these entries may write get a doubt, unless a page has their row of the last revision.
     fn doubt_requests(&mut self, from: Tie, index: u64, revision: i64) -> Result<(), Damage> {
-        let span = (first_above(from.revision), first_above(revision.min(self.found.revision)));
+        let span = RevisionSpan {
+            low: first_above(from.revision),
+            high: first_above(revision.min(self.found.revision)),
+        };
         self.found.keys.add_unclear(from.revision + 1, revision);
         self.found.index = index;
         for entry in self.evidence.log.between(from.index, index) {
@@ -258,7 +268,7 @@ impl<'e, 's> History<'e, 's> {
     }
 
     /// `span` has the revisions at which it may have changed.
-    fn doubt_key(&mut self, key: &[u8], span: Span) {
+    fn doubt_key(&mut self, key: &[u8], span: RevisionSpan) {
         let mut state = self.found.keys.get(key).copied().unwrap_or_default();
         state.doubt =
             state.doubt.filter(|known| *known == KeyDoubt::ChangedBytes).or(Some(KeyDoubt::UnclearRequest));
