@@ -226,10 +226,17 @@ pub async fn find_detached_process(
     describe_own_process(&all, host, deadline).await
 }
 
-/// The same for a line that is not known, by a variable that it was given.
+/// One entry in the environment of a process.
+#[derive(Clone, Copy)]
+pub struct ProcessVariable<'a> {
+    pub name: &'a str,
+    pub value: &'a str,
+}
+
+/// Like `find_detached_process` for a line that is not known: the shell is recognised by a variable that it was given.
 pub async fn find_detached_process_with(
     host: &dyn Host,
-    (name, value): (&str, &str),
+    ProcessVariable { name, value }: ProcessVariable<'_>,
     deadline: Deadline,
 ) -> Result<Option<String>, HostError> {
     let mut all = host.list_processes(&[name], deadline).await?;

@@ -11,7 +11,7 @@ mod static_pod;
 mod systemd;
 
 pub use commands::CommandLines;
-pub use commands::{detached_argv, find_detached_process, find_detached_process_with};
+pub use commands::{ProcessVariable, detached_argv, find_detached_process, find_detached_process_with};
 pub use container::MemberContainer;
 pub use history::run_script;
 pub use history::{LogSource, LogTail, ServiceHistory, read_log_file};

@@ -28,7 +28,7 @@ use crate::host::{Host, HostError, HostOperation, Signal};
 use api_server::end_waiting_api_server;
 pub use api_server::{ApiServerState, ask_api_server, end_back_off, find_etcd_client_certificate};
 use async_trait::async_trait;
-use boot_link::BootLink;
+use boot_link::{BootLink, ManifestPaths};
 pub use encryption::{EncryptionConfig, EncryptionConfigError, MANIFESTS_DIR, read_encryption_config};
 use manifest::check_manifest;
 use schemars::JsonSchema;
@@ -152,12 +152,16 @@ impl Manager for Manifest {
         deadline: Deadline,
     ) -> Result<(), ServiceError> {
         let moved = require_moved_path(service, &self.0)?;
-        boot_link::create(service, consent, (&self.0, &moved), deadline).await?;
+        boot_link::create(service, consent, ManifestPaths { manifest: &self.0, moved: &moved }, deadline)
+            .await?;
         let_kubelet_start(service, consent, &self.0, deadline).await
     }
 
     fn list_commands_until_reboot(&self) -> Option<Vec<Vec<String>>> {
-        Some(boot_link::list_commands(&self.0, &moved_manifest_path(&self.0)?))
+        Some(boot_link::list_commands(ManifestPaths {
+            manifest: &self.0,
+            moved: &moved_manifest_path(&self.0)?,
+        }))
     }
 
     async fn stop(
@@ -219,7 +223,8 @@ impl Manager for Manifest {
 
         let moved = require_moved_path(service, manifest)?;
         if boot_link::find(service, manifest, deadline).await?.is_some() {
-            return boot_link::replace(service, consent, (manifest, &moved), deadline).await;
+            return boot_link::replace(service, consent, ManifestPaths { manifest, moved: &moved }, deadline)
+                .await;
         }
         if is_manifest_in_place(service, manifest, deadline).await? {
             return Ok(());

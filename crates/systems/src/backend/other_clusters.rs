@@ -50,7 +50,10 @@ pub(crate) trait LeaderSource {
     async fn ask_for_leader(&self, address: &Address, deadline: Deadline) -> Option<ReportedLeader>;
 }
 
-type Sighting = (ForeignServer, ReportedLeader);
+struct LeaderSighting {
+    server: ForeignServer,
+    leader: ReportedLeader,
+}
 
 /// Completes `observation`. Its run is remembered only if it shows one cluster.
 pub(crate) async fn observe_with_other_clusters(
@@ -77,13 +80,15 @@ pub(crate) async fn observe_with_other_clusters(
         let is_new =
             |server: &ForeignServer| !target.retired_endpoints.iter().any(|url| is_at(source, server, url));
         let others = declared.chain(given).filter(is_new).filter(is_open).collect();
-        seen.retain(|(server, _)| is_open(server));
+        seen.retain(|sighting| is_open(&sighting.server));
         seen.extend(Box::pin(ask_servers(source, others, options, deadline)).await);
-        let (sealed, seen): (Vec<_>, Vec<_>) = seen.into_iter().partition(|(_, leader)| leader.is_sealed);
+        let (sealed, seen): (Vec<_>, Vec<_>) =
+            seen.into_iter().partition(|sighting| sighting.leader.is_sealed);
         facts.common.foreign_servers = select_foreign(&seen, common);
         if let NativeFacts::Vault(vault) = &mut facts.native {
-            let retired = sealed.into_iter().filter(|(server, _)| server.is_retired);
-            vault.sealed_retired = retired.map(|(server, _)| server.endpoint).collect();
+            let retired =
+                sealed.into_iter().map(|sighting| sighting.server).filter(|server| server.is_retired);
+            vault.sealed_retired = retired.map(|server| server.endpoint).collect();
         }
     }
     connection.settle_last_run(options, &facts.common);
@@ -120,7 +125,7 @@ async fn ask_servers(
     servers: Vec<ForeignServer>,
     options: &ObserveOptions,
     deadline: Deadline,
-) -> Vec<Sighting> {
+) -> Vec<LeaderSighting> {
     let mut asked = BTreeSet::new();
     let servers =
         servers.into_iter().filter_map(|server| Some((source.parse_endpoint(&server.endpoint)?, server)));
@@ -136,22 +141,25 @@ async fn ask_servers(
             leader = source.ask_for_leader(&address, deadline) => leader,
             true = is_off => None,
         };
-        leader.map(|leader| (server, leader))
+        leader.map(|leader| LeaderSighting { server, leader })
     });
     join_all(answers).await.into_iter().flatten().collect()
 }
 
-fn select_foreign(seen: &[Sighting], common: &CommonFacts) -> Vec<ForeignServer> {
+fn select_foreign(seen: &[LeaderSighting], common: &CommonFacts) -> Vec<ForeignServer> {
     let foreign =
         seen.iter().filter(|sighting| is_foreign(sighting, seen, common) && !is_reused(sighting, common));
     foreign
-        .map(|(server, leader)| ForeignServer { cluster_id: leader.cluster_id.clone(), ..server.clone() })
+        .map(|LeaderSighting { server, leader }| ForeignServer {
+            cluster_id: leader.cluster_id.clone(),
+            ..server.clone()
+        })
         .collect()
 }
 
 /// Whether a retired address serves data that is proven unrelated, and this cluster sends no client there. Without a login, only the
 /// birth of Consul or Vault proves that.
-fn is_reused((server, leader): &Sighting, common: &CommonFacts) -> bool {
+fn is_reused(LeaderSighting { server, leader }: &LeaderSighting, common: &CommonFacts) -> bool {
     let sample = |id: &String| {
         let marks = vec![mark_birth(id).filter(|_| is_birth(common.backend, id))?];
         Some(Landmarks { limits: SampleLimits::ALL, marks, has_other_data: true, ..Landmarks::default() })
@@ -165,7 +173,11 @@ fn is_reused((server, leader): &Sighting, common: &CommonFacts) -> bool {
     server.is_retired && is_unrelated && !is_advertised
 }
 
-fn is_foreign((server, leader): &Sighting, seen: &[Sighting], common: &CommonFacts) -> bool {
+fn is_foreign(
+    LeaderSighting { server, leader }: &LeaderSighting,
+    seen: &[LeaderSighting],
+    common: &CommonFacts,
+) -> bool {
     if leader.cluster_id.as_ref().zip(common.cluster_ids.first()).is_some_and(|(its, own)| its != own) {
         return true;
     }
@@ -194,7 +206,7 @@ fn is_foreign((server, leader): &Sighting, seen: &[Sighting], common: &CommonFac
     }
     let has_peer_urls = |member: &Member| !member.peer_urls.is_empty();
     let knows_all = !common.members.is_empty() && common.members.iter().all(has_peer_urls);
-    let has_rival = |(_, other): &Sighting| {
+    let has_rival = |LeaderSighting { leader: other, .. }: &LeaderSighting| {
         !other.candidates.is_empty() && other.candidates.iter().all(|key| !leader.candidates.contains(key))
     };
     knows_all && (server.is_retired || common.unconfirmed_membership_reason().is_none())
@@ -233,7 +245,10 @@ mod tests {
     }
 
     fn count_foreign(leaders: &[ReportedLeader], common: &CommonFacts) -> usize {
-        let seen: Vec<Sighting> = leaders.iter().map(|one| (ForeignServer::default(), one.clone())).collect();
+        let seen: Vec<LeaderSighting> = leaders
+            .iter()
+            .map(|one| LeaderSighting { server: ForeignServer::default(), leader: one.clone() })
+            .collect();
         select_foreign(&seen, common).len()
     }
 
@@ -270,7 +285,7 @@ mod tests {
         let retired = ForeignServer { is_retired: true, ..ForeignServer::default() };
         let count = |epoch| {
             let leader = ReportedLeader { epoch: Some(epoch), ..follow(&["a1:8300", "b1:8300"]) };
-            select_foreign(&[(retired.clone(), leader)], &build_cluster()).len()
+            select_foreign(&[LeaderSighting { server: retired.clone(), leader }], &build_cluster()).len()
         };
         assert_eq!([7, 2].map(count), [0, 1]);
     }
@@ -280,7 +295,8 @@ mod tests {
         let count = |backend, is_retired, id: Option<&str>| {
             let server = ForeignServer { is_retired, ..ForeignServer::default() };
             let leader = ReportedLeader { cluster_id: id.map(str::to_owned), ..follow(&["b1:8300"]) };
-            select_foreign(&[(server, leader)], &CommonFacts { backend, ..build_cluster() }).len()
+            select_foreign(&[LeaderSighting { server, leader }], &CommonFacts { backend, ..build_cluster() })
+                .len()
         };
         for backend in [BackendKind::Consul, BackendKind::Vault] {
             assert_eq!([Some("other"), Some("ours"), None].map(|id| count(backend, true, id)), [0, 1, 1]);

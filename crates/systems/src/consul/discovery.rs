@@ -2,7 +2,7 @@
 
 use crate::address::Address;
 use crate::discovery::launched::LaunchedServer;
-use crate::discovery::start::StartReading;
+use crate::discovery::start::{PemPaths, StartReading};
 use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::{InstalledServer, SettingsError, find_process_path};
 use crate::error::{ErrorChain, bail, format_err};
@@ -251,7 +251,8 @@ pub(super) async fn read_start_settings(
     let find = |key| find_tls_setting(&settings, "internal_rpc", key);
     let verifies = ["verify_incoming", "verify_outgoing", "verify_server_hostname"].map(find);
     let is_verified = verifies.into_iter().flatten().any(|value| value == "true");
-    let tls = ["cert_file", "ca_file"].map(|key| find(key).filter(|_| is_verified));
+    let find_verified = |key| find(key).filter(|_| is_verified);
+    let tls = PemPaths { cert: find_verified("cert_file"), ca: find_verified("ca_file") };
     let mut tls_needs = Vec::new();
     for listener in ["internal_rpc", "https", "grpc"] {
         let [cert, key, ca] =

@@ -226,10 +226,16 @@ async fn guess_server(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline
     Some(LaunchedServer { service, ..LaunchedServer::from_command(place.service.backend, command) })
 }
 
+/// The paths as the settings of a server have them.
+pub(crate) struct PemPaths {
+    pub(crate) cert: Option<String>,
+    pub(crate) ca: Option<String>,
+}
+
 /// Reads no key. A relative path is left out: the directory of a start command is not known.
 pub(crate) async fn read_pem_files(
     server: &LaunchedServer,
-    [cert, ca]: [Option<String>; 2],
+    PemPaths { cert, ca }: PemPaths,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<PeerFiles> {

@@ -6,7 +6,7 @@ use crate::backend::DECLARED_PREFIX;
 use crate::discovery::certificates::{ServerFiles, find_client_files};
 use crate::discovery::launched::LaunchedServer;
 use crate::discovery::rancher::find_data_dir;
-use crate::discovery::start::StartReading;
+use crate::discovery::start::{PemPaths, StartReading};
 use crate::discovery::tls_needs::TlsNeed;
 use crate::discovery::units::read_unit_command;
 use crate::discovery::{InstalledServer, SettingsError, find_process_path, find_server_command};
@@ -213,7 +213,7 @@ pub(super) async fn read_start_settings(
     let finds_others =
         ["discovery", "discovery-srv", "discovery-endpoints"].iter().any(|flag| settings.get(flag).is_some());
     let is_new = settings.get("initial-cluster-state").is_none_or(|state| state == "new");
-    let tls = ["peer-cert-file", "peer-trusted-ca-file"].map(|flag| settings.get(flag));
+    let tls = PemPaths { cert: settings.get("peer-cert-file"), ca: settings.get("peer-trusted-ca-file") };
     let log = match settings.get("wal-dir") {
         Some(dir) => server.on_host(&dir).ok(),
         None => Some(data_dir.join("member/wal")),

@@ -16,11 +16,19 @@ const CA_DAYS: u64 = 3650;
 /// Clocks may differ a little.
 const BACKDATE_SECONDS: u64 = 3600;
 
-/// Writes all files into the directory of `paths`. `client`: its common name. `members`: names and addresses. `extra`: additional DNS names of the
+#[derive(Clone, Copy)]
+pub(super) struct CertificateOwners<'a> {
+    /// The name of the lab, for the certificate of its CA.
+    pub(super) lab: &'a str,
+    /// The common name of the client certificate.
+    pub(super) client: &'a str,
+}
+
+/// Writes all files into the directory of `paths`. `members`: names and addresses. `extra`: additional DNS names of the
 /// members. `days`: validity of the certificates.
 pub(super) fn write_all(
     paths: &TlsPaths,
-    (lab, client): (&str, &str),
+    CertificateOwners { lab, client }: CertificateOwners<'_>,
     members: &[(String, String)],
     extra: &[&str],
     now: Timestamp,

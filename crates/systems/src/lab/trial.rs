@@ -92,7 +92,7 @@ impl TrialRequest<'_> {
         let names = [find_server(self.backend).certificate_names(), self.server_names].concat();
         certificates::write_all(
             tls,
-            (MEMBER_NAME, self.client_name),
+            certificates::CertificateOwners { lab: MEMBER_NAME, client: self.client_name },
             &members,
             &names,
             self.now,

@@ -271,7 +271,7 @@ fn write_certificates(
         locations.iter().map(|s| (s.name.clone(), s.address.clone())).collect();
     certificates::write_all(
         paths,
-        (&lab.name, "quorate"),
+        certificates::CertificateOwners { lab: &lab.name, client: "quorate" },
         &members,
         server.certificate_names(),
         request.now,

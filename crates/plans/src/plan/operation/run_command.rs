@@ -1,6 +1,6 @@
 use crate::host::HostError;
 use crate::plan::prelude::*;
-use crate::service::{detached_argv, find_detached_process, find_detached_process_with};
+use crate::service::{ProcessVariable, detached_argv, find_detached_process, find_detached_process_with};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::time::Duration;
@@ -70,7 +70,9 @@ impl Operation for RunCommand {
         // A run that was taken over does not know the command of its first operator.
         let found = match self.environment.get_key_value("QUORATE_DATA_DIR").filter(|_| self.line.is_empty())
         {
-            Some((name, dir)) => find_detached_process_with(host, (name, dir), deadline).await,
+            Some((name, dir)) => {
+                find_detached_process_with(host, ProcessVariable { name, value: dir }, deadline).await
+            }
             None => find_detached_process(host, &[&self.line], deadline).await,
         };
         Ok(found?.map_or(CheckResult::Yes, CheckResult::No))

@@ -63,7 +63,8 @@ fn parse_names(mut bytes: &[u8]) -> Vec<OsString> {
 impl VolumeHost {
     async fn call(
         &self,
-        (call, doing): (Call, &'static str),
+        call: Call,
+        doing: &'static str,
         path: &Path,
         numbers: [u64; 2],
         deadline: Deadline,
@@ -75,7 +76,8 @@ impl VolumeHost {
 
     async fn call_with_two(
         &self,
-        (call, doing): (Call, &'static str),
+        call: Call,
+        doing: &'static str,
         from: &Path,
         to: &Path,
         deadline: Deadline,
@@ -86,7 +88,7 @@ impl VolumeHost {
     }
 
     async fn sync(&self, path: &Path, deadline: Deadline) -> Result<(), HostError> {
-        self.call((Call::Sync, "sync"), path, [0; 2], deadline).await.map(drop)
+        self.call(Call::Sync, "sync", path, [0; 2], deadline).await.map(drop)
     }
 
     /// Each directory before what is in it.
@@ -119,7 +121,7 @@ impl VolumeHost {
     ) -> Result<(), HostError> {
         for (path, stat) in self.list_tree(top, deadline).await?.into_iter().rev() {
             let call = if stat.kind == FileKind::Directory { Call::RemoveDir } else { Call::Unlink };
-            self.call((call, "delete"), &path, [0; 2], deadline).await?;
+            self.call(call, "delete", &path, [0; 2], deadline).await?;
         }
         Ok(())
     }
@@ -137,9 +139,9 @@ impl VolumeHost {
         for (path, stat) in self.list_tree(from, deadline).await? {
             let new: PathBuf = to.iter().chain(path.strip_prefix(from).unwrap_or(Path::new(""))).collect();
             match stat.kind {
-                FileKind::File => self.call_with_two((how, "copy"), &path, &new, deadline).await?,
+                FileKind::File => self.call_with_two(how, "copy", &path, &new, deadline).await?,
                 FileKind::Directory => {
-                    self.call((Call::MakeDir, "make the directory"), &new, [stat.mode.into(), 0], deadline)
+                    self.call(Call::MakeDir, "make the directory", &new, [stat.mode.into(), 0], deadline)
                         .await?;
                     dirs.push(new.clone());
                 }
@@ -150,7 +152,7 @@ impl VolumeHost {
             }
             if is_root {
                 let owner = [stat.uid.into(), stat.gid.into()];
-                self.call((Call::ChangeOwner, "change the owner of"), &new, owner, deadline).await?;
+                self.call(Call::ChangeOwner, "change the owner of", &new, owner, deadline).await?;
             }
         }
         for dir in dirs {
@@ -196,7 +198,7 @@ impl Host for VolumeHost {
     }
 
     async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {
-        match self.call((Call::Stat, "access"), path, [0; 2], deadline).await {
+        match self.call(Call::Stat, "access", path, [0; 2], deadline).await {
             Ok(reply) => Ok(Some(parse_stat(&reply.bytes))),
             Err(HostError::NotFound(_)) => Ok(None),
             Err(error) => Err(error),
@@ -204,11 +206,11 @@ impl Host for VolumeHost {
     }
 
     async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError> {
-        Ok(parse_names(&self.call((Call::List, "list"), path, [0; 2], deadline).await?.bytes))
+        Ok(parse_names(&self.call(Call::List, "list", path, [0; 2], deadline).await?.bytes))
     }
 
     async fn real_path(&self, path: &Path, deadline: Deadline) -> Result<PathBuf, HostError> {
-        Ok(OsString::from_vec(self.call((Call::Resolve, "resolve"), path, [0; 2], deadline).await?.bytes)
+        Ok(OsString::from_vec(self.call(Call::Resolve, "resolve", path, [0; 2], deadline).await?.bytes)
             .into())
     }
 
@@ -272,11 +274,11 @@ impl Host for VolumeHost {
     }
 
     async fn free_space(&self, path: &Path, deadline: Deadline) -> Result<u64, HostError> {
-        Ok(self.call((Call::Space, "measure the space at"), path, [0; 2], deadline).await?.value)
+        Ok(self.call(Call::Space, "measure the space at", path, [0; 2], deadline).await?.value)
     }
 
     async fn sha256(&self, path: &Path, deadline: Deadline) -> Result<String, HostError> {
-        Ok(format_hex(&self.call((Call::Hash, "hash"), path, [0; 2], deadline).await?.bytes))
+        Ok(format_hex(&self.call(Call::Hash, "hash", path, [0; 2], deadline).await?.bytes))
     }
 
     async fn same_filesystem(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
@@ -286,7 +288,7 @@ impl Host for VolumeHost {
     }
 
     async fn is_locked(&self, path: &Path, deadline: Deadline) -> Result<bool, HostError> {
-        Ok(self.call((Call::Locked, "see locks on"), path, [0; 2], deadline).await?.value != 0)
+        Ok(self.call(Call::Locked, "see locks on", path, [0; 2], deadline).await?.value != 0)
     }
 
     async fn lock_holders(&self, _: &Path, _: Deadline) -> Result<Vec<u32>, HostError> {
@@ -331,7 +333,7 @@ impl Host for VolumeHost {
     }
 
     async fn rename(&self, _: &Consent, from: &Path, to: &Path, deadline: Deadline) -> Result<(), HostError> {
-        self.call_with_two((Call::Rename, "rename"), from, to, deadline).await?;
+        self.call_with_two(Call::Rename, "rename", from, to, deadline).await?;
         if parent_dir(from) != parent_dir(to) {
             self.sync(parent_dir(from), deadline).await?;
         }
@@ -356,12 +358,12 @@ impl Host for VolumeHost {
         mode: u32,
         deadline: Deadline,
     ) -> Result<(), HostError> {
-        self.call((Call::MakeDir, "make the directory"), path, [mode.into(), 0], deadline).await?;
+        self.call(Call::MakeDir, "make the directory", path, [mode.into(), 0], deadline).await?;
         self.sync(parent_dir(path), deadline).await
     }
 
     async fn remove_empty_dir(&self, _: &Consent, path: &Path, deadline: Deadline) -> Result<(), HostError> {
-        self.call((Call::RemoveDir, "remove the directory"), path, [0; 2], deadline).await?;
+        self.call(Call::RemoveDir, "remove the directory", path, [0; 2], deadline).await?;
         self.sync(parent_dir(path), deadline).await
     }
 
@@ -378,7 +380,7 @@ impl Host for VolumeHost {
         }
         for (path, stat) in self.list_tree(path, deadline).await? {
             let numbers = [owner.uid.into(), owner.gid.into()];
-            self.call((Call::ChangeOwner, "change the owner of"), &path, numbers, deadline).await?;
+            self.call(Call::ChangeOwner, "change the owner of", &path, numbers, deadline).await?;
             if matches!(stat.kind, FileKind::File | FileKind::Directory) {
                 self.sync(&path, deadline).await?;
             }
@@ -387,7 +389,7 @@ impl Host for VolumeHost {
     }
 
     async fn chmod(&self, _: &Consent, path: &Path, mode: u32, deadline: Deadline) -> Result<(), HostError> {
-        self.call((Call::ChangeMode, "change the mode of"), path, [mode.into(), 0], deadline).await?;
+        self.call(Call::ChangeMode, "change the mode of", path, [mode.into(), 0], deadline).await?;
         self.sync(path, deadline).await
     }
 

@@ -17,11 +17,19 @@ pub(super) enum BootLink {
     Broken,
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct ManifestPaths<'a> {
+    /// The path in the directory that the kubelet watches.
+    pub(super) manifest: &'a Path,
+    /// The path at which the file is held.
+    pub(super) moved: &'a Path,
+}
+
 fn name_link_in_run(manifest: &Path) -> String {
     format!("/run/quorate-{}", manifest.file_name().unwrap_or_default().display())
 }
 
-pub(super) fn list_commands(manifest: &Path, moved: &Path) -> Vec<Vec<String>> {
+pub(super) fn list_commands(ManifestPaths { manifest, moved }: ManifestPaths<'_>) -> Vec<Vec<String>> {
     let in_run = name_link_in_run(manifest);
     vec![
         to_words(&["ln", "-sfT", &moved.to_string_lossy(), &in_run]),
@@ -48,7 +56,7 @@ pub(super) async fn find(
 pub(super) async fn create(
     service: &Service<'_>,
     consent: &Consent,
-    (manifest, moved): (&Path, &Path),
+    ManifestPaths { manifest, moved }: ManifestPaths<'_>,
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
     let needed = match find(service, manifest, deadline).await? {
@@ -57,18 +65,18 @@ pub(super) async fn create(
         None if super::is_manifest_in_place(service, manifest, deadline).await? => 0,
         None => 2,
     };
-    for command in &list_commands(manifest, moved)[..needed] {
+    for command in &list_commands(ManifestPaths { manifest, moved })[..needed] {
         run_command(service, consent, &command.iter().map(String::as_str).collect::<Vec<_>>(), deadline)
             .await?;
     }
     Ok(())
 }
 
-/// In one rename, so that the kubelet sees no change and the pod goes on.
+/// The manifest replaces the link in one rename, so that the kubelet sees no change and the pod goes on.
 pub(super) async fn replace(
     service: &Service<'_>,
     consent: &Consent,
-    (manifest, moved): (&Path, &Path),
+    ManifestPaths { manifest, moved }: ManifestPaths<'_>,
     deadline: Deadline,
 ) -> Result<(), ServiceError> {
     let words = ["mv", "-T", "--", &moved.to_string_lossy(), &manifest.to_string_lossy()];

@@ -21,15 +21,18 @@ const SETTINGS_FRAME: u8 = 4;
 /// Longest wait for a connection or an answer.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A gRPC address, and whether the server listens on every interface there.
-type GrpcAddress = (Address, bool);
+pub(super) struct GrpcAddress {
+    address: Address,
+    /// Whether the server listens on every interface at this port.
+    everywhere: bool,
+}
 
 /// The gRPC addresses of a server that can be dialled from here.
 pub(super) fn grpc_addresses(settings: &ConsulSettings, answered: &Address) -> Vec<GrpcAddress> {
     let texts = settings.grpc.iter().chain(&settings.grpc_tls);
     let addresses = texts.filter_map(|text| {
         let listens = Address::parse(text, false, 8502).ok()?;
-        Some((listens.to_dialled(answered)?, listens.is_unspecified()))
+        Some(GrpcAddress { address: listens.to_dialled(answered)?, everywhere: listens.is_unspecified() })
     });
     addresses.collect()
 }
@@ -37,7 +40,7 @@ pub(super) fn grpc_addresses(settings: &ConsulSettings, answered: &Address) -> V
 /// Connects without credentials; `None` if the address cannot be reached, because it is only a guess.
 pub(super) async fn probe_grpc(
     dialer: &Dialer,
-    (address, everywhere): GrpcAddress,
+    GrpcAddress { address, everywhere }: GrpcAddress,
     deadline: Deadline,
 ) -> Option<Listener> {
     let deadline = dialer.limit_probe(deadline, PROBE_TIMEOUT);
@@ -113,7 +116,7 @@ mod tests {
         let from = |host: &str| {
             let at = Address::parse(host, false, 8500).expect("an address");
             let dialled = grpc_addresses(&settings, &at).into_iter();
-            dialled.map(|(address, everywhere)| (address.authority(), everywhere)).collect::<Vec<_>>()
+            dialled.map(|grpc| (grpc.address.authority(), grpc.everywhere)).collect::<Vec<_>>()
         };
         assert_eq!(from("10.0.0.1"), [("10.0.0.1:8503".to_owned(), true)]);
         assert_eq!(

@@ -1,6 +1,6 @@
 //! Discovers a cluster: queries all addresses at once. No address delays another; the slowest one determines the total time.
 
-use super::identify::{find_answer, find_peer_address, list_members};
+use super::identify::{SourcedMembers, find_answer, find_peer_address, list_members};
 use super::query::{Answer, query_server};
 use super::{Vault, merge, parse_address, parse_api_address, stalls};
 use crate::backend::ObserveOptions;
@@ -35,10 +35,10 @@ pub(super) async fn observe_cluster(vault: &Vault, options: &ObserveOptions) -> 
         server.iter_mut().for_each(|server| server.tls_name = vault.find_tls_name(address));
     }
     let membership = list_members(vault, &answers, last.as_ref());
-    let ports = probe_cluster_ports(vault, &membership.0, &answers, deadline).await;
+    let ports = probe_cluster_ports(vault, &membership.list, &answers, deadline).await;
 
     stalls::mark_stalled(vault, &mut answers).await;
-    merge::merge_facts(vault, options, (&answers, &ports), membership, last, deadline.elapsed_ms())
+    merge::merge_facts(vault, options, &answers, &ports, membership, last, deadline.elapsed_ms())
 }
 
 /// Clients are redirected to an `api_addr`, so a certificate must name that.
@@ -110,7 +110,7 @@ async fn query_servers(
 }
 
 fn list_further(vault: &Vault, answers: &[Answer], last: Option<&LastRun>) -> Vec<Address> {
-    let (members, source) = list_members(vault, answers, last);
+    let SourcedMembers { list: members, source } = list_members(vault, answers, last);
     let unasked = members.iter().filter(|(id, _)| find_answer(id, &members, answers).is_none());
     let mut further: Vec<Address> =
         unasked.filter_map(|(_, member)| parse_address(member.client_urls.first()?).ok()).collect();

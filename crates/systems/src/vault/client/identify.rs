@@ -16,18 +16,19 @@ impl Answer {
     }
 }
 
-/// The members, each with the client addresses at which it is expected, the best first; and the source of the list.
-pub(super) fn list_members(
-    vault: &Vault,
-    answers: &[Answer],
-    last: Option<&LastRun>,
-) -> (ListedMembers, Observed<MembershipSource>) {
+pub(super) struct SourcedMembers {
+    /// Each member has the client addresses at which it is expected, the best first.
+    pub(super) list: ListedMembers,
+    pub(super) source: Observed<MembershipSource>,
+}
+
+pub(super) fn list_members(vault: &Vault, answers: &[Answer], last: Option<&LastRun>) -> SourcedMembers {
     let reported = || answers.iter().filter_map(|answer| answer.details.configuration.known());
     let rank = |list: &&ListedMembers| (reported().filter(|other| other == list).count(), list.len());
     if let Some(mut members) = reported().rev().max_by_key(rank).cloned() {
         add_named_addresses(vault, &mut members);
         add_reported_addresses(&mut members, answers, last);
-        return (members, Observed::Known(MembershipSource::Cluster));
+        return SourcedMembers { list: members, source: Observed::Known(MembershipSource::Cluster) };
     }
     // The members of another cluster that was at these addresses say nothing.
     let mut ids =
@@ -35,7 +36,7 @@ pub(super) fn list_members(
     let last = last.filter(|last| {
         last.cluster_id.is_empty() || ids.peek().is_none() || ids.any(|id| *id == last.cluster_id)
     });
-    match vault.connection.fallback_membership(last) {
+    let (list, source) = match vault.connection.fallback_membership(last) {
         Some((members, source)) if !members.is_empty() => {
             let with_ids = members
                 .into_iter()
@@ -50,7 +51,8 @@ pub(super) fn list_members(
         unknown => {
             unknown.unwrap_or_else(|| (ListedMembers::new(), Observed::unknown("no endpoint answered")))
         }
-    }
+    };
+    SourcedMembers { list, source }
 }
 
 /// Without a token or an active server, each address stands for a voter. Two of them can lead to the active server.

@@ -1,7 +1,7 @@
 //! Merges the answers of all addresses into the facts of one cluster.
 
 use super::discover::ClusterPorts;
-use super::identify::{find_answer, find_unlisted_address};
+use super::identify::{SourcedMembers, find_answer, find_unlisted_address};
 use super::query::Answer;
 use super::{Vault, parse_address, parse_api_address, parse_cluster_address};
 use crate::backend::ObserveOptions;
@@ -16,8 +16,9 @@ use crate::quorum::have_quorum;
 pub(super) fn merge_facts(
     vault: &Vault,
     options: &ObserveOptions,
-    (answers, ports): (&[Answer], &ClusterPorts),
-    (list, source): (ListedMembers, Observed<MembershipSource>),
+    answers: &[Answer],
+    ports: &ClusterPorts,
+    SourcedMembers { list, source }: SourcedMembers,
     last: Option<LastRun>,
     duration_ms: f64,
 ) -> Facts {

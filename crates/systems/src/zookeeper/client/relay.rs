@@ -32,7 +32,10 @@ trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
 
 /// A connection to the server, with the ticket to log in on it.
-type ServerLink = (Box<dyn ByteStream>, Option<Ticket>);
+struct ServerLink {
+    stream: Box<dyn ByteStream>,
+    ticket: Option<Ticket>,
+}
 
 /// A port on loopback that forwards to one server until it is dropped. If the server knows us, only our own user
 /// may use the port.
@@ -156,10 +159,11 @@ impl RelayedServer {
             Some((config, name)) => Box::new(connect_tls(config.clone(), name, stream, deadline).await?),
             None => Box::new(stream),
         };
-        let Some(login) = &self.kerberos else { return Ok((stream, None)) };
+        let Some(login) = &self.kerberos else { return Ok(ServerLink { stream, ticket: None }) };
         // A slow KDC must not look like a server that opens no session.
         let deadline = deadline.limited_to(deadline.remaining().mul_f64(TICKET_TIME_SHARE));
-        Ok((stream, Some(kerberos::fetch_ticket(login, &self.address.host, deadline).await?)))
+        let ticket = kerberos::fetch_ticket(login, &self.address.host, deadline).await?;
+        Ok(ServerLink { stream, ticket: Some(ticket) })
     }
 
     /// Never returns.
@@ -201,7 +205,7 @@ impl RelayedServer {
         }
     }
 
-    async fn forward(&self, client: TcpStream, (mut server, ticket): ServerLink) {
+    async fn forward(&self, client: TcpStream, ServerLink { stream: mut server, ticket }: ServerLink) {
         let (mut from_client, mut to_client) = client.into_split();
         if let Some(ticket) = &ticket {
             match kerberos::log_in(&mut from_client, &mut server, ticket).await {
