@@ -41,7 +41,8 @@ pub(super) fn list_ports<'a>(urls: impl IntoIterator<Item = &'a String>) -> Vec<
 
 pub(super) async fn count_sockets(
     server: &Server,
-    (looks, traffic): (&Looks, Option<&Traffic>),
+    looks: &Looks,
+    traffic: Option<&Traffic>,
     member: &Member,
     run: &Measurement<'_>,
 ) -> Result<Clients, ErrorChain> {

@@ -62,10 +62,10 @@ pub(super) async fn read_recent_log(server: &Server, run: &Measurement<'_>) -> R
     let span = run.options.since + run.options.window + LEAD;
     let opened = match (&source, &server.place) {
         (LogSource::File(file), place) => {
-            open_files(place, &file.with_file_name(""), Some(file), (run.since, budget), deadline).await?
+            open_files(place, &file.with_file_name(""), Some(file), run.since, budget, deadline).await?
         }
         (LogSource::Directory(dir), place) => {
-            open_files(place, dir, None, (run.since, budget), deadline).await?
+            open_files(place, dir, None, run.since, budget, deadline).await?
         }
         (LogSource::Journal(unit), place) => {
             let copy = place
@@ -144,7 +144,8 @@ async fn open_files(
     place: &Place,
     dir: &Path,
     current: Option<&Path>,
-    (since, mut budget): (Timestamp, u64),
+    since: Timestamp,
+    mut budget: u64,
     deadline: Deadline,
 ) -> Result<OpenedLog, ErrorChain> {
     let listing = place.read_text(LIST_FILES, &[&dir.to_string_lossy()], deadline).await?;

@@ -268,7 +268,7 @@ async fn observe_member<'a>(
         let peer_traffic =
             traffic.as_ref().and_then(|traffic| traffic.sum_up_peers(looks.as_ref().ok()?, member, run));
         let sockets = match &looks {
-            Ok(looks) => clients::count_sockets(&server, (looks, traffic.as_ref()), member, run).await,
+            Ok(looks) => clients::count_sockets(&server, looks, traffic.as_ref(), member, run).await,
             Err(why) => Err(why.clone()),
         };
         Ok::<_, ErrorChain>((server, looks, links, log, sockets, peer_traffic))

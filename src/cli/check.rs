@@ -143,7 +143,7 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
         let config = load_config(context)?;
         let gate = Gate::new(args, &config, None)?;
         let backup = BackupReader::new(&args.keys, context)?.open(path)?;
-        let judged = check_file((&backup, args.wal_dir.as_deref()), &config, &gate.selection, run.began)?;
+        let judged = check_file(&backup, args.wal_dir.as_deref(), &config, &gate.selection, run.began)?;
         super::inspect::warn_about_owner(path, context);
         let mut report = ClusterReport::new(&judged, gate.fail_on);
         list_next_steps(&mut report, None, run.context);

@@ -146,24 +146,63 @@ fn server_report(program: &ServerProgram, candidate: ServerCandidate) -> ServerR
     ServerReport { server: program.server, version: candidate.version.ok(), from: Some(from), path, note }
 }
 
-/// Program, its Debian package, its purpose, and the arguments that print its version.
-const TOOLS: &[(&str, &str, &str, &[&str])] = &[
-    ("protoc", "protobuf-compiler", "cargo install --git", &["--version"]),
-    ("fio", "fio", "comparison with `probe disk`", &["--version"]),
-    ("ssh", "openssh-client", "members on other machines", &["-V"]),
-    ("strace", "strace", "the drill slow-disk", &["--version"]),
-    ("shellcheck", "shellcheck", "tests of generated scripts", &["--version"]),
-    ("java", "default-jre-headless", "ZooKeeper labs", &["-version"]),
-    ("ip", "iproute2", "labs with network partitions (`lab up --isolated`)", &["-V"]),
+struct OptionalTool {
+    program: &'static str,
+    debian_package: &'static str,
+    needed_for: &'static str,
+    version_args: &'static [&'static str],
+}
+
+const TOOLS: &[OptionalTool] = &[
+    OptionalTool {
+        program: "protoc",
+        debian_package: "protobuf-compiler",
+        needed_for: "cargo install --git",
+        version_args: &["--version"],
+    },
+    OptionalTool {
+        program: "fio",
+        debian_package: "fio",
+        needed_for: "comparison with `probe disk`",
+        version_args: &["--version"],
+    },
+    OptionalTool {
+        program: "ssh",
+        debian_package: "openssh-client",
+        needed_for: "members on other machines",
+        version_args: &["-V"],
+    },
+    OptionalTool {
+        program: "strace",
+        debian_package: "strace",
+        needed_for: "the drill slow-disk",
+        version_args: &["--version"],
+    },
+    OptionalTool {
+        program: "shellcheck",
+        debian_package: "shellcheck",
+        needed_for: "tests of generated scripts",
+        version_args: &["--version"],
+    },
+    OptionalTool {
+        program: "java",
+        debian_package: "default-jre-headless",
+        needed_for: "ZooKeeper labs",
+        version_args: &["-version"],
+    },
+    OptionalTool {
+        program: "ip",
+        debian_package: "iproute2",
+        needed_for: "labs with network partitions (`lab up --isolated`)",
+        version_args: &["-V"],
+    },
 ];
 
-async fn find_tool(
-    (program, debian_package, needed_for, ask): &(&'static str, &'static str, &'static str, &[&str]),
-    context: &Context,
-) -> ToolReport {
+async fn find_tool(tool: &OptionalTool, context: &Context) -> ToolReport {
+    let &OptionalTool { program, debian_package, needed_for, version_args } = tool;
     let path = ServerSearch { env: &context.env, cwd: &context.cwd }.find_on_path(program);
     let (version, note) = match &path {
-        Some(path) if trust::may_run(path) => (read_version(path, ask).await, None),
+        Some(path) if trust::may_run(path) => (read_version(path, version_args).await, None),
         Some(_) => (None, Some(FOREIGN_NOTE)),
         None => (None, None),
     };

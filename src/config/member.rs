@@ -12,6 +12,14 @@ use crate::service::ServiceManager;
 use crate::target::DeclaredMember;
 use toml::Spanned;
 
+/// The setting `clusters.{cluster}.members.{name}.{key}`.
+#[derive(Clone, Copy)]
+struct MemberKey<'a> {
+    cluster: &'a str,
+    name: &'a str,
+    key: &'a str,
+}
+
 impl ConfigSource<'_> {
     pub(super) fn parse_member(
         &self,
@@ -51,18 +59,26 @@ impl ConfigSource<'_> {
         let service = raw.service.map(|service| self.parse_service(cluster, name, &service)).transpose()?;
         // Metrics pages are HTTP on every backend.
         let endpoint = self.parse_member_url(
-            (cluster, name, "endpoint"),
+            MemberKey { cluster, name, key: "endpoint" },
             backend.profile().client.protocol,
             raw.endpoint,
         )?;
-        let metrics = self.parse_member_url((cluster, name, "metrics"), ClientProtocol::Http, raw.metrics)?;
+        let metrics = self.parse_member_url(
+            MemberKey { cluster, name, key: "metrics" },
+            ClientProtocol::Http,
+            raw.metrics,
+        )?;
         if metrics.is_some() && endpoint.is_none() {
             let message =
                 format!("clusters.{cluster}.members.{name}.metrics: the member of this address is unknown");
             return Err(Failure::usage(format!("{}: {message}", self.path.display()))
                 .hint("give the member's `endpoint` too"));
         }
-        let admin = self.parse_member_url((cluster, name, "admin"), ClientProtocol::Http, raw.admin)?;
+        let admin = self.parse_member_url(
+            MemberKey { cluster, name, key: "admin" },
+            ClientProtocol::Http,
+            raw.admin,
+        )?;
         let peer_url = raw.peer_url;
         if let Some(Err(why)) = peer_url.as_ref().map(|text| crate::site::parse_peer_urls(backend, text)) {
             let key = format!("clusters.{cluster}.members.{name}.peer_url");
@@ -114,14 +130,14 @@ impl ConfigSource<'_> {
 
     fn parse_member_url(
         &self,
-        (cluster, name, key): (&str, &str, &str),
+        MemberKey { cluster, name, key }: MemberKey<'_>,
         protocol: ClientProtocol,
         url: Option<Spanned<String>>,
     ) -> Result<Option<String>, Failure> {
         let Some(url) = url else { return Ok(None) };
         let span = url.span();
         let url = url.into_inner();
-        // As Prometheus has it.
+        // Prometheus shows the address with this path.
         let url = url
             .strip_suffix("/metrics")
             .filter(|_| key == "metrics")

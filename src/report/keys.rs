@@ -315,7 +315,8 @@ impl RestoreReport {
     pub fn new(
         backup: &str,
         moments: Vec<KeyMoment>,
-        (plan, decisions): (&Plan, SpooledList<KeyDecision>),
+        plan: &Plan,
+        decisions: SpooledList<KeyDecision>,
         dry_run: bool,
     ) -> Result<RestoreReport, SpoolError> {
         let mut counts = BTreeMap::from(KeyAction::ALL.map(|action| (action, 0)));
@@ -341,7 +342,7 @@ impl RestoreReport {
         self.keys.deleted_again.extend(gone.iter().cloned());
     }
 
-    pub fn add_result(&mut self, (plan, lines): (&Plan, &[JournalLine]), fates: &[KeyFate]) {
+    pub fn add_result(&mut self, plan: &Plan, lines: &[JournalLine], fates: &[KeyFate]) {
         self.progress = RunProgress::new(plan, lines);
         self.written = fates.iter().filter(|fate| matches!(fate, KeyFate::Written(_))).count();
         self.skipped = fates.iter().filter(|fate| **fate == KeyFate::Skipped).count();

@@ -12,7 +12,8 @@ use crate::snapshot::OpenedBackup;
 use std::path::Path;
 
 pub(super) fn check_file(
-    (backup, log_dir): (&OpenedBackup, Option<&Path>),
+    backup: &OpenedBackup,
+    log_dir: Option<&Path>,
     config: &Config,
     selection: &Selection,
     now: jiff::Timestamp,

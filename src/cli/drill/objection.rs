@@ -44,10 +44,11 @@ pub(super) fn object_to_newest(backups: &Backups, is_serving: bool) -> Option<Ob
     point.fall.as_deref().map(object_to_fall)
 }
 
-/// For a backup that the user has named. Its damage is left to the drill.
+/// Checks only the origin of a backup that the user has named, because the drill itself finds damage.
 pub(super) fn object_to_given(
     path: &Path,
-    (target, facts): &(Target, Facts),
+    target: &Target,
+    facts: &Facts,
     context: &Context,
 ) -> Option<Obstacle> {
     let serving = ServingCluster::new(target, facts)?;

@@ -71,7 +71,10 @@ pub(super) fn find_snapshot(
     }
     if let Some(path) = &args.snapshot {
         let mut given = open_given_snapshot(path, args, context)?;
-        let is_foreign = || object_to_given(&given.path, &ask_cluster(args, context)?, context);
+        let is_foreign = || {
+            let (target, facts) = ask_cluster(args, context)?;
+            object_to_given(&given.path, &target, &facts, context)
+        };
         given.objection = given.objection.clone().or_else(is_foreign);
         return Ok(Some(given));
     }

@@ -212,7 +212,7 @@ fn run_list_changes(
     let failure = record_results(subject, report, driver.take_change_results())?;
     let ordered = if ended.is_ok() { order.changes } else { &[] };
     if server.is_some() || !leaves_server_running(subject, order.changes) {
-        let updated = update_config_file((plan, journal.lines()), ordered, target, context);
+        let updated = update_config_file(plan, journal.lines(), ordered, target, context);
         render::escape_lines(&updated.text).lines().for_each(|line| context.notify(line));
     }
     // After an addition, it would say that quorate has started the new server.

@@ -236,6 +236,6 @@ impl MachineWork<'_> {
         })?;
         let started = report.steps.iter_mut().filter(|step| step.outcome == ChangeOutcome::OnStart);
         started.for_each(|step| step.outcome = ChangeOutcome::Done);
-        Ok(update_config_file((plan, journal.lines()), &[], target, context).text + &left)
+        Ok(update_config_file(plan, journal.lines(), &[], target, context).text + &left)
     }
 }

@@ -17,6 +17,7 @@ use crate::failure::Failure;
 use crate::maintain::keys::find_unfinished_keys;
 use crate::plan::driver::Timeouts;
 use crate::plan::runs::RunDirs;
+use crate::plan::shared::JournaledRun;
 use crate::plan::{Purpose, journal, list_held_members};
 use crate::recover::narrowed_run::NarrowedRun;
 use crate::recover::shared_runs::{SharedRuns, declare_volumes};
@@ -38,7 +39,7 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         return Err(Failure::refused(format!("run {run} has already ended")));
     }
     if plan.purpose.is_recovery() && !narrowed.lost.is_empty() {
-        return abandon_recovery(found, &narrowed, (&target, args), &run_dirs, context);
+        return abandon_recovery(found, &narrowed, &target, args, &run_dirs, context);
     }
     if plan.purpose.is_recovery() {
         let without = QuorateCommand::on_run("resume", run).with(ASSUME_DEAD, ["NAME"]);
@@ -66,7 +67,14 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     journal.abandon(&how, context.now()).map_err(journal_failure)?;
     if let Some(shared) = &shared {
         let driver = open_driver(plan, &target, Timeouts::default(), context)?;
-        copies.record_end(&driver, (plan, &journal), shared, &run_dirs, &consent, context)?;
+        copies.record_end(
+            &driver,
+            JournaledRun { plan, journal: &journal },
+            shared,
+            &run_dirs,
+            &consent,
+            context,
+        )?;
     }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
     if !accepted.is_empty() {
@@ -101,7 +109,8 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
 fn abandon_recovery(
     found: FoundRun,
     narrowed: &NarrowedRun,
-    (target, args): (&Target, &AbandonArgs),
+    target: &Target,
+    args: &AbandonArgs,
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
@@ -111,7 +120,7 @@ fn abandon_recovery(
     })?;
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
     let takeover = found.announce_takeover(yes, context) + &narrowed.describe();
-    let consent = ask_consent(plan, way, (&takeover, yes), context)?;
+    let consent = ask_consent(plan, way, &takeover, yes, context)?;
     let (mut journal, shared) = found.take(run_dirs, context)?;
     record_lost_members(&mut journal, narrowed, context)?;
     let driver = open_driver(plan, target, args.limits.timeouts(&args.hosts), context)?;

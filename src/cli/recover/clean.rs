@@ -11,7 +11,7 @@ use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
 use crate::plan::Plan;
 use crate::plan::cleanup::{
-    Cleanup, ExpectedCluster, OldData, OldDataState, find_only_copies, refuse_used_data,
+    Cleanup, CleanupJournal, ExpectedCluster, OldData, OldDataState, find_only_copies, refuse_used_data,
 };
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::executor::{ExecutionError, StepEvent};
@@ -164,7 +164,16 @@ impl CleanWork<'_> {
         let agreed = name_consent(self.args.answer.yes);
         block_on(async {
             let serves = cleanup.require_whole_cluster().await?;
-            Ok(cleanup.delete(found, &serves, (journal, agreed), consent, &|| context.now(), &mut emit).await)
+            Ok(cleanup
+                .delete(
+                    found,
+                    &serves,
+                    CleanupJournal { journal, agreed },
+                    consent,
+                    &|| context.now(),
+                    &mut emit,
+                )
+                .await)
         })?
     }
 }

@@ -16,7 +16,8 @@ const PROMPT_ROWS: usize = 4;
 pub(super) fn ask_consent(
     plan: &Plan,
     way: RunMode,
-    (takeover, yes): (&str, bool),
+    takeover: &str,
+    yes: bool,
     context: &Context,
 ) -> Result<Consent, Failure> {
     let what = match way {
@@ -75,7 +76,8 @@ pub(super) fn ask_consent(
 pub(super) fn ask_consent_to_upkeep(
     found: &FoundRun,
     way: RunMode,
-    (takeover, yes): (&str, bool),
+    takeover: &str,
+    yes: bool,
     context: &Context,
 ) -> Result<Consent, Failure> {
     let plan = &found.plan;

@@ -42,7 +42,7 @@ pub(super) fn execute_new_run(
     }
     made.plan = made.acceptance.settle_plan(&made.plan, context)?;
     let yes = answer.yes;
-    let consent = ask_consent(&made.plan, RunMode::Run, ("", yes), context)?;
+    let consent = ask_consent(&made.plan, RunMode::Run, "", yes, context)?;
     declare_volumes(&mut made.target)?;
     // The other copies are removed at the end, but the data from before is the way back.
     if made.plan.find_present_copy().is_some() {
@@ -81,7 +81,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
             .hint("to go back to earlier data, restore a backup: `quorate recover run --snapshot FILE --replace-data`"));
     }
     let open = |plan: &Plan| open_driver(plan, &target, Timeouts::default(), context);
-    let lost = drop_repeated_names(&args.assume_dead, (&found.plan, found.lines()), &target, &open)?;
+    let lost = drop_repeated_names(&args.assume_dead, &found.plan, found.lines(), &target, &open)?;
     let narrowed = NarrowedRun::new(&found.plan, found.lines(), &lost)?;
     let plan = &narrowed.plan;
     let undoes_keys =
@@ -113,8 +113,8 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
     let takeover = found.announce_takeover(args.answer.yes, context) + &narrowed.describe();
     let consent = match plan.purpose.is_recovery() {
-        true => ask_consent(plan, way, (&takeover, args.answer.yes), context)?,
-        false => ask_consent_to_upkeep(&found, way, (&takeover, args.answer.yes), context)?,
+        true => ask_consent(plan, way, &takeover, args.answer.yes, context)?,
+        false => ask_consent_to_upkeep(&found, way, &takeover, args.answer.yes, context)?,
     };
     if way == RunMode::Resume {
         crate::cli::runs::recheck_key_restore(plan, &target, context).map_err(|failure| {
@@ -146,7 +146,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         RunMode::Abandon => work.execute(&mut journal, &consent, context, async {}).and_then(|()| {
             save_report(plan, &journal, &run_dirs)?;
             context.notify(&render::escape(&describe_abandoned(plan, journal.lines())));
-            replace_run((&whole, journal.lines()), &target, args, &run_dirs, context)
+            replace_run(&whole, journal.lines(), &target, args, &run_dirs, context)
         }),
         RunMode::Run | RunMode::Resume | RunMode::Rollback => {
             run_to_end(&work, &mut journal, &consent, args.answer.output, context)

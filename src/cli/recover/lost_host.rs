@@ -21,9 +21,10 @@ pub(super) fn offer_successor(whole: &Plan, lines: &[JournalLine]) -> Option<Adv
     Some(Advice::offer("Next: ", options.to_command()))
 }
 
-/// After the old run has been abandoned.
+/// The old run must already be abandoned.
 pub(super) fn replace_run(
-    (whole, lines): (&Plan, &[JournalLine]),
+    whole: &Plan,
+    lines: &[JournalLine],
     target: &Target,
     args: &ResumeArgs,
     run_dirs: &RunDirs,

@@ -93,7 +93,7 @@ pub(super) fn make_plan(
         context,
         public_keys: RefCell::default(),
     };
-    let (mut plan, fetched) = choose_plan(&target, (request, &replacements), &here, &work)?;
+    let (mut plan, fetched) = choose_plan(&target, request, &replacements, &here, &work)?;
     let public_keys = work.public_keys.into_inner();
     plan.encrypts_copies |= crate::cli::runs::has_encrypted_backups(&target, context)
         || !fetched.is_empty() && args.keys.is_given(context);
@@ -125,7 +125,7 @@ impl PlanningWork for CommandWork<'_> {
     }
 
     fn try_backup(&self, situation: &Situation) -> Result<TrialReport, Failure> {
-        try_backup(situation, (self.target, self.backup_login), self.args, self.context)
+        try_backup(situation, self.target, self.backup_login, self.args, self.context)
     }
 
     fn read_newest_moment(&self, place: &Path) -> Result<Option<NewestMoment>, Failure> {

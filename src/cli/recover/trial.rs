@@ -69,7 +69,8 @@ impl BackupLoginArgs {
 
 pub(super) fn try_backup(
     situation: &Situation,
-    (target, backup_login): (&Target, Option<&Auth>),
+    target: &Target,
+    backup_login: Option<&Auth>,
     args: &PlanningArgs,
     context: &Context,
 ) -> Result<TrialReport, Failure> {

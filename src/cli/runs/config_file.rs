@@ -3,7 +3,7 @@
 use crate::cli::settings::find_config_file;
 use crate::cli::{Context, block_on};
 use crate::config::update::{
-    ConfigEdit, MemberChanges, edit_config, list_strange_endpoints, replace_config_file,
+    ConfigEdit, ConfigText, MemberChanges, edit_config, list_strange_endpoints, replace_config_file,
 };
 use crate::config::{ClusterConfig, parse_config, values};
 use crate::failure::Failure;
@@ -16,7 +16,7 @@ use crate::transport::Deadline;
 use crate::transport::exchange::connect_probe;
 use crate::trust;
 use futures_util::future::join_all;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// For an endpoint that belongs to no member. It covers one repetition of a lost SYN.
@@ -29,9 +29,11 @@ pub(in crate::cli) struct UpdatedConfig {
     pub(in crate::cli) target: Target,
 }
 
-/// It never fails: the run has done its work. `ordered` are the changes that the user has asked for, if the plan may lack some.
+/// The update never fails, because the run has done its work.
+/// `ordered` are the changes that the user has asked for, if the plan may lack some.
 pub(in crate::cli) fn update_config_file(
-    (plan, lines): (&Plan, &[JournalLine]),
+    plan: &Plan,
+    lines: &[JournalLine],
     ordered: &[MembershipChange],
     target: &Target,
     context: &Context,
@@ -45,11 +47,12 @@ pub(in crate::cli) fn update_config_file(
     let file = read_declaring_file(target, context);
     let described = (describe_endpoints(target), PathBuf::new());
     let (text, path) = file.as_ref().unwrap_or(&described);
-    match make_edit((text, path), changes.with_additions(ordered), plan, target) {
+    let source = ConfigText { text, path };
+    match make_edit(source, changes.with_additions(ordered), plan, target) {
         Ok(None) => unchanged(String::new()),
         Ok(Some(edit)) => UpdatedConfig {
             text: match file.is_some() {
-                true => write_edit((text, path), &edit),
+                true => write_edit(source, &edit),
                 false if edit.cluster.endpoints == target.endpoints => String::new(),
                 false => {
                     format!("The endpoints of the cluster are now {}.\n", edit.cluster.endpoints.join(","))
@@ -72,7 +75,11 @@ pub(in crate::cli) fn describe_planned_edit(
 ) -> Option<String> {
     let (text, path) = read_declaring_file(target, context)?;
     let name = path.display().to_string();
-    let change = match edit_config((&text, &path), &target.name, &MemberChanges::from_plan(plan, target)) {
+    let change = match edit_config(
+        ConfigText { text: &text, path: &path },
+        &target.name,
+        &MemberChanges::from_plan(plan, target),
+    ) {
         Ok(edit) => format!("make this change:\n{}", format_patch(&name, &text, &edit?.text)),
         Err(failure) => {
             format!("correct its members and endpoints. It cannot be edited: {}\n", failure.to_string())
@@ -104,7 +111,7 @@ fn describe_endpoints(target: &Target) -> String {
 }
 
 fn make_edit(
-    (text, path): (&str, &Path),
+    source: ConfigText<'_>,
     mut changes: MemberChanges,
     plan: &Plan,
     target: &Target,
@@ -112,12 +119,12 @@ fn make_edit(
     // A plan has only the new address of a member that the operator has moved in the config file.
     if plan.purpose.is_recovery()
         && !changes.is_undone()
-        && let Some(declared) = parse_config(text, path)?.clusters.get(&target.name)
+        && let Some(declared) = parse_config(source.text, source.path)?.clusters.get(&target.name)
     {
         changes.silent_endpoints =
             block_on(select_silent(list_strange_endpoints(declared, &changes), target))?;
     }
-    edit_config((text, path), &target.name, &changes)
+    edit_config(source, &target.name, &changes)
 }
 
 async fn select_silent(endpoints: Vec<String>, target: &Target) -> Vec<String> {
@@ -133,7 +140,7 @@ async fn select_silent(endpoints: Vec<String>, target: &Target) -> Vec<String> {
     join_all(probes).await.into_iter().flatten().collect()
 }
 
-fn write_edit((text, path): (&str, &Path), edit: &ConfigEdit) -> String {
+fn write_edit(ConfigText { text, path }: ConfigText<'_>, edit: &ConfigEdit) -> String {
     let name = path.display().to_string();
     match replace_config_file(path, text, &edit.text) {
         Ok(()) if edit.summary.is_empty() => format!("Updated {name}.\n"),

@@ -151,9 +151,8 @@ pub(super) fn record_result(
     consent: &Consent,
     context: &Context,
 ) -> String {
-    let run = (session.plan, lines);
-    let updated = update_config_file(run, &[], session.target, context);
-    updated.text + &super::snapshot::settle_backup(run, &updated.target, consent, context)
+    let updated = update_config_file(session.plan, lines, &[], session.target, context);
+    updated.text + &super::snapshot::settle_backup(session.plan, lines, &updated.target, consent, context)
 }
 
 /// An interrupted run of upkeep may be why a member is down, and blocks no repair.

@@ -124,7 +124,7 @@ impl<'a> UpkeepRun<'a> {
         let ObservedCluster { target, facts, .. } = subject;
         let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
         let AdmittedUpkeep { lock, open } =
-            admit_upkeep((target, facts), purpose, is_dry_run, &run_dirs, context)?;
+            admit_upkeep(target, facts, purpose, is_dry_run, &run_dirs, context)?;
         if open.iter().any(|open| open.plan.purpose != purpose || purpose == Purpose::Keys) {
             warn_about_open_upkeep(target, context);
         }

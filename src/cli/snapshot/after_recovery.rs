@@ -22,7 +22,8 @@ const MAX_CLUSTER_CHARS: usize = 70;
 
 /// One line for the user, not yet escaped; empty if the cluster has no place for backups. A failure is no failure of the run.
 pub(in crate::cli) fn settle_backup(
-    (plan, lines): (&Plan, &[JournalLine]),
+    plan: &Plan,
+    lines: &[JournalLine],
     target: &Target,
     consent: &Consent,
     context: &Context,

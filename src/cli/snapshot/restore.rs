@@ -126,13 +126,14 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
     let run = UpkeepRun::begin(&subject, Purpose::Keys, args.how.is_dry_run(), limits, context)?;
     let reader = BackupReader::new(&args.keys.identity, context)?;
     let public_keys = reader.list_public_keys();
-    let (mut planned, moments) = make_plan(args, (&place, reader, selectors), (&subject, &run), context)?;
+    let (mut planned, moments) = make_plan(args, &place, reader, selectors, &subject, &run, context)?;
     planned.plan.encrypts_copies =
         has_encrypted_backups(&subject.target, context) || args.keys.identity.is_given(context);
     let mut report = RestoreReport::new(
         &place.path.display().to_string(),
         moments,
-        (&planned.plan, planned.keys),
+        &planned.plan,
+        planned.keys,
         args.how.is_dry_run(),
     )?;
     if format == OutputFormat::Table {
@@ -145,9 +146,7 @@ pub(super) fn run_restore(args: &RestoreArgs, context: &Context) -> Result<u8, F
         false => args.to_acceptance().settle_upkeep(&planned.plan, &subject, context).and_then(|plan| {
             match args.how.is_dry_run() {
                 true => Ok(()),
-                false => {
-                    confirm_and_run(&run, (&plan, planned.file, &public_keys), args, &mut report, context)
-                }
+                false => confirm_and_run(&run, &plan, planned.file, &public_keys, args, &mut report, context),
             }
         }),
     };
@@ -215,8 +214,11 @@ fn list_selectors(args: &RestoreArgs, keys: &[OsString]) -> Result<Vec<Selector>
 
 fn make_plan(
     args: &RestoreArgs,
-    (place, reader, selectors): (&NamedPlace, BackupReader<'_>, Vec<Selector>),
-    (subject, run): (&ObservedCluster, &UpkeepRun<'_>),
+    place: &NamedPlace,
+    reader: BackupReader<'_>,
+    selectors: Vec<Selector>,
+    subject: &ObservedCluster,
+    run: &UpkeepRun<'_>,
     context: &Context,
 ) -> Result<(PlannedRestore, Vec<KeyMoment>), Failure> {
     let machine = context.host_name();
@@ -270,7 +272,9 @@ fn make_plan(
 
 fn confirm_and_run(
     run: &UpkeepRun<'_>,
-    (plan, file, public_keys): (&crate::plan::Plan, KeyFile, &[String]),
+    plan: &crate::plan::Plan,
+    file: KeyFile,
+    public_keys: &[String],
     args: &RestoreArgs,
     report: &mut RestoreReport,
     context: &Context,
@@ -299,7 +303,7 @@ fn confirm_and_run(
         *failure = Failure::refused(format!("{}; nothing was changed", failure.to_string()))
             .hint("if a right is missing, use a login that may write these keys");
     }
-    report.add_result((plan, journal.lines()), fates.as_deref().unwrap_or_default());
+    report.add_result(plan, journal.lines(), fates.as_deref().unwrap_or_default());
     let gone = ended
         .and(fates.map_err(Failure::from))
         .and_then(|_| read_back_key_restore(plan, run.upkeep.target, context));

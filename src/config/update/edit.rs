@@ -13,6 +13,13 @@ use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, TableLike, Value};
 const RETIRED: &str = "retired";
 const RETIRED_ENDPOINTS: &str = "retired_endpoints";
 
+#[derive(Clone, Copy)]
+pub struct ConfigText<'a> {
+    pub text: &'a str,
+    /// The name of the text in messages. The file need not exist.
+    pub path: &'a Path,
+}
+
 #[derive(Debug)]
 pub struct ConfigEdit {
     pub text: String,
@@ -22,9 +29,9 @@ pub struct ConfigEdit {
     pub summary: Vec<String>,
 }
 
-/// `None` if the file is up to date, or does not have the cluster. `path` is only the name of the text.
+/// `None` if the file is up to date, or does not have the cluster.
 pub fn edit_config(
-    (text, path): (&str, &Path),
+    ConfigText { text, path }: ConfigText<'_>,
     name: &str,
     changes: &MemberChanges,
 ) -> Result<Option<ConfigEdit>, Failure> {

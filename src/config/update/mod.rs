@@ -15,5 +15,5 @@ mod replace_file;
 mod tests;
 
 pub use changes::MemberChanges;
-pub use edit::{ConfigEdit, edit_config, list_strange_endpoints};
+pub use edit::{ConfigEdit, ConfigText, edit_config, list_strange_endpoints};
 pub use replace_file::{WriteObstacle, replace_config_file};

@@ -46,7 +46,8 @@ fn in_run(members: impl IntoIterator<Item = ChangedMember>) -> MemberChanges {
 }
 
 fn edit(text: &str, changes: &MemberChanges) -> Option<ConfigEdit> {
-    edit_config((text, Path::new("quorate.toml")), "c", changes).expect("both texts are valid")
+    edit_config(ConfigText { text, path: Path::new("quorate.toml") }, "c", changes)
+        .expect("both texts are valid")
 }
 
 /// The same run changes nothing a second time.

@@ -164,7 +164,7 @@ pub(in crate::render) fn write_answer(answer: &Answer, detail: Detail, present: 
             (Detail::Usual, 1) => (0, 1),
             _ => (0, 0),
         };
-        write_block(block, (sentences, advice), detail, page);
+        write_block(block, BlockLimits { sentences, advice }, detail, page);
     }
     page.more_rows(blocks.len() - visible, "causes");
     if !answer.ruled_out.is_empty() {
@@ -172,10 +172,17 @@ pub(in crate::render) fn write_answer(answer: &Answer, detail: Detail, present: 
     }
 }
 
-/// With so many of its sentences, and of its lines of advice.
+/// The most that is shown of a block.
+#[derive(Clone, Copy)]
+pub(super) struct BlockLimits {
+    pub(super) sentences: usize,
+    /// Counts items of advice, however many lines each takes.
+    pub(super) advice: usize,
+}
+
 pub(super) fn write_block(
     block: &Block<'_>,
-    (sentences, advice): (usize, usize),
+    BlockLimits { sentences, advice }: BlockLimits,
     detail: Detail,
     page: &mut Page,
 ) {

@@ -13,7 +13,7 @@ use crate::facts::activity::{Activity, Topic};
 use crate::finding::{Family, Severity, Status};
 use crate::report::{CheckReport, ClusterReport, DiagnosisReport, FindingReport};
 use crate::value::format_millis;
-use answer::{Detail, Present, list_risks, write_answer, write_block};
+use answer::{BlockLimits, Detail, Present, list_risks, write_answer, write_block};
 use std::collections::BTreeMap;
 
 /// Without the row of the next prompt.
@@ -73,7 +73,7 @@ fn write_screen(
     } else {
         detail.limit(2)
     }) {
-        write_block(risk, (detail.limit(1), detail.limit(1)), detail, page);
+        write_block(risk, BlockLimits { sentences: detail.limit(1), advice: detail.limit(1) }, detail, page);
     }
     if detail == Detail::All || !is_explained && detail > Detail::Least {
         write_overview(cluster, diagnosis, detail, page);

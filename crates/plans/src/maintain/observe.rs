@@ -45,7 +45,7 @@ pub async fn compare_histories(
 ) {
     for (name, site) in sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&false)) {
         let deadline = Deadline::after(hosts.timeout().max(HOST_TIMEOUT));
-        compare_history(&mut site.start, name, facts, (target, hosts), deadline).await;
+        compare_history(&mut site.start, name, facts, target, hosts, deadline).await;
     }
 }
 

@@ -20,7 +20,8 @@ pub struct AdmittedUpkeep {
 
 /// Refuses beside an unfinished recovery, and beside an unfinished run of the same kind that a new run would not complete.
 pub fn admit_upkeep(
-    (target, facts): (&Target, &Facts),
+    target: &Target,
+    facts: &Facts,
     purpose: Purpose,
     is_dry_run: bool,
     run_dirs: &RunDirs,

@@ -59,6 +59,13 @@ pub struct Cleanup<'a> {
     pub expected: &'a ExpectedCluster,
 }
 
+pub struct CleanupJournal<'a> {
+    /// The journal of the run. From its first new line on, the run cannot be rolled back.
+    pub journal: &'a mut Journal,
+    /// How the operator agreed, as the journal records it.
+    pub agreed: &'a str,
+}
+
 impl Cleanup<'_> {
     /// Otherwise the old data may be the only copy. Returns the condition that all voters still serve.
     pub async fn require_whole_cluster(&self) -> Result<AnyCondition, Refusal> {
@@ -149,13 +156,12 @@ impl Cleanup<'_> {
         Ok(None)
     }
 
-    /// Deletes what is present, and marks it in `found` as gone. `journal` is that of the run: from its first new line on, the run
-    /// cannot be rolled back.
+    /// Deletes what is present, and marks it in `found` as gone.
     pub async fn delete(
         &self,
         found: &mut [OldData],
         serves: &AnyCondition,
-        (journal, agreed): (&mut Journal, &str),
+        CleanupJournal { journal, agreed }: CleanupJournal<'_>,
         consent: &Consent,
         clock: &dyn Fn() -> Timestamp,
         emit: &mut dyn FnMut(&Plan, StepEvent),

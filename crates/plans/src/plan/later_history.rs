@@ -42,10 +42,11 @@ pub(crate) async fn compare_history(
     start: &mut StartFacts,
     name: &str,
     facts: &Facts,
-    machines: (&Target, &Hosts),
+    target: &Target,
+    hosts: &Hosts,
     deadline: Deadline,
 ) {
-    let found = deadline.run(list_later_histories(name, facts, machines)).await.flatten();
+    let found = deadline.run(list_later_histories(name, facts, target, hosts)).await.flatten();
     // A new cluster of Raft does not list a server that it has never met, or lists it as never started. ZooKeeper has only its settings.
     let common = &facts.common;
     let has_met = common.backend.profile().consensus == Consensus::Raft
@@ -59,7 +60,8 @@ pub(crate) async fn compare_history(
 async fn list_later_histories(
     name: &str,
     all_facts: &Facts,
-    (target, hosts): (&Target, &Hosts),
+    target: &Target,
+    hosts: &Hosts,
 ) -> Option<Vec<String>> {
     let (backend, facts) = (target.backend, &all_facts.common);
     let open = |name: &str| {

@@ -68,7 +68,7 @@ impl LiveDriver {
                 // The session of this look is in the log of a ZooKeeper ensemble that no client has used yet.
                 let cluster = self.observe_quorum().await;
                 let deadline = Deadline::after(self.limits.host);
-                compare_history(&mut facts, name, &cluster, (&self.target, &self.machines), deadline).await;
+                compare_history(&mut facts, name, &cluster, &self.target, &self.machines, deadline).await;
                 if let Some(problem) = judge_unread_history(name, &facts, &cluster.common) {
                     return Some(problem.describe_harm(name));
                 }

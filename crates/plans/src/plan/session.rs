@@ -15,7 +15,7 @@ use crate::plan::journal::{Journal, JournalRecord};
 use crate::plan::open_runs::has_ended_here;
 use crate::plan::operator::Operator;
 use crate::plan::runs::RunDirs;
-use crate::plan::shared::{self, SharedJournal, StoredRun};
+use crate::plan::shared::{self, JournaledRun, SharedJournal, StoredRun};
 use crate::plan::upkeep_lock::{UpkeepLock, describe_missing_lock};
 use crate::plan::ways_on::{RunMode, StoppedRun, journal_failure};
 use crate::suggest::suggest_command;
@@ -84,7 +84,14 @@ impl RunSession<'_> {
         let lock = UpkeepLock::new(self.driver, self.plan, holder.clone(), &clock);
         let copy = run_dir.filter(|_| self.plan.is_shared());
         let copy = copy.map(|dir| {
-            SharedJournal::new(self.driver, (self.plan, journal, &dir), holder, self.shared, &clock)
+            SharedJournal::new(
+                self.driver,
+                JournaledRun { plan: self.plan, journal },
+                &dir,
+                holder,
+                self.shared,
+                &clock,
+            )
         });
         let gates: Vec<&dyn Gate> =
             [&lock as &dyn Gate].into_iter().chain(copy.iter().map(|copy| copy as &dyn Gate)).collect();

@@ -26,7 +26,8 @@ impl AbandonedRun {
     /// first. `measure`: the bytes at a path of this machine, if it exists.
     pub(crate) fn find(
         journals: impl IntoIterator<Item = Vec<JournalLine>>,
-        (dead, now): (&[String], Timestamp),
+        dead: &[String],
+        now: Timestamp,
         measure: impl Fn(&Path) -> Option<u64>,
     ) -> Option<AbandonedRun> {
         let abandoned: Vec<_> =
@@ -59,7 +60,7 @@ impl AbandonedRun {
         let mut journals: Vec<_> = runs.iter().filter_map(read).filter(is_own).collect();
         // The ids of runs tell the time only to the second.
         journals.sort_by_key(|lines| std::cmp::Reverse(lines.last().map(|line| line.time)));
-        AbandonedRun::find(journals, (dead, now), measure_tree)
+        AbandonedRun::find(journals, dead, now, measure_tree)
     }
 }
 

@@ -188,7 +188,7 @@ impl<'a> Classifier<'a> {
                 Silence::Startable(unread) => startable.push((name, unread)),
                 Silence::Runs(site) => waiting.push(refuse_silent_server(situation, &name, Some(site))),
                 Silence::AboutToStart(site, booted_s) => {
-                    waiting.push(refuse_starting_server(situation, &name, (site, booted_s)));
+                    waiting.push(refuse_starting_server(situation, &name, site, booted_s));
                 }
                 Silence::WaitsUnseen => {
                     let why = format!("{name} runs and waits for a leader, and may have the newest data");

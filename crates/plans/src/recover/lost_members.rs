@@ -281,16 +281,19 @@ BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => instead,
 
 /// Where the state of the quorum is unknown: a server that is about to start may tell it soon.
 fn refuse_any_starting_server(situation: &Situation) -> Option<Refusal> {
-    situation.sites.iter().filter(|(name, _)| !situation.assumed_dead.contains(name)).find_map(
-        |(name, site)| Some(refuse_starting_server(situation, name, (site, site.about_to_start_s?))),
-    )
+    situation
+        .sites
+        .iter()
+        .filter(|(name, _)| !situation.assumed_dead.contains(name))
+        .find_map(|(name, site)| Some(refuse_starting_server(situation, name, site, site.about_to_start_s?)))
 }
 
 /// After a reboot, a kubelet takes about a minute to start its pods.
 pub(super) fn refuse_starting_server(
     situation: &Situation,
     name: &String,
-    (site, booted_s): (&Site, u64),
+    site: &Site,
+    booted_s: u64,
 ) -> Refusal {
     let is_empty = matches!(site.disk.known(), Some(None));
     let instead = if site.backend.profile().members.can_adopt_empty_history && is_empty {

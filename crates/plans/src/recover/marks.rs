@@ -8,19 +8,27 @@ use crate::site::Site;
 use crate::site::steps::{path_absent, path_exists};
 use std::path::{Path, PathBuf};
 
-/// Before anything is stopped. Of two runs that begin at the same time, each looks for the other after it has made this.
+/// The ids are equal if the recovery keeps the cluster.
+#[derive(Clone, Copy)]
+pub(super) struct RecoveryClusterIds<'a> {
+    pub(super) old: &'a str,
+    pub(super) new: &'a str,
+}
+
+/// The mark is written before anything is stopped. Of two runs that begin at the same time, each looks for the other after it has
+/// written its own mark.
 pub(super) fn add_begun_mark(
     steps: &mut StepList,
     site: &Site,
     name: &str,
     situation: &Situation,
-    (cluster_id, new_cluster_id): (&str, &str),
+    cluster_ids: RecoveryClusterIds<'_>,
     pre: Vec<AnyCondition>,
 ) {
     let mark = StartMarker {
         run: situation.run_id.clone(),
-        cluster_id: cluster_id.to_owned(),
-        new_cluster_id: new_cluster_id.to_owned(),
+        cluster_id: cluster_ids.old.to_owned(),
+        new_cluster_id: cluster_ids.new.to_owned(),
         machine: situation.machine.clone(),
         journal: situation.run_dir.clone(),
     };
@@ -40,15 +48,36 @@ pub(super) fn add_begun_mark(
     });
 }
 
+#[derive(Clone, Copy)]
+struct EndMark<'a> {
+    run: &'a str,
+    /// `FINISHED` or `REJOINED`.
+    suffix: &'a str,
+}
+
 pub(super) fn add_finished_mark(steps: &mut StepList, site: &Site, name: &str, run: &str) {
     let why = "Other recoveries, from any machine, see that this one is finished.";
-    add_end_mark(steps, site, &format!("mark-{name}-finished"), Phase::Finish, (run, FINISHED), why);
+    add_end_mark(
+        steps,
+        site,
+        &format!("mark-{name}-finished"),
+        Phase::Finish,
+        EndMark { run, suffix: FINISHED },
+        why,
+    );
 }
 
 /// The old data of a member that has joined is not needed by this run any more.
 pub(super) fn add_rejoined_mark(steps: &mut StepList, site: &Site, name: &str, run: &str, phase: Phase) {
     let why = "It marks the old data as that of a finished recovery.";
-    add_end_mark(steps, site, &format!("mark-{name}-rejoined"), phase, (run, REJOINED), why);
+    add_end_mark(
+        steps,
+        site,
+        &format!("mark-{name}-rejoined"),
+        phase,
+        EndMark { run, suffix: REJOINED },
+        why,
+    );
 }
 
 fn add_end_mark(
@@ -56,7 +85,7 @@ fn add_end_mark(
     site: &Site,
     slug: &str,
     phase: Phase,
-    (run, suffix): (&str, &str),
+    EndMark { run, suffix }: EndMark<'_>,
     why: &str,
 ) {
     let path = mark_path(site, run, suffix);

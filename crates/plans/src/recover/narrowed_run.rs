@@ -25,7 +25,8 @@ pub struct NarrowedRun {
 /// lost now, unless their hosts are silent or a step of theirs has failed.
 pub fn drop_repeated_names(
     given: &[String],
-    (whole, lines): (&Plan, &[JournalLine]),
+    whole: &Plan,
+    lines: &[JournalLine],
     target: &Target,
     open_driver: &OpenDriver<'_>,
 ) -> Result<Vec<String>, Failure> {

@@ -97,7 +97,7 @@ pub(super) async fn observe_situation(
         BTreeMap::new()
     };
     let seen = SeenCluster { now, facts, sites, copies };
-    let mut situation = complete_situation(seen, target, operator, (hosts, scratch), run_dirs, here).await?;
+    let mut situation = complete_situation(seen, target, operator, hosts, scratch, run_dirs, here).await?;
     situation.zookeeper.is_listed_by_files = listed.is_some();
     Ok(situation)
 }
@@ -115,7 +115,8 @@ pub(super) async fn complete_situation(
     seen: SeenCluster,
     target: &Target,
     operator: OperatorInput<'_>,
-    (hosts, scratch): (&Hosts, Option<&std::path::Path>),
+    hosts: &Hosts,
+    scratch: Option<&std::path::Path>,
     run_dirs: &RunDirs,
     here: &Surroundings<'_>,
 ) -> Result<Situation, Failure> {

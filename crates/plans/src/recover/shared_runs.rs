@@ -8,12 +8,12 @@ use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::plan::Plan;
 use crate::plan::driver::LiveDriver;
-use crate::plan::journal::{self, Journal};
+use crate::plan::journal;
 use crate::plan::open_runs::is_held_elsewhere;
 use crate::plan::operator::Operator;
 use crate::plan::refusal::Refusal;
 use crate::plan::runs::RunDirs;
-use crate::plan::shared::{self, SharedJournal, StoredRun, open_store};
+use crate::plan::shared::{self, JournaledRun, SharedJournal, StoredRun, open_store};
 use crate::plan::ways_on::offer_on_run;
 use crate::recover::planning::{QUERY_TIMEOUT, observe_options};
 use crate::site::gather::{check_sudo, declare_containers};
@@ -108,21 +108,21 @@ impl<'a> SharedRuns<'a> {
             .map_err(|error| refuse(error.to_string()))
     }
 
-    /// For a run that ends without a step.
+    /// Updates the shared journal of a run that ends without a step.
     pub fn record_end(
         &self,
         driver: &LiveDriver,
-        (plan, journal): (&Plan, &Journal),
+        run: JournaledRun<'_, '_>,
         stored: &StoredRun,
         run_dirs: &RunDirs,
         consent: &Consent,
         operator: &dyn Operator,
     ) -> Result<(), Failure> {
-        let dir = run_dirs.run_dir(&plan.run_id);
+        let dir = run_dirs.run_dir(&run.plan.run_id);
         let holder = MarkHolder { operator: operator.name(), token: shared::keep_token(Some(&dir))? };
         let clock = || operator.now();
-        let copy = SharedJournal::new(driver, (plan, journal, &dir), holder, Some(stored), &clock);
-        block_on(copy.record(journal.lines(), consent))?.map_err(Failure::refused)
+        let copy = SharedJournal::new(driver, run, &dir, holder, Some(stored), &clock);
+        block_on(copy.record(run.journal.lines(), consent))?.map_err(Failure::refused)
     }
 
     /// Brings the unfinished journals of this machine to the end that a colleague has given them. Returns those runs. What fails is

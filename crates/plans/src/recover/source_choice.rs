@@ -40,7 +40,8 @@ pub trait PlanningWork {
 /// Also returns the copies of the backup that the plan needs.
 pub fn choose_plan(
     target: &Target,
-    (request, replacements): (RecoveryRequest<'_>, &[Replacement]),
+    request: RecoveryRequest<'_>,
+    replacements: &[Replacement],
     here: &Surroundings<'_>,
     work: &dyn PlanningWork,
 ) -> Result<(Plan, Vec<OpenedBackup>), Failure> {

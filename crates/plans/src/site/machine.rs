@@ -74,7 +74,7 @@ pub async fn look_at_machines(
                 let host = hosts.open(at)?;
                 let place = MemberHost { backend: target.backend, member, at, host: host.as_ref() };
                 let mut look = look_at_machine(place, deadline).await?;
-                compare_history(name, &mut look.machine, (target, hosts), facts, deadline).await;
+                compare_history(name, &mut look.machine, target, hosts, facts, deadline).await;
                 look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
                 Ok(MachineLook { doubt, ..look })
             };
@@ -251,11 +251,12 @@ pub(super) async fn look_at_machine(
     Ok(MachineLook { machine, logs: logs.into_iter().flatten().collect(), doubt: None })
 }
 
-/// It takes at most half of the time that is left: the rest of the look is worth more.
+/// The comparison takes at most half of the time that is left, because the other facts of the machine matter more.
 async fn compare_history(
     name: &str,
     machine: &mut MemberMachine,
-    machines: (&Target, &Hosts),
+    target: &Target,
+    hosts: &Hosts,
     facts: &Facts,
     deadline: Deadline,
 ) {
@@ -263,7 +264,7 @@ async fn compare_history(
         machine.start.as_mut().filter(|_| machine.activity.known() == Some(&ServerActivity::Stopped))
     {
         let deadline = deadline.limited_to(deadline.remaining() / 2);
-        later_history::compare_history(start, name, facts, machines, deadline).await;
+        later_history::compare_history(start, name, facts, target, hosts, deadline).await;
     }
 }
 
@@ -281,7 +282,7 @@ pub async fn look_at_member(
         let host = hosts.open(at)?;
         let place = MemberHost { backend: target.backend, member, at, host: host.as_ref() };
         let mut machine = look_at_machine(place, deadline).await?.machine;
-        compare_history(name, &mut machine, (target, &hosts), facts, deadline).await;
+        compare_history(name, &mut machine, target, &hosts, facts, deadline).await;
         Ok(machine)
     };
     Some(deadline.run(look).await.unwrap_or_else(|| Err(format_err!("{} did not answer in time", at.name()))))

@@ -251,7 +251,7 @@ impl<'a> KeyRestore<'a> {
             Ok(())
         };
         self.cluster.visit_pairs(keys.into_items(), choose).await?;
-        match origin::check_origin(&saved, &pairs, (self.cluster, machine), self.options)? {
+        match origin::check_origin(&saved, &pairs, self.cluster, machine, self.options)? {
             OriginDoubt::Note(note) if !self.notes.contains(&note) => self.notes.push(note),
             OriginDoubt::Hazard(hazard) if !self.hazards.contains(&hazard) => self.hazards.push(hazard),
             OriginDoubt::None | OriginDoubt::Note(_) | OriginDoubt::Hazard(_) => {}

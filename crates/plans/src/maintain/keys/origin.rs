@@ -18,11 +18,12 @@ pub(super) enum OriginDoubt {
     Hazard(Hazard),
 }
 
-/// `pairs` are of lasting keys of clients.
+/// `pairs` has only lasting keys that clients wrote.
 pub(super) fn check_origin(
     saved: &BackupKeys,
     pairs: &[KeyPair],
-    (cluster, machine): (&LiveCluster<'_>, &str),
+    cluster: &LiveCluster<'_>,
+    machine: &str,
     options: &KeyOptions,
 ) -> Result<OriginDoubt, Failure> {
     let facts = cluster.facts;

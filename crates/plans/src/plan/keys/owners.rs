@@ -4,6 +4,7 @@
 //! owner, and deletes it if that has such a UID among its own owners. Nothing orders the watches of different resources. So no
 //! object has an owner until the collector has had time to see them all.
 
+use super::file::PlannedKey;
 use super::writer::KeyWriter;
 use crate::backend::key_store::{KeyWrite, WriteOutcome};
 use crate::diagnostic;
@@ -20,28 +21,27 @@ const COLLECTOR_PAUSE: Duration = Duration::from_secs(5);
 const MOST_CONFLICTS: usize = 50;
 
 impl KeyWriter<'_> {
-    /// It can be repeated. Dependents go before their owners, as they were written.
+    /// The step can be repeated. Dependents go before their owners, as they were written.
     pub(in crate::plan) async fn set_owners(&self) -> Result<(), ErrorChain> {
         diagnostic::pause(COLLECTOR_PAUSE).await;
         let owned = self.list_places(|key| !key.owners.is_empty())?;
         for (done, at) in owned.iter().enumerate() {
             let key = self.load(*at)?;
             self.member.show_progress(done, owned.len());
-            self.set_owners_of(key.to_write(), (&key.new.value, &key.owners)).await?;
+            self.set_owners_of(&key).await?;
         }
         Ok(())
     }
 
-    async fn set_owners_of(
-        &self,
-        write: KeyWrite<'_>,
-        (bare, owners): (&[u8], &[u8]),
-    ) -> Result<(), ErrorChain> {
+    async fn set_owners_of(&self, key: &PlannedKey) -> Result<(), ErrorChain> {
+        let write = key.to_write();
         for _ in 0..MOST_CONFLICTS {
             self.member.take_turn([write.count_bytes()].into_iter()).await?;
             let live = self.member.read(&[write]).await?;
             let Some(live) = live.first().and_then(|live| live.state()) else { return Ok(()) };
-            let Some(value) = add_owners(&live.content.value, bare, owners) else { return Ok(()) };
+            let Some(value) = add_owners(&live.content.value, &key.new.value, &key.owners) else {
+                return Ok(());
+            };
             let content = KeyContent { value, ..live.content.clone() };
             let write = KeyWrite { expected: Some(live.modified), content: Some(&content), ..write };
             match self.member.write(&[write], &Cell::default()).await? {

@@ -84,36 +84,46 @@ impl CopyRaftDir {
         // The recovered cluster has served already. One more entry would win against writes that only other servers have.
         let last = read_last_entry(host, &self.from).await?;
         if last.zip(self.term).is_some_and(|((last_term, _), term)| last_term >= term) {
-            return copy_unchanged(host, consent, (&self.from, to), store.entry_name()).await;
+            return copy_unchanged(host, consent, RaftCopyDirs { from: &self.from, to }, store.entry_name())
+                .await;
         }
         let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
         let files = open_consul_log(host, &self.from).await?;
         let log = files.open_store()?;
         let epoch = self.lock_epoch.to_string();
         let copy = append_key_write(&log, snapshot_index, self.term, LOCK_EPOCH_KEY, &epoch)?;
-        write_log_copy(host, consent, (store, copy), (&self.from, to), &self.work_dir).await
+        write_log_copy(host, consent, store, copy, RaftCopyDirs { from: &self.from, to }, &self.work_dir)
+            .await
     }
+}
+
+/// Both directories are on the host of the server.
+#[derive(Clone, Copy)]
+pub(super) struct RaftCopyDirs<'a> {
+    pub(super) from: &'a Path,
+    pub(super) to: &'a Path,
 }
 
 /// `work_dir` is on this machine.
 pub(super) async fn write_log_copy(
     host: &dyn Host,
     consent: &Consent,
-    (store, copy): (ConsulLogStore, LogCopy<'_>),
-    (from, to): (&Path, &Path),
+    store: ConsulLogStore,
+    copy: LogCopy<'_>,
+    dirs: RaftCopyDirs<'_>,
     work_dir: &Path,
 ) -> Result<(), ErrorChain> {
     let work = Deadline::after(TRANSFER_TIMEOUT);
     if store == ConsulLogStore::Wal {
-        host.make_dir(consent, &to.join(store.entry_name()), 0o700, work).await?;
+        host.make_dir(consent, &dirs.to.join(store.entry_name()), 0o700, work).await?;
     }
     for path in &copy.unchanged {
-        copy_unchanged(host, consent, (from, to), path).await?;
+        copy_unchanged(host, consent, dirs, path).await?;
     }
     for mut new in copy.new {
         let file = build_file(&mut new, work_dir)?;
         let content = FileContent::File(file.path());
-        host.write_new_file(consent, &to.join(&new.path), content, 0o600, work).await?;
+        host.write_new_file(consent, &dirs.to.join(&new.path), content, 0o600, work).await?;
     }
     Ok(())
 }
@@ -121,10 +131,10 @@ pub(super) async fn write_log_copy(
 async fn copy_unchanged(
     host: &dyn Host,
     consent: &Consent,
-    (from, to): (&Path, &Path),
+    dirs: RaftCopyDirs<'_>,
     path: &str,
 ) -> Result<(), ErrorChain> {
-    host.copy_tree(consent, &from.join(path), &to.join(path), Deadline::after(TRANSFER_TIMEOUT))
+    host.copy_tree(consent, &dirs.from.join(path), &dirs.to.join(path), Deadline::after(TRANSFER_TIMEOUT))
         .await
         .map_err(ErrorChain::from)
 }

@@ -104,6 +104,13 @@ pub fn keep_token(run_dir: Option<&Path>) -> Result<String, Failure> {
     Ok(token)
 }
 
+#[derive(Clone, Copy)]
+pub struct JournaledRun<'p, 'j> {
+    /// The plan without the members that `journal` names as lost.
+    pub plan: &'p Plan,
+    pub journal: &'j Journal,
+}
+
 /// Writes the entries of one process.
 pub struct SharedJournal<'a> {
     store: Box<dyn RunStore>,
@@ -118,10 +125,11 @@ pub struct SharedJournal<'a> {
 }
 
 impl<'a> SharedJournal<'a> {
-    /// `plan`: without the members that `journal` names as lost. `earlier`: what the store had when this process was confirmed.
+    /// `earlier`: what the store had when this process was confirmed.
     pub fn new(
         driver: &'a LiveDriver,
-        (plan, journal, run_dir): (&'a Plan, &Journal, &Path),
+        JournaledRun { plan, journal }: JournaledRun<'a, '_>,
+        run_dir: &Path,
         holder: MarkHolder,
         earlier: Option<&StoredRun>,
         clock: &'a dyn Fn() -> Timestamp,

@@ -136,7 +136,7 @@ pub(super) async fn observe_containers(
     let seen = SeenCluster { now, facts, sites, copies };
     let operator = OperatorInput { dead: &dead, alone, ..operator };
     let mut situation =
-        complete_situation(seen, &target, operator, (&hosts, Some(scratch.path())), run_dirs, here).await?;
+        complete_situation(seen, &target, operator, &hosts, Some(scratch.path()), run_dirs, here).await?;
     situation.named_containers = named_containers;
     situation.etcd.is_survivor_at_risk = is_survivor_at_risk;
     let hazards = owners

@@ -78,7 +78,7 @@ impl Situation {
                 destination.unused.push((name.clone(), why));
                 continue;
             }
-            match peers::find_place(self, (name, site), member, old) {
+            match peers::find_place(self, name, site, member, old) {
                 Some(place) => destination.places.push(place),
                 None => {
                     destination.unused.push((

@@ -7,10 +7,11 @@ use crate::facts::{BackendKind, CommonFacts, Member, MembershipSource, TroubleKi
 use crate::recover::situation::Situation;
 use crate::site::{Site, parse_ip, parse_peer_urls};
 
-/// `None` if its system needs the address, and that is not known.
+/// `None` if the backend needs the peer address of the member, and that address is not known.
 pub(super) fn find_place(
     situation: &Situation,
-    (name, site): (&String, &Site),
+    name: &String,
+    site: &Site,
     old: Option<&Member>,
     cluster: &CommonFacts,
 ) -> Option<Place> {

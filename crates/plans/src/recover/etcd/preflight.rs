@@ -23,7 +23,7 @@ pub(super) fn check_room(
     let snapshots =
         2 + u64::from(site.etcd.tool.known().is_some_and(|(_, version)| !can_bump_revision(version)));
     let here = db * snapshots + fetched_bytes(source, method);
-    check_free_space((LOCAL_HOST, &situation.run_dir), situation.run_dir_free.known().copied(), here)
+    check_free_space(LOCAL_HOST, &situation.run_dir, situation.run_dir_free.known().copied(), here)
         .ok_or_else(|| {
             refuse_undecided(&describe_unknown_space(
                 "copies",
@@ -46,12 +46,12 @@ pub(super) fn check_room(
     }
     let beside = if source.is_fetched() { 0 } else { replay_bytes(source, method) };
     let replayed = if is_source { beside } else { 0 };
-    check_free_space((&site.host, &site.data_dir), site.free.known().copied(), db + MARGIN_BYTES + replayed)
+    check_free_space(&site.host, &site.data_dir, site.free.known().copied(), db + MARGIN_BYTES + replayed)
         .ok_or_else(|| {
-            refuse_undecided(&describe_unknown_space(&site.host, site.free.reason().map(Reason::as_str)))
-        })??;
+        refuse_undecided(&describe_unknown_space(&site.host, site.free.reason().map(Reason::as_str)))
+    })??;
     if let (Some(at), false) = (source.site, is_source || beside == 0) {
-        check_free_space((&at.host, &at.data_dir), at.free.known().copied(), beside).ok_or_else(|| {
+        check_free_space(&at.host, &at.data_dir, at.free.known().copied(), beside).ok_or_else(|| {
             refuse_undecided(&describe_unknown_space(&at.host, at.free.reason().map(Reason::as_str)))
         })??;
     }
@@ -175,11 +175,7 @@ fn describe_unknown_space(what: &str, why: Option<&str>) -> String {
 }
 
 /// `None` when it is not known how much is free.
-fn check_free_space(
-    (host, path): (&str, &Path),
-    free: Option<u64>,
-    needed: u64,
-) -> Option<Result<(), Refusal>> {
+fn check_free_space(host: &str, path: &Path, free: Option<u64>, needed: u64) -> Option<Result<(), Refusal>> {
     let free = free?;
     if free >= needed {
         return Some(Ok(()));

@@ -74,7 +74,7 @@ pub(super) async fn survey_cluster(
     let seen = SeenCluster { now, facts, sites, copies: BTreeMap::new() };
     // With this, no data is read.
     let operator = OperatorInput { replaces_data: true, ..OperatorInput::default() };
-    let situation = complete_situation(seen, &target, operator, (&hosts, None), run_dirs, here).await?;
+    let situation = complete_situation(seen, &target, operator, &hosts, None, run_dirs, here).await?;
     let situation = Situation { replaces_data: false, ..situation };
     let members = &situation.facts.common.members;
     let looks =

@@ -40,6 +40,7 @@ pub(super) mod zookeeper_standalone;
 pub(super) use choose::list_old_members;
 pub(super) use liveness::check_liveness_probes;
 pub(super) use rollback::ROLLBACK_NOTES;
+pub(super) use zookeeper_guards::RecordLimits;
 
 use super::classify::LeftMembers;
 use super::copy_table::UsedData;

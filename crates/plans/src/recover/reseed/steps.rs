@@ -9,7 +9,7 @@ use crate::plan::{
 };
 use crate::quorum::{QuorumState, assess_quorum};
 use crate::recover::earlier_runs::no_other_run_condition;
-use crate::recover::marks::{add_begun_mark, add_finished_mark, add_rejoined_mark};
+use crate::recover::marks::{RecoveryClusterIds, add_begun_mark, add_finished_mark, add_rejoined_mark};
 use crate::site::planned_rename::PlannedRename;
 use crate::site::steps::path_exists;
 use crate::site::{NEXT_DYNAMIC_SUFFIX, Site};
@@ -212,7 +212,7 @@ impl ReseedSteps<'_> {
             &site,
             &name,
             c.situation,
-            (&c.cluster_id, &c.cluster_id),
+            RecoveryClusterIds { old: &c.cluster_id, new: &c.cluster_id },
             c.still_as_planned(),
         );
     }

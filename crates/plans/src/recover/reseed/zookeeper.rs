@@ -3,7 +3,7 @@
 use super::choose::find_observers;
 use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
-use super::zookeeper_lists::{ListedServer, list_coming_lines, list_servers};
+use super::zookeeper_lists::{ListedServer, PlannedServerList, list_coming_lines, list_servers};
 use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::copies::ELECTIONS_PER_SECOND;
 use crate::copies::{Has, Kinship};
@@ -435,7 +435,7 @@ impl ReseedSteps<'_> {
             }
         }
         if !data.servers.is_empty() {
-            self.exchange_config(&name, site, (&data.servers, id));
+            self.exchange_config(&name, site, PlannedServerList { servers: &data.servers, own_id: id });
         }
     }
 
@@ -460,7 +460,7 @@ impl ReseedSteps<'_> {
             member_list: list_coming_lines(
                 self.chosen,
                 site,
-                (&data.servers, own.map_or("", |server| &server.id)),
+                PlannedServerList { servers: &data.servers, own_id: own.map_or("", |server| &server.id) },
             ),
             epoch_begins_ms: data.is_standalone.then(|| self.chosen.situation.now.as_millisecond()),
         };

@@ -23,12 +23,20 @@ pub(super) fn check_like_survivor(member: &Member, site: &Site, survivor: &Site)
     check_snapshot_settings(member, site, survivor)
 }
 
+#[derive(Clone, Copy)]
+pub(in crate::recover) struct RecordLimits {
+    /// `jute.maxbuffer`, in bytes.
+    pub(in crate::recover) limit: u64,
+    /// The bytes that a record may have beyond `limit`.
+    pub(in crate::recover) extra: u64,
+}
+
 impl ServerConfig {
-    /// `jute.maxbuffer`, and the bytes that a record may have beyond it.
-    pub(in crate::recover) fn read_record_limits(&self) -> (u64, u64) {
+    pub(in crate::recover) fn read_record_limits(&self) -> RecordLimits {
         let size = |key: &str| parse_java_number(&self.find_property(key)?);
         let limit = size("jute.maxbuffer").unwrap_or(DEFAULT_MAX_BUFFER);
-        (limit, size("zookeeper.jute.maxbuffer.extrasize").unwrap_or(limit).max(MIN_EXTRA_BYTES))
+        let extra = size("zookeeper.jute.maxbuffer.extrasize").unwrap_or(limit).max(MIN_EXTRA_BYTES);
+        RecordLimits { limit, extra }
     }
 
     /// A setting that zoo.cfg has and the server does not know becomes a property with the prefix `zookeeper.`.
@@ -97,7 +105,7 @@ fn find_missing_option(config: &ServerConfig, files: &ZookeeperFiles) -> Option<
     }
     let values = files.tree.iter().flat_map(|tree| &tree.biggest_values).map(|value| value.bytes);
     let longest = values.chain(files.logs.iter().map(|log| log.longest_bytes)).max()?;
-    let (limit, extra) = config.read_record_limits();
+    let RecordLimits { limit, extra } = config.read_record_limits();
     (longest > limit.saturating_add(extra)).then(|| format!("jute.maxbuffer={}", longest + MIN_EXTRA_BYTES))
 }
 

@@ -105,12 +105,9 @@ pub(super) fn list_servers(chosen: &ReseedChoice<'_>) -> Result<Vec<ListedServer
         }
         servers.push(server);
     }
-    Refusal::join(
-        places
-            .iter()
-            .zip(&servers)
-            .map(|((member, site), own)| check_config(chosen, (member, site), (&servers, &own.id))),
-    )?;
+    Refusal::join(places.iter().zip(&servers).map(|((member, site), own)| {
+        check_config(chosen, member, site, PlannedServerList { servers: &servers, own_id: &own.id })
+    }))?;
     Ok(servers)
 }
 
@@ -167,26 +164,36 @@ fn keep_listeners(new: ServerLine, old: &ServerLine, has_ip: impl Fn(&str) -> Op
     })
 }
 
-/// `None` if its list stays, or was not read.
+#[derive(Clone, Copy)]
+pub(super) struct PlannedServerList<'a> {
+    pub(super) servers: &'a [ListedServer],
+    /// The id of the server that gets the list.
+    pub(super) own_id: &'a str,
+}
+
+/// `None` if the member list in the server's zoo.cfg stays, or was not read.
 fn find_stale_config<'a>(
     chosen: &ReseedChoice<'_>,
     site: &'a Site,
-    (servers, own): (&[ListedServer], &str),
+    list: PlannedServerList<'_>,
 ) -> Option<&'a ServerConfig> {
-    site.zookeeper.config.known().filter(|config| chosen.alone.is_some() || !config.describes(servers, own))
+    site.zookeeper
+        .config
+        .known()
+        .filter(|config| chosen.alone.is_some() || !config.describes(list.servers, list.own_id))
 }
 
 /// The lines with which this server will start, if the data can have others. Empty if they are not known.
 pub(super) fn list_coming_lines(
     chosen: &ReseedChoice<'_>,
     site: &Site,
-    (servers, own): (&[ListedServer], &str),
+    list @ PlannedServerList { servers, .. }: PlannedServerList<'_>,
 ) -> Vec<String> {
     // A backup of this ensemble can be older than a change of its members.
     if servers.is_empty() && chosen.situation.files_backup.is_none() {
         return Vec::new();
     }
-    let is_exchanged = !servers.is_empty() && find_stale_config(chosen, site, (servers, own)).is_some();
+    let is_exchanged = !servers.is_empty() && find_stale_config(chosen, site, list).is_some();
     match site.zookeeper.config.known().filter(|_| !is_exchanged) {
         Some(config) => {
             let ids = config.read_member_list().map(|list| list.servers).unwrap_or_default().into_keys();
@@ -208,12 +215,13 @@ fn format_old_line(member: &Member) -> Option<String> {
 
 fn check_config(
     chosen: &ReseedChoice<'_>,
-    (member, site): (&Member, &Site),
-    list: (&[ListedServer], &str),
+    member: &Member,
+    site: &Site,
+    list: PlannedServerList<'_>,
 ) -> Result<(), Refusal> {
     let name = member.label();
     let refuse = |why: String| {
-        let names: Vec<&str> = list.0.iter().map(|server| server.name.as_str()).collect();
+        let names: Vec<&str> = list.servers.iter().map(|server| server.name.as_str()).collect();
         let instead = format!(
             "Give each of {} a zoo.cfg that lists only these servers, with `standaloneEnabled=false`, and let `service` in the \
              config file be the unit or the pod that names it.",
@@ -228,8 +236,9 @@ fn check_config(
             .is_some_and(|place| place.change == PlaceChange::None);
         let has_data = chosen.situation.judge_disk(&member.name, site) != DiskContent::Empty;
         // An old list still works if most of its servers are at their places.
-        let fits =
-            chosen.alone.is_none() && !chosen.destination.is_reshaped() && list.0.len() >= chosen.needed;
+        let fits = chosen.alone.is_none()
+            && !chosen.destination.is_reshaped()
+            && list.servers.len() >= chosen.needed;
         let is_stale = !fits && (has_data || is_old && !chosen.destination.is_reshaped());
         return if is_stale { refuse(format!("the zoo.cfg of {name} is not known: {why}")) } else { Ok(()) };
     }
@@ -243,7 +252,7 @@ fn check_config(
             "{name} runs in a container, and it is not known whether it would read a new {path} after a restart"
         ));
     }
-    if let Some(unknown) = list.0.iter().find(|server| server.line.is_none()) {
+    if let Some(unknown) = list.servers.iter().find(|server| server.line.is_none()) {
         let why = format!(
             "{} needs a new member list, and the peer address of {} is not known",
             name, unknown.name
@@ -253,11 +262,11 @@ fn check_config(
         return Err(Refusal::new(RefusalRule::NoSite, why, Advice::by_hand(instead)));
     }
     // Only a server that may be reconfigured writes its settings.
-    if list.0.len() == 1 { check_writable(config, (member, site)) } else { Ok(()) }
+    if list.servers.len() == 1 { check_writable(config, member, site) } else { Ok(()) }
 }
 
 /// Refuses where the server could not write its configuration, which it does when `reconfigEnabled` is set: it would not start.
-fn check_writable(config: &ServerConfig, (member, site): (&Member, &Site)) -> Result<(), Refusal> {
+fn check_writable(config: &ServerConfig, member: &Member, site: &Site) -> Result<(), Refusal> {
     let dir = config.path.parent().unwrap_or(&config.path);
     let owner = config.dir_owner;
     let Some(user) = site.owner().filter(|user| user.uid != 0) else { return Ok(()) };
@@ -295,9 +304,9 @@ impl ReseedSteps<'_> {
         &mut self,
         name: &str,
         site: &Site,
-        (servers, own): (&[ListedServer], &str),
+        list @ PlannedServerList { servers, .. }: PlannedServerList<'_>,
     ) {
-        let Some(config) = find_stale_config(self.chosen, site, (servers, own)) else { return };
+        let Some(config) = find_stale_config(self.chosen, site, list) else { return };
         let lines: Vec<&str> = servers.iter().filter_map(|server| server.line.as_deref()).collect();
         let path = &config.path;
         let aside = site.set_aside(path, run_path(path, &self.chosen.situation.run_id, ""));

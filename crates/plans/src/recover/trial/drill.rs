@@ -76,7 +76,7 @@ impl DrilledBackup {
         // With this, no data is read.
         let operator = OperatorInput { replaces_data: true, ..OperatorInput::default() };
         let run_dirs = RunDirs::in_state_dir(here.state_dir.clone())?;
-        let situation = complete_situation(seen, target, operator, (&hosts, None), &run_dirs, here).await?;
+        let situation = complete_situation(seen, target, operator, &hosts, None, &run_dirs, here).await?;
         Ok(self.read.add_to(Situation { replaces_data: false, ..situation }))
     }
 }

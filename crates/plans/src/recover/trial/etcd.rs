@@ -56,7 +56,7 @@ impl Trial<'_> {
         let (path, bytes) = (tried.0.to_owned(), tried.1);
         let client_name = client_name.as_deref().filter(|name| self.tries_login() && !name.is_empty());
         let serve = async |program: &TrialProgram| {
-            self.serve_etcd(files, program, (&path, bytes), client_name.unwrap_or(ROOT_USER)).await
+            self.serve_etcd(files, program, &path, bytes, client_name.unwrap_or(ROOT_USER)).await
         };
         self.try_server(files, bytes, &format!("{has_room}, and {logs_in}"), report, serve).await?;
         self.describe_etcd_changes(files, database, &accounts, report).await;
@@ -119,7 +119,8 @@ impl Trial<'_> {
         &self,
         files: &TrialFiles,
         program: &TrialProgram,
-        (path, bytes): (&Path, u64),
+        path: &Path,
+        bytes: u64,
         client_name: &str,
     ) -> Result<ServedBackup, TrialEnd> {
         // Above it, the plan makes room before it writes.

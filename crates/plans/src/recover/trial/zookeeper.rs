@@ -15,6 +15,7 @@ use crate::format::keys::{KeyMap, KeyState, name_key};
 use crate::format::zookeeper::FileName;
 use crate::hazard::{Hazard, HazardName};
 use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
+use crate::recover::reseed::RecordLimits;
 use crate::snapshot::ZookeeperNodes;
 use crate::spool::SpoolError;
 use crate::target::{Auth, Target};
@@ -25,8 +26,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 const VERSION_DIR: &str = "version-2";
-/// `jute.maxbuffer` and its extra bytes where those of the members are unknown, so that a guess refuses no backup.
-const WIDE_RECORD_LIMITS: (u64, u64) = (256 << 20, 256 << 20);
+/// A trial uses these limits if the limits of the members are unknown, so that a guess refuses no backup.
+const WIDE_RECORD_LIMITS: RecordLimits = RecordLimits { limit: 256 << 20, extra: 256 << 20 };
 
 impl Trial<'_> {
     pub(super) async fn try_zookeeper(
@@ -46,7 +47,7 @@ impl Trial<'_> {
             .sum();
         let serve = async |program: &TrialProgram| match read.is_repairable() {
             true => Err(undecided("a recovery repairs its snapshot first")),
-            false => self.serve_zookeeper(files, program, (&dir, bytes), read).await,
+            false => self.serve_zookeeper(files, program, &dir, bytes, read).await,
         };
         self.try_server(files, bytes, "all its records can be read", report, serve).await?;
         if self.find_record_limits().is_none() {
@@ -64,19 +65,20 @@ impl Trial<'_> {
         Ok(())
     }
 
-    /// The tightest of the members.
-    fn find_record_limits(&self) -> Option<(u64, u64)> {
+    /// The limits of the member that accepts the smallest records.
+    fn find_record_limits(&self) -> Option<RecordLimits> {
         let configs = self.situation.sites.values().filter_map(|site| site.zookeeper.config.known());
         configs
             .map(|config| config.read_record_limits())
-            .min_by_key(|(limit, extra)| limit.saturating_add(*extra))
+            .min_by_key(|limits| limits.limit.saturating_add(limits.extra))
     }
 
     async fn serve_zookeeper(
         &self,
         files: &TrialFiles,
         program: &TrialProgram,
-        (dir, bytes): (&Path, u64),
+        dir: &Path,
+        bytes: u64,
         read: &ZookeeperFiles,
     ) -> Result<ServedBackup, TrialEnd> {
         let arguments = list_settings(read, self.find_record_limits().unwrap_or(WIDE_RECORD_LIMITS));
@@ -153,7 +155,7 @@ impl Trial<'_> {
     }
 }
 
-fn list_settings(read: &ZookeeperFiles, (limit, extra): (u64, u64)) -> Vec<String> {
+fn list_settings(read: &ZookeeperFiles, RecordLimits { limit, extra }: RecordLimits) -> Vec<String> {
     let mut settings = vec![
         format!("-Djute.maxbuffer={limit}"),
         format!("-Dzookeeper.jute.maxbuffer.extrasize={extra}"),

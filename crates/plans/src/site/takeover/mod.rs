@@ -18,7 +18,7 @@ use serde::Serialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use steps::StepTranslation;
+use steps::{StepTranslation, TakeoverDirs};
 
 /// In the directory of a run: where a step looks for something that only the earlier machine had.
 const MISSING_DIR: &str = "missing";
@@ -56,7 +56,8 @@ pub fn adopt_run(
         bail!("it is a run of {}", plan.backend);
     }
     let hosts = own.match_hosts(&plan)?;
-    let translation = StepTranslation::new(own, &hosts, (&entry.run_dir, run_dir), &plan);
+    let translation =
+        StepTranslation::new(own, &hosts, TakeoverDirs { their_dir: &entry.run_dir, run_dir }, &plan);
     let steps = plan.steps.iter().map(|step| translation.translate(step)).collect::<Result<_, _>>()?;
     let mut plan = Plan {
         cluster: own.name.clone(),

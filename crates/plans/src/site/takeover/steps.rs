@@ -25,6 +25,14 @@ const READERS: [&str; 7] = [
 /// All permission bits but setuid.
 const ALLOWED_MODE: u64 = 0o3777;
 
+#[derive(Clone, Copy)]
+pub(super) struct TakeoverDirs<'a> {
+    /// The directory of the run on the earlier machine.
+    pub(super) their_dir: &'a Path,
+    /// The directory of the run on this machine.
+    pub(super) run_dir: &'a Path,
+}
+
 pub(super) struct StepTranslation<'a> {
     own: &'a OwnCluster,
     hosts: &'a BTreeMap<String, String>,
@@ -46,7 +54,7 @@ impl<'a> StepTranslation<'a> {
     pub(super) fn new(
         own: &'a OwnCluster,
         hosts: &'a BTreeMap<String, String>,
-        (their_dir, run_dir): (&'a Path, &'a Path),
+        TakeoverDirs { their_dir, run_dir }: TakeoverDirs<'a>,
         plan: &Plan,
     ) -> StepTranslation<'a> {
         let mut translation =

@@ -59,7 +59,7 @@ pub(super) fn choose_world_plan(
         etcdctl: Vec::new(),
     };
     let work = WorldPlanning { world: RefCell::new(world), journals, options };
-    choose_plan(&target, (request, &[]), &here, &work).map(|(plan, _)| plan)
+    choose_plan(&target, request, &[], &here, &work).map(|(plan, _)| plan)
 }
 
 impl PlanningWork for WorldPlanning<'_> {
@@ -70,7 +70,7 @@ impl PlanningWork for WorldPlanning<'_> {
             self.journals.iter().filter_map(|one| Some(one.plan()?.run_id.as_str())).collect();
         let mut situation = world.observe_situation(&format!("r{}", ended.len() + 1), &options, &ended);
         let journals = self.journals.iter().rev().map(|journal| journal.lines().to_vec());
-        situation.abandoned = AbandonedRun::find(journals, (&options.dead, read_clock()), |path| {
+        situation.abandoned = AbandonedRun::find(journals, &options.dead, read_clock(), |path| {
             world.state.paths.get(path).map(|_| 1 << 20)
         });
         let plan = plan_recovery(&situation).map_err(PlanningError::Refused)?;

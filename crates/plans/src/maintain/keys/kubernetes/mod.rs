@@ -122,7 +122,7 @@ pub(super) fn apply_rules(
     for at in 0..keys.len() {
         if let Some(object) = ObjectKey::parse(&keys[at].key).filter(|_| keys[at].is_written())
             && let Some((action, reason)) =
-                judge_object(object, (&keys[at].saved.content.value, metadata[at].as_ref()), keys, found)?
+                judge_object(object, &keys[at].saved.content.value, metadata[at].as_ref(), keys, found)?
         {
             keys[at].exclude(action, reason);
         }
@@ -203,7 +203,8 @@ fn refuse_unread(resource: &str) -> Failure {
 /// Why a missing object is not written.
 fn judge_object(
     object: ObjectKey<'_>,
-    (value, metadata): (&[u8], Option<&Metadata>),
+    value: &[u8],
+    metadata: Option<&Metadata>,
     keys: &[ChosenKey],
     found: &Surroundings,
 ) -> Result<Option<(KeyAction, String)>, Failure> {
@@ -233,7 +234,7 @@ fn judge_object(
             };
             service.spec.list_addresses().iter().find_map(taken)
         }
-        (CLAIMS, _) => explain_lost_volume((object, value), metadata.ok_or_else(unread)?, found)?,
+        (CLAIMS, _) => explain_lost_volume(object, value, metadata.ok_or_else(unread)?, found)?,
         (resource, _) => find_definition_key(resource)
             .and_then(|key| explain_lost_definition(value, found.objects.get(&key))),
     };
@@ -258,7 +259,8 @@ fn has_selector(endpoints: ObjectKey<'_>, keys: &[ChosenKey]) -> bool {
 
 /// A volume that is retained still names the UID of its claim, and is bound to it again.
 fn explain_lost_volume(
-    (object, claim): (ObjectKey<'_>, &[u8]),
+    object: ObjectKey<'_>,
+    claim: &[u8],
     metadata: &Metadata,
     found: &Surroundings,
 ) -> Result<Option<String>, Failure> {

@@ -2,7 +2,7 @@ use crate::facts::ConsulLogStore;
 use crate::format::consul::build_empty_log;
 use crate::format::vault::append_empty_command;
 use crate::plan::consul_log::{open_consul_log, require_log_store};
-use crate::plan::operation::copy_raft_dir::write_log_copy;
+use crate::plan::operation::copy_raft_dir::{RaftCopyDirs, write_log_copy};
 use crate::plan::operation::partial_path::{new_part_path, publish_dir};
 use crate::plan::operation::seed_server::{choose_owner, make_parent};
 use crate::plan::prelude::*;
@@ -112,8 +112,9 @@ impl MakeVaultLog {
         write_log_copy(
             host,
             consent,
-            (require_log_store(host, from).await?, copy),
-            (from, to),
+            require_log_store(host, from).await?,
+            copy,
+            RaftCopyDirs { from, to },
             &self.work_dir,
         )
         .await

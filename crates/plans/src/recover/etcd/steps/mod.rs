@@ -7,17 +7,17 @@ mod swap;
 use super::{RecoveryChoice, Site, SnapshotMethod};
 use crate::facts::Member;
 use crate::plan::{LOCAL_HOST, Phase, Step, StepList};
-use crate::recover::marks::add_begun_mark;
+use crate::recover::marks::{RecoveryClusterIds, add_begun_mark};
 use crate::site::steps::{free_space, path_absent, path_exists};
 
 /// Seconds that a server may take until it serves: a first start compacts what was restored.
 const SERVE_TIMEOUT_S: u32 = 120;
 
-/// All steps.
 pub(super) fn build_steps(chosen: &RecoveryChoice<'_>) -> Vec<Step> {
     let mut list = RecoverySteps { chosen, steps: StepList::default() };
     list.keep_evidence();
-    let (seed, ids) = (&chosen.seed, (chosen.cluster_id.as_str(), chosen.new_cluster_id.as_str()));
+    let seed = &chosen.seed;
+    let ids = RecoveryClusterIds { old: &chosen.cluster_id, new: &chosen.new_cluster_id };
     add_begun_mark(
         &mut list.steps,
         seed.site,

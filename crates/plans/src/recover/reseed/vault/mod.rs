@@ -101,7 +101,7 @@ fn check_node_ids(places: &[Place<'_>], seed: &Member) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// That of its settings or its files, else the one that it had in the cluster. A new server without one gets its name.
+/// The node id in the server's settings or files, else its id in the cluster. A new server without an id gets its name.
 fn find_node_id<'a>((member, site): Place<'a>) -> &'a str {
     site.identity.known().and_then(Option::as_deref).unwrap_or(if member.id.is_empty() {
         &member.name

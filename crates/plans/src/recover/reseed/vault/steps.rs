@@ -28,6 +28,13 @@ struct VaultSteps<'a> {
     places: Vec<Place<'a>>,
 }
 
+#[derive(Clone, Copy)]
+struct PreparedPath<'a> {
+    path: &'a Path,
+    /// The file whose existence shows that `path` is complete.
+    proof: &'a Path,
+}
+
 /// `joining`: those of the others that are started again.
 pub(super) fn build_steps<'a>(
     chosen: &'a ReseedChoice<'a>,
@@ -276,7 +283,7 @@ impl VaultSteps<'_> {
         self.make_path(
             &format!("prepare-{}", member.label()),
             site,
-            (&site.data_part(), &proof),
+            PreparedPath { path: &site.data_part(), proof: &proof },
             make.into(),
             what,
         );
@@ -284,14 +291,20 @@ impl VaultSteps<'_> {
 
     fn make_database(&mut self, (member, site): Place<'_>, make: AnyOperation, what: String) {
         let path = site.data_dir.join(DATABASE_FILE);
-        self.make_path(&format!("database-{}", member.label()), site, (&path, &path), make, what);
+        self.make_path(
+            &format!("database-{}", member.label()),
+            site,
+            PreparedPath { path: &path, proof: &path },
+            make,
+            what,
+        );
     }
 
     fn make_path(
         &mut self,
         slug: &str,
         site: &Site,
-        (path, proof): (&Path, &Path),
+        PreparedPath { path, proof }: PreparedPath<'_>,
         make: AnyOperation,
         what: String,
     ) {
