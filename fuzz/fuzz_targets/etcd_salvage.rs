@@ -8,6 +8,7 @@ use quorate_files::format::consul::RescuedRaftLog;
 use quorate_files::format::etcd::salvage::{EtcdRemains, EtcdSalvage, RemainingDatabase};
 use quorate_files::format::etcd::wal::LogSegment;
 use quorate_files::format::vault::VaultSalvage;
+use quorate_model::facts::LogPosition;
 use std::io::sink;
 
 const DATABASE: &[u8] = include_bytes!("../../tests/data/etcd/saved.db");
@@ -25,7 +26,7 @@ fuzz_target!(|bytes: &[u8]| {
         }
     }
     for log in [RescuedRaftLog::from_raft_db(&bytes), RescuedRaftLog::from_segments(&[&bytes], None)] {
-        let _ = log.write_raft_db(0, log.find_run_end((0, 0)), sink());
+        let _ = log.write_raft_db(0, log.find_run_end(LogPosition { index: 0, term: 0 }), sink());
         if let Ok(Some(salvage)) = VaultSalvage::examine(&bytes, log, false) {
             let _ = salvage.write_archive(sink());
         }
