@@ -317,15 +317,17 @@ pub(super) fn complete_remedies(
     list_next_steps(report, Some(target), context);
 }
 
-/// Saved facts and files have no target to put into a command.
+/// Saved facts and files have no target to put into a command, so the text of their remedies stays as it is.
 fn list_next_steps(report: &mut ClusterReport, target: Option<&Target>, context: &Context) {
     for finding in &mut report.findings {
         let Some(advice) = finding.advice.as_mut().filter(|advice| advice.steps().next().is_some()) else {
             continue;
         };
-        context.complete_advice(advice, target);
-        let (remedy, next) = advice.render();
-        (finding.remedy, finding.next) = (Some(remedy), next);
+        finding.next = context.render_advice(advice, target).1;
+        if target.is_some() {
+            context.complete_advice(advice, target);
+            finding.remedy = Some(advice.to_string());
+        }
     }
 }
 

@@ -85,7 +85,7 @@ mod tests {
         let leads_on = |line: &str| {
             let args: Vec<OsString> = line.split(' ').map(OsString::from).collect();
             let error = crate::cli::command_tree().try_get_matches_from(&args).expect_err("a refusal");
-            format!("{:?}", find_signpost(&error, &args)).contains(RESTORE)
+            find_signpost(&error, &args).is_some_and(|failure| failure.hints.contains(&RESTORE.into()))
         };
         assert!(leads_on("quorate snapshot restore"));
         assert!(leads_on("quorate snapshot restore a.db --data-dir=d"));

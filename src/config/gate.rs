@@ -50,7 +50,7 @@ impl ConfigSource<'_> {
         });
         let timeout = raw.timeout.as_ref().map(|text| {
             duration(text.get_ref())
-                .map_err(|why| Failure::usage(why).context(format!("{}", locate("timeout", text))))
+                .map_err(|why| Failure::usage(why).context(locate("timeout", text).to_string()))
         });
         let policy = (!raw.policy.is_empty()).then(|| self.parse_policy(&raw.policy, common.clone()));
         Ok(ClusterGate {

@@ -70,7 +70,7 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
             "the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
         ),
         _ if suggests_lost_quorum(&trouble) => {
-            let message = format!("{}: has the cluster lost its quorum?", failure.to_string());
+            let message = format!("{}: has the cluster lost its quorum?", failure);
             cluster.add_check_hint(failure.with_error(message))
         }
         _ => cluster.add_check_hint(failure),

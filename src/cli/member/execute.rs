@@ -224,8 +224,7 @@ fn run_list_changes(
         journal.abandon(name_consent(yes), context.now()).map_err(journal_failure)?;
     }
     if let Some(server) = server.filter(|_| list_requests(report).is_empty() && failure.is_none()) {
-        let message =
-            format!("the member list is changed, but the removed server may still run: {}", stop.to_string());
+        let message = format!("the member list is changed, but the removed server may still run: {}", stop);
         return Err(Failure::failed(message).hint(server.advise_to_stop()));
     }
     let failure = failure.unwrap_or_else(|| match stop.kind {

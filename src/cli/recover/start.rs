@@ -96,7 +96,7 @@ fn warn_about_damaged_run(
     let unfinished = run_dirs.find_unfinished()?;
     if let Some(unreadable) = unfinished.find_unreadable(&made.target.name, Some(&made.plan.cluster_id)) {
         let refusal = unreadable.to_failure();
-        context.notify(&format!("warning: {}", refusal.to_string()));
+        context.notify(&format!("warning: {}", refusal));
         refusal.hints.iter().for_each(|hint| context.advise(&advice!("  hint: {hint}", hint)));
     }
     Ok(())

@@ -227,7 +227,7 @@ fn describe_holder(stored: &StoredRun, target: &Target, context: &Context) -> St
 
 fn describe_way_on(run_dirs: &RunDirs, plan: &Plan, lines: &[JournalLine], context: &Context) -> String {
     if let Some(busy) = run_dirs.find_busy_process(&plan.run_id, plan, &plan.cluster) {
-        return format!("Running: {}.", busy.to_string());
+        return format!("Running: {}.", busy);
     }
     let verb = if journal::is_rolled_back(lines) { "rollback" } else { "resume" };
     let command = QuorateCommand::on_run(verb, &plan.run_id).operand(&plan.cluster);

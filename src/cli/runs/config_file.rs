@@ -62,7 +62,7 @@ pub(in crate::cli) fn update_config_file(
         },
         Err(failure) => unchanged(format!(
             "The config file is not updated: {}. `quorate config check` shows what to change.\n",
-            failure.to_string()
+            failure
         )),
     }
 }
@@ -82,7 +82,7 @@ pub(in crate::cli) fn describe_planned_edit(
     ) {
         Ok(edit) => format!("make this change:\n{}", format_patch(&name, &text, &edit?.text)),
         Err(failure) => {
-            format!("correct its members and endpoints. It cannot be edited: {}\n", failure.to_string())
+            format!("correct its members and endpoints. It cannot be edited: {}\n", failure)
         }
     };
     Some(format!("The scripts do not update {name}. When they have finished, {change}"))

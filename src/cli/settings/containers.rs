@@ -210,7 +210,7 @@ impl<'a> ContainerSearch<'a> {
         let opened = open_api_server(access, self.context);
         self.servers.insert(
             access.clone(),
-            opened.as_ref().cloned().map_err(|failure| ErrorChain::msg(&failure.to_string())),
+            opened.as_ref().cloned().map_err(|failure| ErrorChain::msg(failure.to_string())),
         );
         opened
     }

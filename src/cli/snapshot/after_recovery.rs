@@ -44,7 +44,7 @@ pub(in crate::cli) fn settle_backup(
             ))
         }),
         None => Some(save_backup(place, &stem, target, context).unwrap_or_else(|failure| {
-            let words = format!("The recovered cluster has no backup yet: {}. ", failure.to_string());
+            let words = format!("The recovered cluster has no backup yet: {}. ", failure);
             let advice = match is_bucket(place) || place.exists() {
                 true => Advice::offer(words + "Save one: ", QuorateCommand::new("backup")),
                 false => Advice::offer(words + "Mount it, or create it: ", create_directory(place, context))

@@ -300,7 +300,7 @@ fn confirm_and_run(
         && is_untouched
     {
         journal.append(JournalRecord::RolledBack, context.now()).map_err(journal_failure)?;
-        *failure = Failure::refused(format!("{}; nothing was changed", failure.to_string()))
+        *failure = Failure::refused(format!("{}; nothing was changed", failure))
             .hint("if a right is missing, use a login that may write these keys");
     }
     report.add_result(plan, journal.lines(), fates.as_deref().unwrap_or_default());

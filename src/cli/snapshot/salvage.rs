@@ -149,9 +149,8 @@ fn is_found_here(backend: BackendKind, source: &Path) -> bool {
 
 /// The cluster of the config file that the files are of. The report gets its newest backup.
 fn find_cluster(report: &mut SalvageReport, sources: &[PathBuf], context: &Context) -> Option<String> {
-    let config = load_config(context)
-        .inspect_err(|failure| context.notify(&format!("warning: {}", failure.to_string())))
-        .ok()?;
+    let config =
+        load_config(context).inspect_err(|failure| context.notify(&format!("warning: {}", failure))).ok()?;
     let own = ClusterOrigin::from_manifest(&report.manifest);
     let sources: Vec<PathBuf> = sources.iter().filter_map(|path| path.canonicalize().ok()).collect();
     let mut clusters: Vec<_> =

@@ -4,7 +4,7 @@
 
 use super::{Advice, QuorateCommand};
 
-const COMMAND_START: &str = "`quorate ";
+const COMMAND_START: &str = concat!('`', "quorate", ' ');
 
 impl Advice {
     /// `template` is our own text. `fill` puts values into each piece of prose, and into each argument of a command.

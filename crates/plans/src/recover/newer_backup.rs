@@ -168,11 +168,8 @@ impl Situation {
                 }
                 Err(failure) => {
                     unused.add_copy(&place, None, CopyStanding::Unread);
-                    let evidence = format!(
-                        "{} may have newer data, and was not read: {}",
-                        place.display(),
-                        failure.to_string()
-                    );
+                    let evidence =
+                        format!("{} may have newer data, and was not read: {}", place.display(), failure);
                     unused.add_doubt(evidence, "Make it readable, and make the plan again.");
                 }
             }

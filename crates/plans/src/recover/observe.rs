@@ -171,7 +171,7 @@ pub(super) async fn complete_situation(
         machine: here.machine.clone(),
         earlier_runs,
         run_dir,
-        run_dir_free: free.map_or_else(|why| Observed::unknown(why), Observed::Known),
+        run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
         facts,
         assumed_dead: operator.dead.to_vec(),
         named_containers: Vec::new(),

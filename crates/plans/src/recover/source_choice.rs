@@ -138,7 +138,7 @@ impl Planner<'_> {
         let Some((stopped, place)) = self.find_stopped_members().zip(place) else { return failure };
         let ends = self.read_backup_ends(place, self.work.read_newest_moment(place));
         let unread = ends.iter().find_map(|(place, end)| {
-            Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?.to_string()))
+            Some(format!("{} was not read: {}", place.display(), end.as_ref().err()?))
         });
         match (refuse_to_start(self.target.backend, &stopped, ends), unread) {
             (Some(refusal), _) => refusal.into(),

@@ -262,7 +262,7 @@ async fn inspect_etcd(
     let data = site.data_part();
     site.free = free_space_near(host, data.parent().unwrap_or(&data), deadline)
         .await
-        .map_or_else(|why| Observed::unknown(why), Observed::Known);
+        .map_or_else(Observed::unknown, Observed::Known);
 }
 
 async fn inspect_disk(

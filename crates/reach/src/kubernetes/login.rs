@@ -78,7 +78,7 @@ impl ApiServer {
             let context =
                 read_context(&files, access.context.as_deref(), around.sudo_uid).map_err(Failure::usage)?;
             return log_in(&context, around)
-                .map_err(|why| Failure::usage(why).context(format!("{}", join_paths(&files))));
+                .map_err(|why| Failure::usage(why).context(join_paths(&files).to_string()));
         }
         let own = around.var("KUBERNETES_SERVICE_HOST").zip(around.var("KUBERNETES_SERVICE_PORT"));
         let missing = |why: &str| Failure::usage(why).hint("name a kubeconfig with --kubeconfig FILE");

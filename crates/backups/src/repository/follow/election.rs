@@ -175,10 +175,7 @@ impl<'a> Election<'a> {
         if !has_files || !self.was_accepted.get() || self.find_holder().await.is_ok() {
             return Err(explain_lock_error(error));
         }
-        complaint.raise(
-            self.follower,
-            format!("{}; waiting for new credentials", explain_lock_error(error).to_string()),
-        );
+        complaint.raise(self.follower, format!("{}; waiting for new credentials", explain_lock_error(error)));
         Deadline::after(LOGIN_PAUSE).run(self.wait_for_end()).await;
         Ok(())
     }

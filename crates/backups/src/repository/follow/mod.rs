@@ -228,8 +228,9 @@ impl Follower {
                     (self.notify)("the public keys have changed: beginning again with a full snapshot");
                     break;
                 }
-                Err(failure) => complaint
-                    .raise(self, format!("the earlier public keys stay in use: {}", failure.to_string())),
+                Err(failure) => {
+                    complaint.raise(self, format!("the earlier public keys stay in use: {}", failure))
+                }
             }
         }
         progress.must_end.set(true);

@@ -168,7 +168,7 @@ impl Follower {
                     return error.into();
                 }
                 Ok(Err(error)) => {
-                    complaint.raise(self, format!("changes are not shipped: {}", error.failure.to_string()));
+                    complaint.raise(self, format!("changes are not shipped: {}", error.failure));
                     diagnostic::pause(RETRY_PAUSE).await;
                 }
             }
@@ -200,9 +200,7 @@ impl Follower {
                 Ok::<_, Failure>(number.zip(header))
             });
             match read.await.flatten() {
-                Err(failure) => {
-                    complaint.raise(self, format!("changes are not shipped: {}", failure.to_string()))
-                }
+                Err(failure) => complaint.raise(self, format!("changes are not shipped: {}", failure)),
                 Ok(None) => break None,
                 Ok(Some(end)) if Some(end.1.last) >= own => break Some(end),
                 Ok(Some(end)) if seen.replace(end.1.last) != Some(end.1.last) => {

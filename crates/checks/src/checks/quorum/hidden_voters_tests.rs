@@ -2,7 +2,7 @@
 
 use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
-use crate::facts::{NativeFacts, Observed, QuorumRead, Role, TroubleKind};
+use crate::facts::{NativeFacts, Observed, QuorumRead, Reason, Role, TroubleKind};
 use crate::finding::Status;
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
@@ -99,8 +99,11 @@ fn a_consul_server_that_fails_its_read_and_is_unhealthy_does_not_serve() {
     let with = |why: &str, after_ms, is_healthy| {
         let mut sample = consul_cluster(3);
         let member = sample.member_mut("n3");
-        member.quorum_read =
-            Observed::Known(QuorumRead::Failed { why: why.into(), after_ms, refused: false });
+        member.quorum_read = Observed::Known(QuorumRead::Failed {
+            why: Reason::from_stored_text(why),
+            after_ms,
+            refused: false,
+        });
         let id = member.id.clone();
         let Observed::Known(health) = &mut sample.consul_facts_mut().health else { unreachable!("a sample") };
         health.servers.entry(id).or_default().healthy = is_healthy;

@@ -156,10 +156,9 @@ fn describe(
             .list_open_runs()
             .iter()
             .all(|run| !run.is_recovery && !run.stopped.iter().any(|held| held == name))
+        && let Some(next) = advise_after_ended_run(name, machine, start.as_ref(), facts)
     {
-        if let Some(next) = advise_after_ended_run(name, machine, start.as_ref(), facts) {
-            found.fix = found.fix.and("If that run has ended:").and(next);
-        }
+        found.fix = found.fix.and("If that run has ended:").and(next);
     }
     let loss = find_data_loss(facts);
     let is_uninitialized =

@@ -133,7 +133,7 @@ mod tests {
     }
 
     fn read_fix(sample: &TestFacts) -> String {
-        format!("{:?}", find_evidence(&CHECK, sample, "fix"))
+        find_evidence(&CHECK, sample, "fix").iter().map(Value::to_text).collect()
     }
 
     #[test]

@@ -137,7 +137,7 @@ pub(in crate::offline) fn read_log(
         earlier = found;
         why = "a server changed it each time while it was read".to_owned();
     }
-    facts.unread.push(Reason::about(format!("{}", store.entry_name()), why));
+    facts.unread.push(Reason::about(store.entry_name().to_string(), why));
     None
 }
 

@@ -33,7 +33,7 @@ impl Operation for ChangeMembers {
             settle: CONFIRM_TIMEOUT,
         };
         let end = execution.make_change(&self.change, &self.later).await;
-        let answer = end.as_ref().map(drop).map_err(|stop| ErrorChain::msg(&stop.failure.to_string()));
+        let answer = end.as_ref().map(drop).map_err(|stop| ErrorChain::msg(stop.failure.to_string()));
         let result = ChangeResult { change: self.change.clone(), took_ms: began.elapsed_ms(), end };
         driver.changes.borrow_mut().push(result);
         answer

@@ -10,13 +10,13 @@ use crate::site::{Site, parse_ip, parse_peer_urls};
 /// `None` if the backend needs the peer address of the member, and that address is not known.
 pub(super) fn find_place(
     situation: &Situation,
-    name: &String,
+    name: &str,
     site: &Site,
     old: Option<&Member>,
     cluster: &CommonFacts,
 ) -> Option<Place> {
     let mut member =
-        old.cloned().unwrap_or_else(|| Member { name: name.clone(), voter: true, ..Member::default() });
+        old.cloned().unwrap_or_else(|| Member { name: name.to_owned(), voter: true, ..Member::default() });
     if !member.reachable && site.addresses.endpoint.is_some() {
         member.endpoint.clone_from(&site.addresses.endpoint);
     }

@@ -120,7 +120,7 @@ pub(super) async fn inspect_volumes(
     }
     let data = site.data_part();
     let free = free_space_near(host, data.parent().unwrap_or(&data), Deadline::after(HOST_TIMEOUT)).await;
-    site.free = free.map_or_else(|why| Observed::unknown(why), Observed::Known);
+    site.free = free.map_or_else(Observed::unknown, Observed::Known);
 }
 
 /// Of the directory, or the nearest one above; `None` if the helper is not root. Fails if that is on no volume.
@@ -157,9 +157,8 @@ async fn inspect_etcd(site: &mut Site, member: &DeclaredMember, host: &VolumeHos
 async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHost, deadline: Deadline) {
     site.part = site.backend.profile().files.state_dir.into();
     site.wal_dir = member.wal_dir.clone().filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
-    site.disk = installed::inspect_data(site, host, deadline)
-        .await
-        .map_or_else(|why| Observed::unknown(why), Observed::Known);
+    site.disk =
+        installed::inspect_data(site, host, deadline).await.map_or_else(Observed::unknown, Observed::Known);
     if let Some(log) = &site.wal_dir {
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
     }

@@ -81,14 +81,14 @@ pub(super) async fn inspect_server(
     {
         let pod = seen.service.find_container(member.data_dir.as_deref()).map(|(_, container)| container);
         let config = read_server_config(found, pod, host, deadline).await;
-        site.zookeeper.config = config.map_or_else(|why| Observed::unknown(why), Observed::Known);
+        site.zookeeper.config = config.map_or_else(Observed::unknown, Observed::Known);
     }
     if site.backend.profile().files.log == LogFormat::RaftStore {
         super::raft::inspect_raft(site, member, host, deadline).await;
     }
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
     let free = free_space_near(host, &site.data_dir, deadline).await;
-    site.free = free.map_or_else(|why| Observed::unknown(why), Observed::Known);
+    site.free = free.map_or_else(Observed::unknown, Observed::Known);
 }
 
 /// A `zoo.cfg` and the file with the member list.

@@ -31,7 +31,7 @@ pub async fn read_server_files(
         }
         let scratch = scratch.map(|scratch| scratch.join(format!("server-{number}")));
         let read = read_site_files(hosts, site, scratch.as_deref()).await;
-        Some((name.clone(), read.map_or_else(|why| Observed::unknown(why), Observed::Known)))
+        Some((name.clone(), read.map_or_else(Observed::unknown, Observed::Known)))
     });
     join_all(reads).await.into_iter().flatten().collect()
 }

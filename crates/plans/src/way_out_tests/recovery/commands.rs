@@ -70,7 +70,7 @@ impl Quorate {
             match self.make_plan(&options) {
                 Ok(plan) => return self.begin(plan, &options),
                 Err(failure) => {
-                    self.world.story.push(format!("  refused: {}", failure.to_string()));
+                    self.world.story.push(format!("  refused: {}", failure));
                     first_failure.get_or_insert((failure, repeat));
                 }
             }

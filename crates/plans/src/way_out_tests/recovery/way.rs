@@ -73,7 +73,7 @@ pub(super) fn follow_advice(quorate: &mut Quorate) -> Result<usize, &'static str
         let Err(failure) = ended else {
             return if count > MOST_COMMANDS { Err("it takes more than four commands") } else { Ok(count) };
         };
-        quorate.world.story.push(format!("  error: {}", failure.to_string()));
+        quorate.world.story.push(format!("  error: {}", failure));
         quorate.world.story.extend(failure.hints.iter().map(|one| format!("  > {one}")));
         // That takes no command of quorate. Offered a hazard, this operator accepts it instead.
         if failure.to_string().contains("another cluster serves at")
