@@ -195,7 +195,7 @@ pub fn complete_arguments(
             .extend(declared.filter(|target| !target.name.contains("://")).map(|target| target.name.clone()));
         return add_config(arguments, config);
     }
-    let Some((verbs, operands)) = count_verbs(&arguments) else { return arguments };
+    let Some((place, operands)) = locate_target(&arguments) else { return arguments };
     if let Some((options, name)) = target.map(name_target) {
         let name =
             name.map(|name| QuorateCommand::default().operand(name).to_arguments()).unwrap_or_default();
@@ -203,7 +203,7 @@ pub fn complete_arguments(
             arguments.splice(at..=at, options.into_iter().chain(name));
         } else if !operands.has_target() {
             let missing = operands.missing().map(str::to_owned);
-            arguments.splice(verbs..verbs, options.into_iter().chain(name).chain(missing));
+            arguments.splice(place..place, options.into_iter().chain(name).chain(missing));
         }
     }
     add_config(arguments, config)
@@ -245,17 +245,19 @@ impl Operands<'_> {
     }
 }
 
-/// How many of the arguments are verbs, and the operands after them; `None` if the command does not take a cluster.
-fn count_verbs(arguments: &[String]) -> Option<(usize, Operands<'static>)> {
+/// Where the cluster belongs among the arguments, and the operands from there on; `None` if the command does not take a cluster.
+fn locate_target(arguments: &[String]) -> Option<(usize, Operands<'static>)> {
     let mut command = choose_tree(arguments.first()?)?;
     let mut verbs = 0;
     while let Some(verb) = arguments.get(verbs).and_then(|word| command.find_subcommand(word)) {
         command = verb;
         verbs += 1;
     }
-    let words = command.get_positionals().find(|argument| argument.get_id() == "targets")?;
+    let (before, words) =
+        command.get_positionals().enumerate().find(|(_, argument)| argument.get_id() == "targets")?;
     let shape = words.get_value_names()?.first()?.as_str();
-    Some((verbs, Operands { shape, given: count_operands(command, &arguments[verbs..]) }))
+    let given = count_operands(command, &arguments[verbs..]).checked_sub(before)?;
+    Some((verbs + before, Operands { shape, given }))
 }
 
 /// A tree that has this verb; `None` for some that take no cluster. Building all commands takes a seventh of the CPU time of a
@@ -286,6 +288,7 @@ fn count_operands(command: &Command, arguments: &[String]) -> usize {
             Some(option) if option == "config" || takes_value(command, option) => drop(words.next()),
             Some(_) => {}
             None if word == "-v" => {}
+            None if word == "-o" => drop(words.next()),
             None => count += 1,
         }
     }

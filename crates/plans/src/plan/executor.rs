@@ -361,7 +361,10 @@ impl<'a> Executor<'a> {
                 (Ok(None), _) => return Ok(()),
                 // A server that is being started may not let itself be seen yet.
                 (Err(unseen), Ok(())) if step.settle_s > 0 => describe(unseen),
-                (Err(unseen), _) => return Err(ErrorChain::msg(describe(unseen))),
+                (Err(unseen), Ok(())) => return Err(ErrorChain::msg(describe(unseen))),
+                (Err(unseen), Err(why)) => {
+                    return Err(why.clone().context(format!("{}; the operation reported", describe(unseen))));
+                }
                 (Ok(Some(not)), Ok(())) => {
                     format!("it was carried out. Expected: {}. Found: {}", not.what, not.why)
                 }

@@ -222,14 +222,10 @@ impl StoppedRun<'_> {
             other => {
                 let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
                 let next = if is_cancelled { "continue: " } else { "after the repair: " };
-                let failure = Failure::new(FailureKind::Resumable, other.to_string());
-                if self.way == RunMode::Rollback {
-                    return failure.hint(offer(next, "rollback"));
-                }
-                let start = match &other {
-                    ExecutionError::Regressed { step, .. } => self.find_start_command(step),
-                    _ => None,
-                };
+                let start = match &other {ExecutionError::Regressed { step, .. } => self.find_start_command(step),
+                    _ => None};
+let failure = Failure::new(FailureKind::Resumable, other);
+if self.way == RunMode::Rollback { return failure.hint(offer(next, "rollback")); }
                 let failure = failure.hint(match start {
                     Some(command) => {
                         Advice::offer("if that server has ended, repair it, start it with ", command)

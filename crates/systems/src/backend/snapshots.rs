@@ -1,4 +1,4 @@
-//! The whole state of one member as a stream, and its hash to verify the file, for `snapshot`.
+//! How `snapshot` streams the state of one member, and fetches the hash that verifies the file.
 
 use crate::facts::Trouble;
 use crate::transport::Deadline;

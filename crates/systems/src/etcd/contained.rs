@@ -1,3 +1,5 @@
+//! The addresses, directories and login of an etcd member in a pod or a container, from how that is started.
+
 use super::discovery::{PAGE_ADDRESSES, Settings};
 use crate::address::Address;
 use crate::discovery::contained::credentials::{ServerLogin, ServerTls, find_client_files};

@@ -29,7 +29,7 @@ impl AwaitedCondition {
     }
 }
 
-/// Without the result of its check, which can quote a command line of the config file.
+/// Describes the condition without the result of its check, which can quote a command line of the config file.
 fn describe_awaited(condition: &AnyCondition) -> String {
     let condition = condition.condition();
     match condition.explain_delay() {
