@@ -79,7 +79,8 @@ fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {
             let seed = made.plan.members.iter().find(|member| member.becomes == MemberOutcome::Seed);
             let on = seed.map_or_else(String::new, |seed| format!(" on the host of {}", seed.name));
             Failure::refused(format!("this plan cannot be written as scripts: {why}"))
-            .hint(advice!("carry it out with {run}{on}: quorate is one file without dependencies", on, run = suggest_command("recover run", &made.target, &[])))
+            .hint(advice!("carry it out with {run}{on}: quorate is one file without \
+                 dependencies", on, run = suggest_command("recover run", &made.target, &[])))
             .hint(format!(
                 "if quorate may not be copied there, recover by hand: quorate runbook show {}-stuck-quorum",
                 made.plan.backend

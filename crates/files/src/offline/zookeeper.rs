@@ -55,7 +55,6 @@ pub fn read_zookeeper_files(path: &Path, log_dir: Option<&Path>) -> Result<Zooke
     Ok(reading.finish())
 }
 
-/// Collects the facts.
 struct FileReader {
     facts: ZookeeperFiles,
     damages: Vec<StoredDamage>,
@@ -171,12 +170,10 @@ impl FileReader {
     }
 }
 
-/// The zxid in a file's name.
 fn parse_file_name(path: &Path) -> Option<FileName> {
     FileName::parse(path.file_name()?.to_str()?)
 }
 
-/// A file's name as text.
 fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned()
 }

@@ -35,7 +35,7 @@ pub enum BootSetting {
 }
 
 impl ManualStart {
-    /// `host`: where the command is typed, after the word "on".
+    /// `host` is the machine as the advice names it.
     pub fn advise(&self, host: &str) -> String {
         match &self.command {
             Some(command) => format!("Run `{command}` on {host}."),
@@ -46,10 +46,10 @@ impl ManualStart {
     }
 }
 
-/// The look of `check` at the host of a member.
+/// What `check` has observed of the start after a reboot, on the host of a member.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MemberBoot {
-    /// Where a command is typed, after the word "on".
+    /// The machine as the advice names it.
     pub host: String,
     pub start: super::Observed<BootStart>,
 }

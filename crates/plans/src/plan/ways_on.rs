@@ -184,15 +184,28 @@ impl StoppedRun<'_> {
                     .hint(offer("finish the rollback, then make a new plan: ", "rollback"))
             }
             ExecutionError::WentBack => Failure::refused(stop),
-            ExecutionError::NoReturn { .. } if journal::is_over(journal.lines()) => {
-                Failure::refused(stop).hint("the recovered cluster stays in use. If that cause can be removed, as by stopping an old server, repeat the rollback")
-            }
+            ExecutionError::NoReturn { .. } if journal::is_over(journal.lines()) => Failure::refused(stop)
+                .hint(
+                    "the recovered cluster stays in use. If that cause can be \
+                     removed, as by stopping an old server, repeat the rollback",
+                ),
             ExecutionError::NoReturn { .. } => {
                 Failure::refused(stop).hint(offer("continue instead: ", "resume"))
             }
-            ExecutionError::Outdated { ref step, .. } => { let after_start = self.find_command_after_start(step); let failure = Failure::new(FailureKind::Resumable, stop)
+            ExecutionError::Outdated { ref step, .. } => {
+                let after_start = self.find_command_after_start(step);
+                let failure = Failure::new(FailureKind::Resumable, stop)
                     .hint(offer("roll back, which keeps the new data, and make a new plan: ", "rollback"));
-                match after_start { Some(command) => failure.hint(Advice::offer("if clients have written to the new cluster too, copy what you need from the old data, run ", command).say(",").and(offer("and continue: ", "resume"))),
+                match after_start {
+                    Some(command) => failure.hint(
+                        Advice::offer(
+                            "if clients have written to the new cluster too, copy what \
+                             you need from the old data, run ",
+                            command,
+                        )
+                        .say(",")
+                        .and(offer("and continue: ", "resume")),
+                    ),
                     None => failure,
                 }
             }
@@ -214,18 +227,21 @@ impl StoppedRun<'_> {
                         "rollback",
                     ))
             }
-            ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop)
-                .hint(offer(
-                    "after the repair: ",
-                    if self.way == RunMode::Abandon { "resume" } else { "rollback" },
-                )),
+            ExecutionError::UndoFailed { .. } => Failure::new(FailureKind::Resumable, stop).hint(offer(
+                "after the repair: ",
+                if self.way == RunMode::Abandon { "resume" } else { "rollback" },
+            )),
             other => {
                 let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
                 let next = if is_cancelled { "continue: " } else { "after the repair: " };
-                let start = match &other {ExecutionError::Regressed { step, .. } => self.find_start_command(step),
-                    _ => None};
-let failure = Failure::new(FailureKind::Resumable, other);
-if self.way == RunMode::Rollback { return failure.hint(offer(next, "rollback")); }
+                let start = match &other {
+                    ExecutionError::Regressed { step, .. } => self.find_start_command(step),
+                    _ => None,
+                };
+                let failure = Failure::new(FailureKind::Resumable, other);
+                if self.way == RunMode::Rollback {
+                    return failure.hint(offer(next, "rollback"));
+                }
                 let failure = failure.hint(match start {
                     Some(command) => {
                         Advice::offer("if that server has ended, repair it, start it with ", command)

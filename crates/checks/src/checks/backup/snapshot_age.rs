@@ -55,7 +55,8 @@ const AFTER_ROLLBACK: Fix = Fix::new(
 
 const REPAIR_OR_ACCEPT: Fix = Fix::changing_members(
     "If this was not intended, stop the clients, and restore that snapshot: `quorate recover run \
-                                --snapshot FILE --replace-data`. If it was intended, as after a rollback, accept it: `quorate backup --accept-data-loss`.",
+     --snapshot FILE --replace-data`. If it was intended, as after a rollback, accept it: `quorate \
+     backup --accept-data-loss`.",
 );
 
 const AFTER_REPAIR: Fix = Fix::new(

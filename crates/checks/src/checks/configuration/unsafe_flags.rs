@@ -241,7 +241,8 @@ fn lists_only_itself(vars: &EtcdVars) -> bool {
 fn describe_founder(member: &str) -> Problem {
     Problem::new(Severity::Info, "its --initial-cluster lists only itself: without its data, it would start an empty cluster of its own")
         .on_member(member)
-        .with_remedy(Fix::changing_members("Never empty its data directory by hand: use `quorate member replace`. Or add --initial-cluster-state=existing."))
+        .with_remedy(Fix::changing_members("Never empty its data directory by hand: use `quorate \
+             member replace`. Or add --initial-cluster-state=existing."))
 }
 
 /// 3.4 and 3.5 have a flag, 3.6 has a feature gate and the old flag.

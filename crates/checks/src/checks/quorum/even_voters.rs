@@ -76,13 +76,17 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             .with_remedy(match facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::AsLearner {
                 true => Fix::new("A third member is listed as a learner. Once it runs, give it a vote: `quorate member promote`."),
                 false if facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::ByGossip => {
-                    Fix::changing_members("A third server is listed without a vote. If it has just joined, wait until autopilot promotes it. Otherwise add a \
-                     voter: `quorate member add`.")
+                    Fix::changing_members("A third server is listed without a vote. If it has just \
+                         joined, wait until autopilot promotes it. Otherwise add a voter: `quorate member \
+                         add`.")
                 }
                 false => match facts.backend.profile().members.joining {
-                    JoinMethod::AsLearner => Fix::changing_members("Add a third voter now, while both voters serve: `quorate member add --peer-urls=PEER_URL`."),
-                    JoinMethod::ByNumber => Fix::changing_members("Add a third voter now, while both voters serve: `quorate member add --peer-urls=HOST:2888,HOST:3888`."),
-                    JoinMethod::ByGossip | JoinMethod::ByRequest => Fix::changing_members("Add a third voter now, while both voters serve: `quorate member add`."),
+                    JoinMethod::AsLearner => Fix::changing_members("Add a third voter now, while both voters serve: `quorate \
+                         member add --peer-urls=PEER_URL`."),
+                    JoinMethod::ByNumber => Fix::changing_members("Add a third voter now, while both voters serve: `quorate \
+                         member add --peer-urls=HOST:2888,HOST:3888`."),
+                    JoinMethod::ByGossip | JoinMethod::ByRequest => Fix::changing_members("Add a third voter now, while both voters serve: `quorate \
+                         member add`."),
                 },
             }),
         ),

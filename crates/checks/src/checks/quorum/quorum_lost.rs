@@ -54,8 +54,12 @@ pub(super) const CHECK: Check = Check {
 
 const LOSS: &str = "{why}. No write can succeed.";
 
-const START_ADDED_VOTER: Fix = Fix::changing_members("A voter was added, and has never started. Start it, and no data is lost: see unstarted-member. It \
-    cannot be removed without a quorum. If it can never start, `quorate recover run` shows the plan and asks first.").referring_to("unstarted-member");
+const START_ADDED_VOTER: Fix = Fix::changing_members(
+    "A voter was added, and has never started. Start it, and no \
+     data is lost: see unstarted-member. It cannot be removed without a quorum. If it can never start, \
+     `quorate recover run` shows the plan and asks first.",
+)
+.referring_to("unstarted-member");
 
 const VOTER_CANNOT_JOIN: Fix = Fix::changing_members(
     "A voter was added, and cannot join, because the others are listed at loopback. Make the quorum \
@@ -86,16 +90,17 @@ struct LossRemedy {
 }
 
 const START_LOST_MEMBERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. If \
-     too many are lost for good, recover from what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster that has lost \
-     quorum."
+    "If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two \
+     histories. If not, `quorate inspect LOGFILE` says why. If too many are lost for good, recover from \
+     what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster \
+     that has lost quorum."
 );
 
 const START_LOST_VOTERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two histories. If not, `quorate inspect LOGFILE` says why. \
-     Unless the ensemble is new, never start one without its \
-     data while quorum is lost: empty voters can outvote the others. If that has happened, or if too \
-     many are lost for good: `quorate recover run` shows the plan and asks first."
+    "If a lost voter can start on its own disk, start it, unless `quorate recover plan` finds two \
+     histories. If not, `quorate inspect LOGFILE` says why. Unless the ensemble is new, never start one \
+     without its data while quorum is lost: empty voters can outvote the others. If that has happened, \
+     or if too many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
 const START_AND_UNSEAL: LossRemedy = loss_remedy!(

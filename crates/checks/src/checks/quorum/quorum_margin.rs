@@ -21,17 +21,19 @@ pub(super) const CHECK: Check = Check {
         judge,
         remedy: Remedy {
             etcd: Fix::changing_members(
-                "Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, `quorate member replace` removes the member \
-                   first, then adds its replacement as a learner.",
+                "Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. \
+                 If the disk is lost, `quorate member replace` removes the member first, then adds its \
+                 replacement as a learner.",
             ),
             zookeeper: Fix::changing_members(
-                "Start the missing voter with its own dataDir and myid; `quorate inspect LOGFILE` says why it stopped. If its disk is lost, \
-                        `quorate member replace` lets it copy the data from the leader.",
+                "Start the missing voter with its own dataDir and myid; `quorate inspect LOGFILE` says why \
+                 it stopped. If its disk is lost, `quorate member replace` lets it copy the data from the \
+                 leader.",
             ),
             consul: Fix::changing_members(
-                "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, remove the server (`quorate \
-                     member replace`), start a replacement with an empty data directory, and wait \
-                     until it is a voter.",
+                "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. \
+                 If the disk is lost, remove the server (`quorate member replace`), start a replacement \
+                 with an empty data directory, and wait until it is a voter.",
             ),
             vault: Fix::changing_members(
                 "Start the missing server on its own disk, and unseal it; `quorate inspect LOGFILE` says why it \

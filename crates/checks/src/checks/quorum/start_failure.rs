@@ -377,10 +377,11 @@ fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts
             };
             advice!("{give} it new data from the other members: {command}. Its old data is kept.", give, command)
         }
-        state if state.is_serving() => advice!("It is not a member of the cluster that serves. To add it with new data: `quorate runbook show {name}-replace-member`.", name = facts.backend.name()),
+        state if state.is_serving() => advice!("It is not a member of the cluster that serves. To add it \
+             with new data: `quorate runbook show {name}-replace-member`.", name = facts.backend.name()),
         QuorumState::Lost => Advice::from("Keep its files, and do not start it with an empty data directory.")
-.and(if facts.backend.profile().members.can_adopt_empty_history { "Empty voters can outvote those with data." } else { "" })
-.and(find_data_loss(facts).map_or(MAY_NEED_RECOVERY, DataLoss::remedy)),
+            .and(if facts.backend.profile().members.can_adopt_empty_history { "Empty voters can outvote those with data." } else { "" })
+            .and(find_data_loss(facts).map_or(MAY_NEED_RECOVERY, DataLoss::remedy)),
         _ => "Keep its files. It needs new data, which only a quorum can give it: first find out whether there is one, see \
               quorum-lost."
             .into(),

@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 /// A header is one block, and each file is padded to whole blocks.
 const BLOCK_BYTES: u64 = 512;
-/// For all that precedes one file. Go's headers for a long name or a large size have a few hundred bytes.
+/// The limit on all header bytes before one file. Go's headers for a long name or a large size have a few hundred bytes.
 const MAX_HEADER_BYTES: u64 = 1 << 20;
 
 #[derive(Debug)]
@@ -91,7 +91,7 @@ enum InputStop {
 #[derive(Default)]
 struct Progress {
     at: Cell<u64>,
-    /// Of the latest file, without its padding.
+    /// The end of the latest file, without its padding.
     file_end: Cell<u64>,
     stop: Cell<Option<InputStop>>,
 }
@@ -156,7 +156,7 @@ impl Read for WatchedInput<'_> {
         }
         loop {
             match self.input.read(into) {
-                // The library would give up.
+                // The tar crate takes EINTR for a failure.
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => {
                     stop.set(Some(InputStop::Failed));

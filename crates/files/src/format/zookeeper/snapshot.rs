@@ -50,7 +50,7 @@ pub(super) struct SnapshotNode<'a> {
     pub(super) children_changed: i64,
     /// The transaction that created the node.
     pub(super) created: Zxid,
-    /// When, in milliseconds since 1970.
+    /// The time of its creation, in milliseconds since 1970.
     pub(super) created_ms: i64,
     pub(super) modified_ms: i64,
     /// Session, container or time to live.
@@ -120,8 +120,8 @@ pub(super) fn read_snapshot(
     read_trailer(&mut input, visitor)
 }
 
-/// Whether a server's first look takes it for a snapshot (`SnapStream.isValidSnapshot`): the end of a plain one, the
-/// beginning of one that is packed. What does not pass is as if it were not there.
+/// The test of `SnapStream.isValidSnapshot`, on the end of a plain file or the beginning of a compressed one. A server ignores a
+/// file that fails it.
 pub fn looks_like_snapshot(source: &dyn Source, compression: ZookeeperCompression) -> bool {
     let starts_with = |magic: &[u8]| {
         let mut head = vec![0; magic.len()];

@@ -121,9 +121,10 @@ fn check_server_id(member: &Member, site: &Site) -> Result<(), Refusal> {
 pub(super) fn refuse_unknown_id(member: &Member, site: &Site) -> Refusal {
     let name = member.label();
     let instead = match (site.identity.known(), site.zookeeper.config.known()) {
-        (Some(Some(_)), None) => advice!("No server reports the list, and the zoo.cfg of {name} was not found. Start a server that has its data, or set \
-             `service` in the config file to the systemd unit or static pod that names the zoo.cfg. Otherwise recover by \
-             hand: `quorate runbook show zookeeper-stuck-quorum`.", name),
+        (Some(Some(_)), None) => advice!("No server reports the list, and the zoo.cfg of {name} was \
+             not found. Start a server that has its data, or set `service` in the config file to the \
+             systemd unit or static pod that names the zoo.cfg. Otherwise recover by hand: `quorate runbook \
+             show zookeeper-stuck-quorum`.", name),
         _ => format!(
             "For every member, write the number of its line `server.N` to `myid` in its data directory: for {name}, {} on {}. \
              Then make the plan again.",

@@ -23,7 +23,7 @@ pub(super) struct KeptCopies(Mutex<BTreeMap<PathBuf, Arc<KeptCopy>>>);
 
 #[derive(Debug)]
 struct KeptCopy {
-    /// From before the transfer, so a write during the transfer outdates the copy.
+    /// The version is read before the transfer, so a write during the transfer outdates the copy.
     version: FileVersion,
     file: File,
     /// Bytes before the zeros at its end.
@@ -42,7 +42,7 @@ impl KeptCopies {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Removes a copy of another version.
+    /// The kept copy of this version. A copy of another version is removed.
     fn find(&self, path: &Path, version: &FileVersion) -> Option<Arc<KeptCopy>> {
         let mut copies = self.lock();
         copies.retain(|kept, copy| kept != path || copy.version == *version);

@@ -98,8 +98,14 @@ impl Membership for Consul {
         let version = leader.version.known()?;
         let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
         (numbers.as_slice() < LEADER_TRANSFER.as_slice()).then(|| ChangeObstacle {
-            why: format!("Consul {version} cannot hand leadership to a server of choice (1.15 and later can)"),
-            instead: advice!("Restart {leader}, the leader: another server takes over. First: `quorate check --before-restart {leader}`.", leader = leader.label()),
+            why: format!(
+                "Consul {version} cannot hand leadership to a server of choice (1.15 and later can)"
+            ),
+            instead: advice!(
+                "Restart {leader}, the leader: another server takes over. \
+                 First: `quorate check --before-restart {leader}`.",
+                leader = leader.label()
+            ),
         })
     }
 

@@ -195,7 +195,9 @@ impl StatefulSetPods {
     fn check_sub_paths(&self, set: &PodSet) -> Option<HoldObstacle> {
         (has_sub_path(&set.sample_pod, &self.container) && self.has_exclusive_claims()).then(|| {
             obstacle(
-                "its claims are ReadWriteOncePod and mounted with a subPath: neither a second pod nor an ephemeral container can read them".into(),
+                "its claims are ReadWriteOncePod and mounted with a subPath: neither a second pod nor an \
+                 ephemeral container can read them"
+                    .into(),
                 "`quorate runbook show pods` says what is safe by hand.",
             )
         })
@@ -209,7 +211,8 @@ impl StatefulSetPods {
             kind: ObstacleKind::OtherRun,
             why: format!("run {run} is unfinished: the StatefulSet has its annotation {MARK}"),
             instead: advice!(
-                "Its journal is in {journal} on {machine}. To take it over, use `quorate recover resume` or `quorate recover rollback`. If neither finds the run: `quorate runbook show pods`.",
+                "Its journal is in {journal} on {machine}. To take it over, use `quorate recover resume` \
+                 or `quorate recover rollback`. If neither finds the run: `quorate runbook show pods`.",
                 journal,
                 machine
             ),
@@ -319,7 +322,10 @@ impl StatefulSetPods {
                 ]);
                 found.push(obstacle(
                     format!("the claim {name} is being deleted: its data would go with the pod {pod}"),
-                    format!("If you need that data, do not delete the pod. Keep its volume with `{keep}`, and save a snapshot. If not, delete the pod."),
+                    format!(
+                        "If you need that data, do not delete the pod. Keep its \
+                         volume with `{keep}`, and save a snapshot. If not, delete the pod."
+                    ),
                 ));
             }
         }

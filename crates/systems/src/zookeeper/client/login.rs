@@ -91,7 +91,8 @@ impl Login<'_> {
     pub(super) fn explain_refusal(self, error: &Error) -> Option<Trouble> {
         let what = match self.sasl {
             _ if *error != Error::AuthFailed => return None,
-            None => Reason::new(ReasonKind::LoginRequired, "the server requires a login: give --jaas-file, --keytab, --kerberos, or --user with --password-file"),
+            None => Reason::new(ReasonKind::LoginRequired, "the server requires a login: give --jaas-file, --keytab, \
+                 --kerberos, or --user with --password-file"),
             Some(_) => {
                 "the server refused the SASL login (DIGEST-MD5): the user or the password is wrong, or the server takes only \
                  Kerberos (--keytab, --kerberos)".into()

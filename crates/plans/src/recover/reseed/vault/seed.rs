@@ -119,8 +119,9 @@ fn choose_survivor<'a>(chosen: &ReseedChoice<'a>) -> Result<(Source<'a>, Positio
                         .unwrap_or("a file is missing or damaged")
                 ),
                 advice!(
-                    "`quorate inspect` on {describe_shell} shows what that directory has. If it is the wrong one, correct `data_dir` in the config file.",
-                    describe_shell = site.describe_shell()
+                    "`quorate inspect` on {host} shows what that directory has. If it is the wrong one, \
+                     correct `data_dir` in the config file.",
+                    host = site.describe_shell()
                 ),
             ));
         };
