@@ -158,9 +158,9 @@ fn newer_records_of_checks_and_jobs_are_not_replaced() {
     cluster.check(&[]).says(&["warning", NEWER]);
     assert_eq!(read_json(&last_run_file(&cluster)), newer);
     let facts = cluster.home.path("facts.json");
-    write_json(&facts, &json!([{ "format": 3 }]));
+    write_json(&facts, &json!([{ "format": 4 }]));
     cluster.check(&["--save-facts", "facts.json"]).exits(64).says(&["the facts file was written by a newer"]);
-    assert_eq!(read_json(&facts), json!([{ "format": 3 }]));
+    assert_eq!(read_json(&facts), json!([{ "format": 4 }]));
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let record = r#"{"format":2}"#;
@@ -223,6 +223,6 @@ fn a_newer_config_or_facts_file_is_named_as_that() {
     facts[0].as_object_mut().expect("an object").remove("format");
     write_json(&home.path("one.json"), &facts);
     home.run(&["check", "--facts", "one.json"]).exits(2);
-    write_json(&home.path("two.json"), &json!([{ "format": 3, "common": "another shape" }]));
+    write_json(&home.path("two.json"), &json!([{ "format": 4, "common": "another shape" }]));
     assert_newer(home.run(&["check", "--facts", "two.json"]), 64);
 }
