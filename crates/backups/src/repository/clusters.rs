@@ -17,7 +17,8 @@ pub enum ClusterFilter<'a> {
     Named(&'a str),
     /// A cluster of the config file, and the names of the others there.
     Declared(&'a ClusterOrigin, &'a [String]),
-    /// The same, for a repository that the user has named beside the cluster: without a snapshot of it, any of its system count.
+    /// Like `Declared`, for a repository that the user has named beside the cluster. If the repository has no snapshot of the cluster, any
+    /// snapshot of the same system counts.
     Preferred(&'a ClusterOrigin, &'a [String]),
 }
 
@@ -175,7 +176,7 @@ pub(super) fn find_own_backups<'s>(
     select_clusters(store, ClusterFilter::Declared(&unnamed, &[])).into_iter().next()
 }
 
-/// For `prune`: a name is not enough where the addresses show another cluster.
+/// Selects the clusters for `prune`: a name is not enough where the addresses show another cluster.
 pub(super) fn select_own_clusters<'s>(
     store: &'s SnapshotStore,
     filter: ClusterFilter<'_>,
@@ -192,7 +193,7 @@ pub(super) fn select_own_clusters<'s>(
     clusters
 }
 
-/// For a command that needs exactly one.
+/// Selects the cluster for a command that needs exactly one.
 pub(super) fn select_cluster<'s>(
     store: &'s SnapshotStore,
     filter: ClusterFilter<'_>,

@@ -38,7 +38,7 @@ pub struct BackupRequest<'a> {
     pub now: Timestamp,
     /// Where the plain files are made, instead of `$TMPDIR`.
     pub scratch: Option<&'a Path>,
-    /// Gets warnings.
+    /// The callback that receives warnings.
     pub notify: &'a dyn Fn(&str),
 }
 
@@ -336,7 +336,7 @@ impl Repository {
         Ok(FetchedBackup { backup, rebuilt: Some(rebuilt) })
     }
 
-    /// For a repository without a whole snapshot: fails if it has one half of one.
+    /// Fails if a repository without a whole snapshot has one half of a snapshot.
     fn check_nothing_is_lost(&self, store: &SnapshotStore) -> Result<(), Failure> {
         let fail = |name: &str| {
             Failure::failed(format!("{} has no snapshot that can be used: {name} is missing", self.place))

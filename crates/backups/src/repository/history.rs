@@ -176,7 +176,7 @@ impl History<'_> {
         find_number: impl Fn(u64) -> Option<u64>,
         is_wanted: impl Fn(io::Result<SegmentHeader>) -> bool,
     ) -> Result<u64, Failure> {
-        /// Of segments in a history: their names have twelve digits.
+        /// An upper bound on the segments in a history: their names have twelve digits.
         const MOST_STEPS: u64 = 1 << 40;
         let (mut steps, mut stride, mut is_growing) = (0, precision, true);
         while (precision..MOST_STEPS).contains(&stride) {
@@ -287,7 +287,7 @@ impl History<'_> {
         }
     }
 
-    /// Also of those that cannot be read.
+    /// The ranges of segment numbers, including segments that cannot be read.
     pub(super) fn list_numbers(&self) -> Vec<RangeInclusive<u64>> {
         self.sizes.iter().map(|(first, sizes)| *first..=first + sizes.len() as u64 - 1).collect()
     }

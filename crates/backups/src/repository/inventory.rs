@@ -26,7 +26,7 @@ const SLOW_BYTE: u64 = 8;
 /// Backups that one check reads. It finds out more with each run.
 const MOST_READ: usize = 8;
 
-/// Of these, so many may have any size for [`ReadEffort::Deep`].
+/// How many of the backups that one check reads may have any size under [`ReadEffort::Deep`].
 const MOST_READ_DEEPLY: usize = 3;
 
 /// Backups whose records are looked up.
@@ -43,7 +43,7 @@ const MOST_POSITIONS: usize = 240;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReadEffort {
     Quick,
-    /// Also a large backup, twice a day. For a process that reads in the background.
+    /// Also reads a large backup, twice a day. This suits a process that reads in the background.
     Patient,
     /// The newest backups whatever their size, and the newest one again.
     Deep,
@@ -284,7 +284,7 @@ fn lacks_reading(one: &FoundBackup) -> bool {
     }
 }
 
-/// In bytes of a plain file.
+/// Estimates the cost of reading a backup, in bytes of a plain file.
 fn estimate_cost(one: &FoundBackup, is_in_bucket: bool) -> u64 {
     let (file, bytes) = (one.backup.file.as_str(), one.backup.bytes);
     let moved = if is_in_bucket { bytes.saturating_mul(SLOW_BYTE) } else { bytes };

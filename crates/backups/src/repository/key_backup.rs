@@ -52,7 +52,7 @@ pub struct BackupKeys {
 pub trait ClusterKeys {
     fn position(&self) -> i64;
 
-    /// Those keys of the table that exist.
+    /// Reads the keys of the table that exist.
     fn read_again(&self, table: &KeyTable) -> Result<KeyMap, Failure>;
 }
 
@@ -223,7 +223,7 @@ impl<'a> KeyBackup<'a> {
     }
 }
 
-/// That of a namespace includes the objects that went just before it.
+/// The deletion of a namespace includes the objects that went just before it.
 fn choose_first_deletion(table: &KeyTable, selector: &Selector, counts_objects: bool) -> DeletionChoice {
     let Selector::Namespace(name) = selector else { return choose_deletion(table, selector) };
     let mut choice = choose_deletion(table, &Selector::Key(build_object_key(NAMESPACES, name)));

@@ -6,14 +6,14 @@ use age::{DecryptError, Decryptor, Encryptor, IdentityFile};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-/// To whom a backup is encrypted. Without any, it is not.
+/// The recipients to which a backup is encrypted. Without any, the backup is not encrypted.
 #[derive(Default)]
 pub struct Recipients {
     names: Vec<String>,
     keys: Vec<Box<dyn age::Recipient + Send + Sync>>,
 }
 
-/// With a byte order mark or CR LF too.
+/// Reads the lines that are neither empty nor comments. Accepts a byte order mark and CR LF.
 fn read_lines(path: &Path, purpose: InputPurpose) -> io::Result<Vec<String>> {
     let text = crate::trust::parse_utf8(read_input(path, purpose)?)?;
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
@@ -44,7 +44,7 @@ impl Recipients {
         Ok(all)
     }
 
-    /// Else it is the path of a file.
+    /// Whether the text is a key, rather than the path of a file.
     pub fn is_key(text: &str) -> bool {
         ["age1", "ssh-", "AGE-SECRET-KEY"].iter().any(|begin| text.starts_with(begin)) && !text.contains('.')
     }
@@ -127,7 +127,7 @@ impl Identities {
         Ok(all)
     }
 
-    /// To encrypt a copy that these identities open. age does not mix post-quantum keys with others.
+    /// The public keys with which to encrypt a copy that these identities open. age does not mix post-quantum keys with others.
     pub fn list_public_keys(&self) -> Vec<String> {
         let (strong, others): (Vec<_>, Vec<_>) =
             self.public_keys.iter().cloned().partition(|key| key.parse::<age::pq::Recipient>().is_ok());
@@ -138,7 +138,7 @@ impl Identities {
         self.public_keys.iter().any(|key| key == recipient)
     }
 
-    /// Before anything large is fetched. `recipients` are those of its manifest.
+    /// Fails without a private key, before anything large is fetched. `recipients` come from the backup's manifest.
     pub(super) fn require_any(&self, name: &str, recipients: &[String]) -> Result<(), Failure> {
         match self.keys.is_empty() {
             true => Err(Failure::usage(format!("{name} is encrypted{}", name_recipients(recipients)))

@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::io;
 
-/// Of a bucket, where only the newest snapshots matter. Each is a request.
+/// How many manifests are read from a bucket when only the newest snapshots matter. Each costs a request.
 const RECENT_MANIFESTS: usize = 48;
 
 /// The facts of the files that are no backups, the backups, and the manifests that were read.
@@ -30,7 +30,7 @@ impl Repository {
         }
     }
 
-    /// With what else is there.
+    /// Reads the snapshots, and lists the other files of the repository.
     pub fn read_all(&self, now: Timestamp) -> Result<(SnapshotStore, Result<OtherFiles, Failure>), Failure> {
         if self.dir.is_none() {
             return Ok(self.read_bucket(usize::MAX, now).map(|(store, others)| (store, Ok(others)))?);
@@ -124,7 +124,7 @@ impl Repository {
         Ok((store, others))
     }
 
-    /// In a bucket.
+    /// Finds the backups of `cluster` in a bucket.
     pub(super) fn find_backups(&self, cluster: &ClusterOrigin, now: Timestamp) -> Result<Listing, Failure> {
         let (backups, found, store) = self.summarise_backups(RECENT_MANIFESTS, cluster, now)?;
         let has_own = found.iter().any(|one| one.locate(cluster, None) == BackupPlace::Same);

@@ -78,7 +78,7 @@ pub struct Access {
     pub env: BTreeMap<String, String>,
     /// For the records of uploads that have begun, and of backups that were read.
     pub state_dir: Option<PathBuf>,
-    /// For one request with its few retries. Without it, a request is repeated for minutes.
+    /// The time limit for one request with its few retries. Without it, a request is repeated for minutes.
     pub time_limit: Option<Duration>,
     /// Gets a line while a request is repeated, and warnings about the store.
     pub notify: Notify,
@@ -171,7 +171,7 @@ trait Objects: Send + Sync {
     /// the next page only if `visit` goes on.
     fn visit_files(&self, dir: &str, after: &str, visit: FileVisitor<'_>) -> Result<(), StoreError>;
 
-    /// At most `limit` bytes from its beginning.
+    /// Fetches at most `limit` bytes from the beginning of the object.
     fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError>;
 
     /// It appears whole or not at all, and replaces nothing. `note_upload` gets the id of an upload in parts. Both
@@ -223,12 +223,12 @@ pub fn is_bucket(place: &Path) -> bool {
 }
 
 impl Repository {
-    /// Connects to nothing yet.
+    /// Opens the repository without connecting to anything yet.
     pub fn open(place: &Path, access: &Access) -> Result<Repository, Failure> {
         Repository::open_as(place, None, access)
     }
 
-    /// To store backups of `cluster`. What root writes into its `snapshots` goes to the owner of that directory.
+    /// Opens the repository to store backups of `cluster`. What root writes into its `snapshots` goes to the owner of that directory.
     pub fn open_for_backups(place: &Path, cluster: &Target, access: &Access) -> Result<Repository, Failure> {
         Repository::open_as(place, Owner::find_for_backups(place, cluster), access)
     }

@@ -22,10 +22,10 @@ use serde::Serialize;
 pub enum Tolerance {
     /// The closest moment before it, even if the repository is damaged.
     Any,
-    /// The same, unless an object that the moment needs cannot be read.
+    /// The closest earlier moment, unless an object that the requested moment needs cannot be read.
     #[default]
     Readable,
-    /// The same, unless such an object is missing either.
+    /// The closest earlier moment, unless an object that the requested moment needs is unreadable or missing.
     Undamaged,
     /// No other moment, and none after a fall. Where no changes were ever shipped, a time means the last snapshot before it.
     Exact,
@@ -66,7 +66,7 @@ impl RebuiltMoment {
         matches!(self.shortfall, Some(ShortfallKind::Missing | ShortfallKind::Unreadable))
     }
 
-    /// Each is a clause.
+    /// Each warning is a clause.
     pub fn list_warnings(&self) -> Vec<String> {
         let earlier =
             self.earlier_because.iter().map(|why| format!("{why}; the result is {}", self.distance));
@@ -94,7 +94,7 @@ pub(super) struct MomentRequest<'a> {
     pub(super) moment: Moment,
     pub(super) tolerance: Tolerance,
     pub(super) now: Timestamp,
-    /// Gets warnings.
+    /// The callback that receives warnings.
     pub(super) notify: &'a dyn Fn(&str),
 }
 

@@ -42,7 +42,7 @@ pub struct ChangesFate {
 }
 
 impl ChangesFate {
-    /// In the repository.
+    /// The directory of these changes, relative to the repository.
     pub fn name_directory(&self) -> String {
         format!("{CHANGES_DIR}/{}/", self.history)
     }
@@ -68,7 +68,7 @@ struct Pruning<'a> {
     store: &'a SnapshotStore,
     rule: RetentionRule,
     now: Timestamp,
-    /// By file.
+    /// What becomes of each file, by its name.
     fates: BTreeMap<&'a str, Retention>,
     /// Each is read whole at most once.
     intact: BTreeMap<String, bool>,

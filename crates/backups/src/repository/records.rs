@@ -15,10 +15,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const RECORD_FORMAT: StoredFormat = StoredFormat::with_number("the record of a backup", 1);
 
-/// Of one group, such as the backups of one directory. Ten days of hourly backups.
+/// The most records of one group, such as the backups of one directory. Ten days of hourly backups.
 const MOST_RECORDS: usize = 256;
 
-/// A few megabytes.
+/// This many records take a few megabytes of memory.
 const MOST_IN_MEMORY: usize = 4096;
 
 /// What could not be written. The exporter often has no state directory.
@@ -72,7 +72,7 @@ fn lock_unwritten() -> MutexGuard<'static, BTreeMap<PathBuf, Vec<u8>>> {
     UNWRITTEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Also removes the oldest records of its group.
+/// Replaces the file of a record, and removes the oldest records of its group.
 fn replace_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let dir = path.parent().ok_or(io::ErrorKind::InvalidInput)?;
     private::create_private_dir(dir)?;

@@ -40,14 +40,14 @@ pub struct SegmentHeader {
     pub(super) compacted: Option<i64>,
     /// A hash of the users and roles of etcd, and of whether it asks for a login.
     pub(super) auth: Option<String>,
-    /// At `last`; `None` before the first full snapshot.
+    /// The key count at `last`; `None` before the first full snapshot.
     pub(super) keys: Option<KeyCount>,
     /// Where a client last created or changed a key; 0 if none did in this history.
     pub(super) last_write: Option<i64>,
 }
 
 impl SegmentHeader {
-    /// Of an empty segment, with which a history begins.
+    /// The header of an empty segment, with which a history begins.
     pub(super) fn begin_at(position: i64, until: Timestamp) -> SegmentHeader {
         SegmentHeader {
             cluster_id: String::new(),
@@ -107,7 +107,7 @@ pub(super) struct RecordedHash {
     pub(super) hash: u32,
 }
 
-/// From the first bytes of a segment. They are not verified.
+/// Parses the header from the first bytes of a segment, without verifying them.
 pub(super) fn parse_header(bytes: &[u8]) -> io::Result<SegmentHeader> {
     let line = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
     Ok(SEGMENT_FORMAT.parse(line)?)

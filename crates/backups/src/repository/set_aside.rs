@@ -19,7 +19,7 @@ const ASIDE_DIR: &str = ".rolled-back";
 pub struct UndoneRecovery<'a> {
     /// How the name of the backup begins with which it had ended.
     pub stem: &'a str,
-    /// From its plan to the end of its rollback.
+    /// The time from the plan of the recovery to the end of its rollback.
     pub period: RangeInclusive<Timestamp>,
     /// The rollback has not searched their logs for writes of clients.
     pub has_lost_members: bool,

@@ -28,7 +28,7 @@ pub struct CoverageReport {
     pub defects: Vec<String>,
 }
 
-/// By the name of a history.
+/// The window of each history, by the name of the history.
 pub(super) type Windows = BTreeMap<String, Window>;
 
 /// From the last usable snapshot before the moment, in each of the histories that may have the moment.
@@ -75,7 +75,7 @@ impl Repository {
         windows.iter().map(|(name, window)| self.open_history(name, *window)).collect()
     }
 
-    /// Those whose snapshot is not saved yet, or is gone. The one that began last need not be the one that goes furthest.
+    /// The histories whose snapshot is not saved yet, or is gone. The one that began last need not be the one that goes furthest.
     pub(super) fn list_histories_without_base(
         &self,
         store: &SnapshotStore,
@@ -99,7 +99,7 @@ impl Repository {
         Ok(histories)
     }
 
-    /// It lists every segment.
+    /// Reading the coverage lists every segment.
     pub fn read_coverage(
         &self,
         store: &SnapshotStore,

@@ -173,7 +173,7 @@ impl Repository {
         }
     }
 
-    /// After `identities` have decrypted a backup for these recipients.
+    /// Records which keys were used, after `identities` have decrypted a backup for these recipients.
     pub(super) fn remember_used_keys(&self, recipients: &[String], identities: &Identities, now: Timestamp) {
         for recipient in recipients.iter().filter(|recipient| identities.has_key_of(recipient)) {
             self.records.save(KEYS_GROUP, recipient, &UsedKey { used_at: now });

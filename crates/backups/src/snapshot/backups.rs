@@ -22,7 +22,7 @@ use std::cell::OnceCell;
 use std::io;
 use std::path::Path;
 
-/// So many files that are no snapshots are named.
+/// The most files that are named as not being snapshots.
 const MAX_NAMES: usize = 3;
 
 /// A backup of the system of a cluster, which may be of any cluster.
@@ -31,9 +31,10 @@ pub(crate) struct FoundBackup {
     pub(crate) backup: Backup,
     pub(crate) manifest: Option<SnapshotManifest>,
     pub(crate) reading: Result<Reading, NotRead>,
-    /// By its manifest or its file. `backup.taken_at` can be earlier, on the assumption that it is of this cluster.
+    /// When the backup was written, by its manifest or its file. `backup.taken_at` can be earlier, on the assumption that it is of this
+    /// cluster.
     pub(super) written_at: Timestamp,
-    /// Of the cluster to it, once the cluster has been asked.
+    /// How the cluster relates to this backup, once the cluster has been asked.
     verdict: OnceCell<Verdict>,
 }
 
@@ -149,7 +150,7 @@ impl ServingCluster<'_> {
     }
 }
 
-/// By their manifests alone.
+/// Assigns the backups in `dir` to clusters by their manifests alone.
 pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Result<Backups> {
     let (mut backups, found) = list_backups(dir, cluster.backend, now)?;
     sort_into(&mut backups, found, cluster, None);
@@ -322,8 +323,8 @@ fn describe_newest(
     backups.newest = Some(backup);
 }
 
-/// By what people and tools call the files: `quorate snapshot save` and etcdctl write `.db`, `consul snapshot save` and its
-/// agent `.snap` or an archive, ZooKeeper `snapshot.ZXID`. With a manifest, any name will do.
+/// Judges by what people and tools call the files: `quorate snapshot save` and etcdctl write `.db`, `consul snapshot save` and its agent
+/// `.snap` or an archive, ZooKeeper `snapshot.ZXID`. With a manifest, any name will do.
 fn is_meant_as_snapshot(entry: &FoundEntry, backend: BackendKind) -> bool {
     let name = entry.name.rsplit('/').next().unwrap_or_default();
     let ends = |name: &str, ends: &[&str]| ends.iter().any(|end| name.ends_with(end));

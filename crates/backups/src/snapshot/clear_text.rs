@@ -21,7 +21,7 @@ pub struct ClearTextDir {
 }
 
 impl ClearTextDir {
-    /// Only for this user.
+    /// Creates a directory that only this user can access.
     pub fn create_in(parent: &Path) -> io::Result<ClearTextDir> {
         remove_abandoned_files(parent);
         let dir = TemporaryDirectory::create(&parent.canonicalize()?)?;

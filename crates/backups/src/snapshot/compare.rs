@@ -12,7 +12,7 @@ use std::hash::{DefaultHasher, Hasher};
 
 /// Prefixes counted by name; keys of further ones are counted together.
 const MAX_PREFIXES: usize = 1024;
-/// Their name.
+/// The name under which the other prefixes are grouped.
 const OTHER_PREFIXES: &str = "(other)";
 
 /// On which side a key is.
@@ -71,7 +71,7 @@ pub trait KeySource {
     fn for_each_key(&self, take: &mut dyn FnMut(&[u8], Option<u64>)) -> Result<(), Damage>;
 }
 
-/// A database of etcd.
+/// The keys of an etcd database.
 pub struct EtcdKeys<S>(pub S);
 
 impl<S: Source> KeySource for EtcdKeys<S> {
@@ -93,7 +93,7 @@ impl<S: Source> KeySource for EtcdKeys<S> {
     }
 }
 
-/// An archive of Consul.
+/// The keys of a Consul archive.
 pub struct ConsulKeys<S>(pub S);
 
 impl<S: Source> KeySource for ConsulKeys<S> {

@@ -86,7 +86,7 @@ impl<'a> SavedCopy<'a> {
         }
     }
 
-    /// Of this backup to one that was saved before it.
+    /// How this backup relates to one that was saved before it.
     pub(crate) fn relate_to(&self, older: &SavedCopy<'_>) -> Verdict {
         relate(&self.to_later(self.parse_keys().as_ref()), &older.to_earlier(older.parse_keys().as_ref()))
     }

@@ -1,4 +1,4 @@
-//! Why nothing was saved.
+//! The errors that keep a snapshot from being saved.
 
 use crate::error::ErrorChain;
 use crate::facts::{FileDamage, Trouble};
@@ -8,7 +8,7 @@ use crate::stored::NewerFormat;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Why nothing was saved.
+/// The reason why no snapshot was saved.
 #[derive(Debug, thiserror::Error)]
 pub enum SaveError {
     #[error("{0}")]
@@ -29,7 +29,7 @@ pub enum SaveError {
     #[error("only {got} bytes came in {seconds} s")]
     TooSlow {
         got: u64,
-        /// For how long they were waited for.
+        /// How long the bytes were waited for.
         seconds: u64,
     },
     /// What came is not what the member sent.
@@ -41,7 +41,7 @@ pub enum SaveError {
     /// The server sent only a part of the snapshot, with a status that says success.
     #[error("the received snapshot is incomplete: {0}")]
     Incomplete(#[source] ErrorChain),
-    /// The member's machine.
+    /// An error on the member's machine.
     #[error(transparent)]
     Host(HostError),
     /// The output is there already.
@@ -60,7 +60,7 @@ pub enum SaveError {
     #[error("no space left in {}: the snapshot needs {needed} bytes", dir.display())]
     NoSpace {
         dir: PathBuf,
-        /// As far as is known.
+        /// The bytes that the snapshot needs, as far as is known.
         needed: u64,
     },
     /// A call on a file failed.

@@ -126,7 +126,7 @@ fn search_entry(
     }
 }
 
-/// Only its manifest tells.
+/// Only the manifest shows what an encrypted file contains.
 fn identify_encrypted(path: &Path) -> Content {
     let length = path.metadata().map_or(0, |about| about.len());
     match read_manifest(path).ok().flatten().filter(|manifest| manifest.is_encrypted()) {

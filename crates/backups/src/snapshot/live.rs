@@ -28,10 +28,10 @@ type KeyListing = Vec<(Vec<u8>, KeyState)>;
 pub struct ServingCluster<'a> {
     target: &'a Target,
     facts: &'a Facts,
-    /// That of its leader; `None` if the leader has not answered.
+    /// The position of the cluster's leader; `None` if the leader has not answered.
     pub(crate) position: Option<u64>,
     pub(crate) remembered_loss: Option<RememberedLoss>,
-    /// These two are the same for all backups.
+    /// `last_write` and `listed` are the same for all backups.
     last_write: OnceCell<Option<u64>>,
     listed: OnceCell<Option<KeyListing>>,
     /// Whether it has let any key of a backup be read; `None` until it is asked for one.
@@ -71,7 +71,7 @@ impl<'a> ServingCluster<'a> {
         self.position = self.position.max(again).filter(|_| !is_outdated);
     }
 
-    /// Of the cluster to a backup. Without the right to read keys, only births and positions count.
+    /// How the cluster relates to a backup. Without the right to read keys, only births and positions count.
     pub(crate) fn relate_to(
         &self,
         saved: &SavedCopy<'_>,
@@ -91,14 +91,14 @@ impl<'a> ServingCluster<'a> {
         // A restore of Consul raises its index, but not that of its last write.
         let last_write = is_open.then(|| self.read_last_write()).flatten();
         let verdict = relate_pairs(saved, last_write.or(self.position), &pairs);
-        // Also if it has all keys of the backup: a restore can have brought back deleted ones.
+        // The keys are listed even if the cluster has all keys of the backup: a restore can have brought back deleted ones.
         let listed = (!verdict.forward.is_no() && is_sample_dense(saved)).then(|| self.list_keys()).flatten();
         // These keys need not include any that both have, so they say nothing about kinship.
         let lack = listed.and_then(|listed| relate_listed(saved, listed)).filter(|has| has.is_no());
         lack.map_or(verdict, |forward| Verdict { forward, order: None, ..verdict })
     }
 
-    /// After [`ServingCluster::relate_to`] for the newest backup: why its verdict may have missed a loss.
+    /// Why the verdict on the newest backup may have missed a loss. Call [`ServingCluster::relate_to`] for that backup first.
     pub(crate) fn find_unread_evidence(&self, newest: &SavedCopy<'_>) -> Option<UnreadEvidence> {
         if self.shows_keys.get() == Some(false) && self.find_birth().is_none() {
             return Some(UnreadEvidence::Keys);
@@ -138,8 +138,8 @@ impl<'a> ServingCluster<'a> {
         }
     }
 
-    /// For a backup without a manifest. etcd derives the id of a member from its peer URLs and the token of its cluster, and those
-    /// of Consul are random. People choose those of Vault.
+    /// Places a backup without a manifest by its members. etcd derives the id of a member from its peer URLs and the token of its cluster,
+    /// and those of Consul are random. People choose those of Vault.
     pub(crate) fn locate_members(&self, summary: &BackupSummary) -> BackupPlace {
         let has_member = |is_it: &dyn Fn(&Member, &String, &String) -> bool| {
             let mut members = self.facts.common.members.iter();

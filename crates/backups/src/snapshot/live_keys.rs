@@ -60,7 +60,7 @@ fn mark_live_key(key: &NamedKey, live: &LiveKey) -> Option<Landmark> {
     Some(NamedKey { value: key.value.and(now.value), ..now }.to_landmark())
 }
 
-/// Without the keys that this login may not read.
+/// Leaves out the keys that this login may not read.
 pub(super) async fn read_pairs(
     store: &dyn KeyStore,
     summary: &BackupSummary,
@@ -165,7 +165,7 @@ pub(super) fn relate_listed(saved: &SavedCopy<'_>, listed: &[(Vec<u8>, KeyState)
     Some(relate(&cluster, &saved.to_earlier(Some(&sample))).forward)
 }
 
-/// Of a cluster to a backup, by keys that were read in both.
+/// How a cluster relates to a backup, by keys that were read in both.
 pub fn relate_keys(backend: BackendKind, position: u64, pairs: &[KeyPair]) -> Verdict {
     let saved = SavedCopy {
         backend,

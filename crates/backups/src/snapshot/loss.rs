@@ -43,7 +43,7 @@ pub(crate) struct LeaderState {
 struct Successor {
     end: Option<u64>,
     term: u64,
-    /// To that backup.
+    /// How the successor relates to the backup.
     verdict: Verdict,
     is_unrelated: bool,
 }

@@ -27,7 +27,7 @@ pub struct UnnamedSnapshot {
     pub(super) landmarks: Landmarks,
 }
 
-/// Where it goes.
+/// Where a snapshot is saved.
 #[derive(Debug, Clone)]
 pub enum SnapshotDestination {
     File(PathBuf),
@@ -183,7 +183,7 @@ impl UnnamedSnapshot {
     }
 }
 
-/// For a name that the user has chosen. Returns the new name of the snapshot that had it.
+/// Replaces the manifest of a name that the user has chosen. Returns the new name of the snapshot that had it.
 fn replace_manifest(
     manifest: TemporaryFile,
     snapshot: &Path,

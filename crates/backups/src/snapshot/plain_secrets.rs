@@ -26,7 +26,7 @@ const READ_BYTES: usize = 1 << 20;
 /// Why a backup has readable secrets, or may have. Its text is a clause.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PlainSecrets {
-    /// Old revisions count too.
+    /// The count includes old revisions.
     #[error("the snapshot has {} of Kubernetes Secrets without encryption", format_count(*.0, "version"))]
     KubernetesSecrets(u64),
     #[error(

@@ -45,7 +45,7 @@ pub struct BackupSummary {
     pub landmarks: StoredLandmarks,
     /// A cluster is asked for these, to see whether it has the same past.
     pub keys: Vec<NamedKey>,
-    /// Only a snapshot of Consul records it.
+    /// Only a Consul snapshot records when it was taken.
     pub taken_at: Option<Timestamp>,
     /// The peer address of each member, by its id. ZooKeeper lists none in its first snapshot, or if it is standalone.
     pub members: BTreeMap<String, String>,
@@ -92,7 +92,7 @@ impl Reading {
 }
 
 impl BackupSummary {
-    /// For a snapshot whose manifest has the rest.
+    /// A partial summary, for a snapshot whose manifest has the rest.
     pub fn from_landmarks(landmarks: &Landmarks) -> BackupSummary {
         let keys = landmarks.named.iter().map(|(name, mark)| NamedKey::new(name, mark));
         BackupSummary {

@@ -37,16 +37,16 @@ impl RetentionRule {
 const PERIODS: [(&str, &str); 4] =
     [("hour", "%F %H:00"), ("day", "%F"), ("week", "%G-W%V"), ("month", "%Y-%m")];
 
-/// Of the snapshots that `--keep-last` counts, so many are read before one is deleted. Reading all would download a whole repository
-/// in each run.
+/// How many of the snapshots that `--keep-last` counts are read before one is deleted. Reading all would download a whole repository in
+/// each run.
 const MAX_COUNTED_READ: usize = 5;
 
 /// What becomes of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Retention {
-    /// With the changes that were shipped after it.
+    /// The snapshot is kept with the changes that were shipped after it.
     Keep(String),
-    /// Only its own moment.
+    /// The snapshot is kept only for its own moment, without later changes.
     KeepAlone(String),
     Delete(String),
 }
@@ -54,7 +54,7 @@ pub enum Retention {
 /// A snapshot that is as long as its manifest says.
 #[derive(Clone, Copy)]
 struct Candidate<'a> {
-    /// Its position in the store.
+    /// The index of the snapshot in the store.
     at: usize,
     file: &'a str,
     manifest: &'a SnapshotManifest,

@@ -61,7 +61,7 @@ pub struct SaveOptions<'a> {
     pub force: bool,
     /// Whether the operator states that the cluster is meant to lack data of its earlier backups.
     pub accepts_loss: bool,
-    /// Until the stream begins.
+    /// The time limit until the stream begins.
     pub timeout: Duration,
     /// Longest pause of the stream.
     pub idle: Duration,

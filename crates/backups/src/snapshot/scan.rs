@@ -16,7 +16,7 @@ pub const CHANGES_DIR: &str = "quorate-changes";
 const MAX_DEPTH: usize = 4;
 /// No further subdirectory is opened after so many entries.
 const MAX_ENTRIES: usize = 20_000;
-/// Of files that a program still writes: etcdctl, rclone, ZooKeeper.
+/// The suffixes of files that a program still writes: etcdctl, rclone, ZooKeeper.
 const UNFINISHED_SUFFIXES: [&str; 3] = [".part", ".partial", ".tmp"];
 
 #[derive(Debug)]

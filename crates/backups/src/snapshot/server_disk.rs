@@ -23,7 +23,7 @@ pub struct ServerConfig {
     pub(super) settings: BTreeMap<String, String>,
 }
 
-/// As the same methods of [`Host`].
+/// These methods behave like those of [`Host`] with the same names.
 #[async_trait(?Send)]
 pub trait ServerDisk {
     async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError>;

@@ -20,7 +20,7 @@ const BATCH_BYTES: usize = 1 << 20;
 /// Bytes written at once. For more, ext4 wants folios of as many pages in a row, and a machine that has been up for a while
 /// spends seconds on moving others away to make room for them.
 pub const WRITE_BYTES: usize = 32 << 10;
-/// Batches on their way.
+/// The most batches that are in flight at once.
 const MAX_BATCHES_IN_FLIGHT: usize = 4;
 /// Bytes after which the disk is told to take what there is, so that little is left to wait for at the end.
 const SYNC_INTERVAL_BYTES: u64 = 128 << 20;

@@ -54,7 +54,6 @@ impl TemporaryFile {
         Err(io::Error::other("files are removed from the directory as fast as they are made"))
     }
 
-    /// The open file.
     pub fn file(&self) -> &File {
         self.file.as_file()
     }

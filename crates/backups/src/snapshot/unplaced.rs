@@ -23,8 +23,8 @@ impl FoundBackup {
     }
 }
 
-/// Those with the data of the cluster's newest backup, and those whose data has ended before the present data began, as in a wipe.
-/// Data that is still saved after that is of another cluster.
+/// Selects the backups with the data of the cluster's newest backup, and those whose data has ended before the present data began, as in a
+/// wipe. Data that is still saved after that is of another cluster.
 pub(super) fn select_predecessors<'f>(
     oldest_first: &'f [FoundBackup],
     newest_own: Option<&FoundBackup>,

@@ -38,7 +38,7 @@ fn start_runtime() -> io::Result<&'static Runtime> {
 struct Health {
     standing: Standing,
     next_notice: Deadline,
-    /// Of a store that hangs.
+    /// The last fault of a store that hangs.
     last_fault: Option<(Fault, Deadline)>,
 }
 
@@ -54,7 +54,7 @@ struct Shared {
 #[derive(Clone)]
 pub(super) struct Client {
     shared: Arc<Shared>,
-    /// For one request with all its attempts.
+    /// The time limit for one request with all its attempts.
     time_limit: Option<Duration>,
 }
 

@@ -10,7 +10,7 @@ use crate::repository::{StoreError, StoreErrorKind};
 /// What a request was about.
 pub(super) struct Subject<'a> {
     pub(super) provider: Provider,
-    /// Of Azure.
+    /// The Azure storage account.
     pub(super) account: Option<&'a str>,
     pub(super) bucket: &'a str,
     pub(super) key: &'a str,

@@ -4,7 +4,7 @@ use crate::facts::{Trouble, TroubleKind};
 use std::fmt;
 use std::time::Duration;
 
-/// Of a message of the store.
+/// The most characters that are kept of a message from the store.
 const MAX_MESSAGE_CHARS: usize = 300;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,7 +41,7 @@ pub(super) enum Fault {
     Unusable(String),
     /// In a store without conditional writes, the name was found before the write.
     Taken,
-    /// Of the service that gives out keys.
+    /// A fault of the service that issues keys.
     Login(Box<Fault>),
 }
 

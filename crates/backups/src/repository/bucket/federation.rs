@@ -60,11 +60,11 @@ impl ExternalAccount {
 
 pub(super) struct FederatedLogin {
     pub(super) account: ExternalAccount,
-    /// For Google's services.
+    /// The HTTP client for Google's services.
     pub(super) client: HttpClient,
     /// For the source of the token, which is often plain HTTP on the machine.
     pub(super) source_client: HttpClient,
-    /// With the time of its renewal.
+    /// The cached token, and when it is due for renewal.
     pub(super) token: tokio::sync::Mutex<Option<(Arc<GcpCredential>, Deadline)>>,
 }
 
@@ -107,7 +107,7 @@ impl FederatedLogin {
         }
     }
 
-    /// By RFC 8693. Returns the token and its lifetime.
+    /// Exchanges the subject token as RFC 8693 specifies. Returns the token and its lifetime.
     async fn exchange(&self) -> Result<(String, Duration), Cause> {
         let account = &self.account;
         let subject_token = self.read_subject_token().await?;

@@ -4,10 +4,10 @@ use super::fault::Cause;
 use backon::{BackoffBuilder, ExponentialBuilder};
 use std::time::Duration;
 
-/// From the first failure of a request. A download begins to count again after each progress.
+/// How long a request is retried after its first failure. A download begins to count again after each progress.
 pub(super) const RETRY_TIME: Duration = Duration::from_secs(180);
 
-/// Without a byte sent or received.
+/// How long a request may go without sending or receiving a byte.
 pub(super) const STALL_TIME: Duration = Duration::from_secs(20);
 
 /// A shipper goes on at most this long after the end of an outage.

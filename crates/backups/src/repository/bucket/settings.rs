@@ -35,7 +35,7 @@ impl Provider {
         }
     }
 
-    /// Of its variables.
+    /// The prefix of the provider's environment variables.
     fn prefix(self) -> &'static str {
         match self {
             Provider::Amazon => "AWS_",
@@ -56,17 +56,17 @@ impl Provider {
 /// It holds secrets, so it has no `Debug`.
 pub(super) struct Settings {
     pub(super) provider: Provider,
-    /// Those of the provider, under the names that the library knows. None is empty.
+    /// The provider's variables, under the names that the library knows. None is empty.
     pub(super) variables: Variables,
     pub(super) authorities: Vec<reqwest::Certificate>,
     pub(super) external_account: Option<ExternalAccount>,
     pub(super) stall_time: Duration,
-    /// For an error of the keys: where they come from.
+    /// Where the keys come from, as a hint for errors about them.
     pub(super) keys_hint: String,
     pub(super) warnings: Vec<String>,
 }
 
-/// As the library reads it.
+/// Whether the library reads this value as true.
 pub(super) fn is_true(value: &str) -> bool {
     ["1", "true", "on", "yes", "y"].iter().any(|word| value.eq_ignore_ascii_case(word))
 }
@@ -80,7 +80,7 @@ pub(super) fn read_file(path: &Path) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
 }
 
-/// Also its beginning, where a long message was cut.
+/// Hides the secret, and also its beginning where a long message was cut.
 fn hide(text: &str, secret: &str) -> String {
     let text = text.replace(secret, "…");
     let Some((before, rest)) = secret.get(..3 * SHORTEST_SECRET).and_then(|start| text.split_once(start))

@@ -28,7 +28,7 @@ pub(super) struct Quirks {
 }
 
 impl Quirks {
-    /// Those with which a write may succeed that has failed in this way.
+    /// The quirks with which a write may succeed after it has failed with `fault`.
     pub(super) fn adapt(self, fault: &Fault) -> Option<Quirks> {
         let adapted = match fault.classify(Action::Write) {
             Cause::NeedsChecksum => Quirks { needs_checksums: true, ..self },

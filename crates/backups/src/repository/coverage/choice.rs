@@ -39,7 +39,7 @@ pub enum ShortfallKind {
 #[derive(Debug, Clone, PartialEq)]
 pub(in crate::repository) struct Shortfall {
     pub(in crate::repository) kind: ShortfallKind,
-    /// A clause.
+    /// The reason, as a clause.
     pub(in crate::repository) why: String,
     pub(in crate::repository) gap_ms: Option<u64>,
     pub(in crate::repository) gap_positions: Option<u64>,
@@ -49,7 +49,7 @@ pub(in crate::repository) struct Shortfall {
 
 #[derive(Debug, Clone, Copy)]
 pub(in crate::repository) struct Way {
-    /// Its place among the snapshots of the cluster.
+    /// The index of the base among the snapshots of the cluster.
     pub(in crate::repository) base: usize,
     /// How far it is known to go towards the moment. For an exact time, only the rebuild finds the position.
     pub(in crate::repository) reach: Point,

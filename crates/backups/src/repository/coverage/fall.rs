@@ -32,7 +32,7 @@ pub struct Fall {
 pub(in crate::repository) struct DataState<'s> {
     pub(in crate::repository) point: Point,
     pub(in crate::repository) keys: Option<u64>,
-    /// Of its full snapshot, for the lineage.
+    /// The manifest of the state's full snapshot, which gives the lineage.
     pub(in crate::repository) manifest: &'s SnapshotManifest,
 }
 
@@ -66,7 +66,7 @@ impl<'s> Coverage<'s> {
         end.map_or(base.point(), |_| self.find_end(base))
     }
 
-    /// In a snapshot and its changes; `None` if unknown.
+    /// The last write in a snapshot and its changes; `None` if unknown.
     pub(in crate::repository) fn find_last_write(&self, at: usize) -> Option<u64> {
         let base = &self.bases()[at];
         let own = SavedCopy::from_manifest(base.manifest).last_write?;
@@ -86,7 +86,7 @@ impl<'s> Coverage<'s> {
         earlier.any(|base| !has_other_lineage(base.manifest, newer))
     }
 
-    /// From where a snapshot and its changes have got.
+    /// Judges the step to `newer` from the point that a snapshot and its changes have reached.
     fn judge_step(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Step {
         let base = &self.bases()[older];
         let before = SavedCopy::from_manifest(base.manifest)
@@ -162,7 +162,7 @@ impl<'s> Coverage<'s> {
         self.bases().len().checked_sub(1).into_iter().flat_map(|last| self.list_steps(last))
     }
 
-    /// Those that shippers have counted, each with the snapshot from which the moment before it is rebuilt.
+    /// The falls that shippers have counted, each with the snapshot from which the moment before it is rebuilt.
     fn list_counted_falls(&self) -> impl Iterator<Item = (usize, Fall)> {
         let chains =
             self.histories.iter().flat_map(|(index, chains)| chains.iter().map(move |chain| (index, chain)));
@@ -181,7 +181,7 @@ impl<'s> Coverage<'s> {
         })
     }
 
-    /// The oldest first.
+    /// Lists the falls, oldest first.
     pub(in crate::repository) fn list_falls(&self) -> Vec<Fall> {
         let counted: Vec<(usize, Fall)> = self.list_counted_falls().collect();
         let is_counted = |older: usize, newer: usize| {

@@ -103,10 +103,10 @@ pub(super) struct LostSnapshot {
 /// The snapshots of one cluster, across its recoveries and wipes.
 #[derive(Debug, Clone)]
 pub(super) struct ClusterBackups<'s> {
-    /// That of its newest snapshot.
+    /// The cluster's name in its newest snapshot.
     pub(super) name: &'s str,
     pub(super) backend: BackendKind,
-    /// The oldest first.
+    /// The full snapshots, oldest first.
     pub(super) bases: Vec<Base<'s>>,
     pub(super) lost: Vec<LostSnapshot>,
 }
@@ -163,7 +163,7 @@ impl<'s> Coverage<'s> {
         !is_trusted(&own) && self.bases()[..at].iter().rfind(is_trusted).is_some_and(has_more)
     }
 
-    /// As the system writes it.
+    /// Formats a position in the notation of the cluster's system.
     pub(super) fn format_position(&self, position: i64) -> String {
         format_position(self.backups.backend, position)
     }

@@ -16,7 +16,7 @@ pub(in crate::repository) struct SegmentIndex {
     pub(in crate::repository) headers: BTreeMap<u64, SegmentHeader>,
     /// If the listing began later than the history: it has all segments after this position.
     pub(in crate::repository) listed_from: Option<i64>,
-    /// Of the newest segment, by the clock of the store.
+    /// When the newest segment was written, by the clock of the store.
     pub(in crate::repository) written_at: Option<Timestamp>,
 }
 
@@ -140,7 +140,7 @@ impl SegmentIndex {
         }
     }
 
-    /// For format 1. ZooKeeper, which has no cluster id, records the time of each change itself.
+    /// Finds a pause before a segment of format 1. ZooKeeper, which has no cluster id, records the time of each change itself.
     fn find_pause_before(&self, number: u64, header: &SegmentHeader) -> Option<Point> {
         let before = self.headers.get(&number.checked_sub(1)?)?;
         let was_away = header.until.duration_since(before.until) > Self::LONGEST_PAUSE;

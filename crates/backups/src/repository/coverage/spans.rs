@@ -34,7 +34,7 @@ pub struct SpanEnd {
 }
 
 impl SpanEnd {
-    /// To the second.
+    /// Truncates the time to whole seconds.
     pub(in crate::repository) fn new(backend: BackendKind, point: Point) -> SpanEnd {
         let time = Timestamp::from_second(point.time.as_second()).unwrap_or(point.time);
         SpanEnd { time, ..SpanEnd::precise(backend, point) }
@@ -120,7 +120,7 @@ struct Defects {
 }
 
 impl Defects {
-    /// Of the numbers between two chains.
+    /// Adds the missing and unreadable segments among the numbers between two chains.
     fn add_numbers(&mut self, index: &SegmentIndex, numbers: Range<u64>) {
         let mut next = numbers.start;
         for (unreadable, why) in index.unreadable.iter().filter(|(some, _)| numbers.contains(some.start())) {
@@ -188,7 +188,7 @@ impl Coverage<'_> {
         all.filter(move |(_, base)| base.history() == Some(&index.name) && is_listed(base))
     }
 
-    /// The oldest first.
+    /// Lists the spans, oldest first.
     pub(in crate::repository) fn list_spans(&self) -> Vec<CoveredSpan> {
         let mut spans = self.list_holes();
         for (index, chains) in &self.histories {

@@ -22,7 +22,7 @@ use std::time::Duration;
 /// With its upload, a change is at most 5 s old when it is in the repository.
 const SEGMENT_TIME: Duration = Duration::from_secs(2);
 
-/// Before compression. A rebuild has eight segments in memory.
+/// The size of a segment before compression. A rebuild has eight segments in memory.
 const SEGMENT_BYTES: usize = 4 << 20;
 
 /// Without a change, a segment says that the shipper still runs.

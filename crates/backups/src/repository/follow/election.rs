@@ -19,7 +19,7 @@ use std::time::Duration;
 
 const RULES: WaitRules = WaitRules { limit: None, for_cluster: true, grace: Duration::ZERO };
 
-/// For the last changes after a signal.
+/// The time allowed for the last changes after a signal.
 const STOP_TIME: Duration = Duration::from_secs(10);
 
 /// So long a free lock is waited for in vain. It doubles while shippers without the lock meet at one history.

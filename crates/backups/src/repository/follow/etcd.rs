@@ -111,7 +111,7 @@ pub(super) async fn open_source(
 
 type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 
-/// With the time before the read.
+/// A position of the cluster, with the time just before it was read.
 type Reading = Result<(Timestamp, ClusterPosition), Trouble>;
 
 /// It needs a quorum, so it also shows a member without a leader, which leaves a watch silent.
@@ -133,7 +133,7 @@ struct WatchSource {
     arrivals: Arrivals,
     silence: Deadline,
     reads_without_changes: u32,
-    /// By the puts of the batch.
+    /// The leases that the puts of the batch use.
     used_leases: BTreeSet<i64>,
     ttls: BTreeMap<i64, i64>,
 }

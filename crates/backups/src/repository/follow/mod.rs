@@ -53,7 +53,7 @@ pub struct Follower {
     pub target: Target,
     pub repository: Arc<Repository>,
     pub recipients: Arc<Recipients>,
-    /// Reads them again.
+    /// Reads the recipients again.
     pub read_recipients: Arc<dyn Fn() -> Result<Recipients, Failure> + Send + Sync>,
     /// True once after a file with a password, a token or a certificate has changed.
     pub take_changed_credentials: Arc<dyn Fn() -> bool + Send + Sync>,
@@ -61,7 +61,7 @@ pub struct Follower {
     pub read_login: Arc<dyn Fn() -> Result<Option<Auth>, Failure> + Send + Sync>,
     /// Asks the checks whether the members have different data.
     pub has_diverged: fn(&Facts) -> bool,
-    /// Between two full snapshots.
+    /// The interval between two full snapshots.
     pub every: Duration,
     /// Between two hashes of etcd.
     pub hash_every: Duration,
@@ -95,13 +95,13 @@ struct Progress {
     connection: RefCell<Option<Connection>>,
     /// The last position that is in a segment.
     position: Cell<i64>,
-    /// For the next segment.
+    /// The hash to record in the next segment.
     hash: Cell<Option<RecordedHash>>,
-    /// The same; see [`SegmentHeader::auth`].
+    /// The auth hash to record in the next segment; see [`SegmentHeader::auth`].
     auth: RefCell<Option<String>>,
     /// Leases that shipped keys use, and whose TTL is still to be asked for.
     leases: RefCell<BTreeSet<i64>>,
-    /// Of the last full snapshot.
+    /// The manifest of the last full snapshot.
     saved: RefCell<Option<SnapshotManifest>>,
     /// Runs out unless the shipper keeps up with the cluster.
     stalls_at: Cell<Deadline>,

@@ -35,7 +35,7 @@ pub(super) struct Outbox {
     queue: RefCell<VecDeque<QueuedSegment>>,
     /// Runs out when no segment has left a queue that is not empty for too long.
     stalls_at: Cell<Option<Deadline>>,
-    /// That of the last segment that this process has made.
+    /// The history of the last segment that this process has made.
     pub(super) last_history: RefCell<Option<String>>,
     pub(super) has_lock: Cell<bool>,
     /// Another shipper has written a segment of the queue first. Nothing more is collected until the queue is empty.

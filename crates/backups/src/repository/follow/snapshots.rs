@@ -32,7 +32,7 @@ const LONGEST_SKIP: Duration = Duration::from_secs(12 * 3600);
 
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// After a failure. The pause doubles: each attempt loads a member.
+/// The first and the longest pause after a failure. The pause doubles: each attempt loads a member.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 
 /// Why a full snapshot is saved.

@@ -125,7 +125,8 @@ impl ServerLog {
         Ok(logs.max().map(|(_, name)| name))
     }
 
-    /// As a log of its own: a header, and what follows the offset. Its first record is whole, if the file has all of it.
+    /// Reads a piece of a file as a log of its own: a header, and what follows the offset. Its first record is whole, if the file has all
+    /// of it.
     async fn read_piece(&self, name: &str, offset: u64) -> Result<Vec<u8>, SourceEnd> {
         let mut piece = LOG_HEADER.to_vec();
         loop {
@@ -198,7 +199,7 @@ impl ServerLog {
         Ok(taken as u64 - FILE_HEADER_BYTES)
     }
 
-    /// Also for the last transaction, by which a later connection recognises the history.
+    /// The log is also needed for the last transaction, by which a later connection recognises the history.
     fn needs_log(&self, applied: i64, header: &SegmentHeader) -> bool {
         header.last < applied || header.last == applied && (self.expects_tail || header.tail.is_none())
     }

@@ -22,7 +22,7 @@ struct Life {
     promised: Vec<(Timestamp, String)>,
     /// Histories whose newest snapshot has all its changes.
     sound: BTreeSet<String>,
-    /// Of the cluster's snapshots.
+    /// When the cluster's snapshots were saved.
     saved_at: Vec<Timestamp>,
     times: Vec<Timestamp>,
     /// Whether a bit of a segment was flipped, which may be one of its header.
@@ -219,7 +219,7 @@ impl Life {
         }
     }
 
-    /// After a shipper has seen the recovered cluster.
+    /// Rolls back after a shipper has seen the recovered cluster.
     fn roll_back(&mut self, to: usize) {
         self.cluster.ship();
         self.cluster.pass(2);

@@ -341,7 +341,7 @@ impl ModelCluster {
         }
     }
 
-    /// Returns the data too.
+    /// Rebuilds the moment, and also returns its data.
     pub(super) fn rebuild(
         &self,
         snapshots: &SnapshotStore,

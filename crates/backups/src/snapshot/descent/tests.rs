@@ -40,7 +40,7 @@ impl ModelCluster {
     }
 }
 
-/// The newest first.
+/// The snapshots of a place, newest first.
 #[derive(Default)]
 struct ModelPlace(Vec<StoredSnapshot>);
 

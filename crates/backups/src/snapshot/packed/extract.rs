@@ -12,7 +12,7 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-/// Fits the processor's cache.
+/// A chunk of this size fits the processor's cache.
 const CHUNK_BYTES: usize = 128 << 10;
 static ZEROS: [u8; CHUNK_BYTES] = [0; CHUNK_BYTES];
 /// Free space is looked at each time so much was written.
@@ -22,7 +22,7 @@ const RESERVED_BYTES: u64 = 128 << 20;
 
 #[derive(Debug, Default)]
 pub(super) struct Extracted {
-    /// The outermost first.
+    /// The layers of packing, outermost first.
     pub(super) layers: Vec<Packing>,
     /// Absolute paths.
     pub(super) files: Vec<PathBuf>,

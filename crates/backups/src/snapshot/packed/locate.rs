@@ -11,14 +11,14 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// So many entries are named in one message.
+/// The most entries that one message names.
 const MAX_NAMES: usize = 5;
 const VERSION_DIR: &str = "version-2";
 
 pub(super) struct Located {
     /// A file or a directory.
     pub(super) path: PathBuf,
-    /// Sentences.
+    /// Notes for the user, as sentences.
     pub(super) notes: Vec<String>,
 }
 

@@ -26,7 +26,7 @@ const MIN_LIMIT_BYTES: u64 = 2 << 30;
 const MAX_LIMIT_BYTES: u64 = 64 << 30;
 /// Between them, the limit is so many times the length of the file. A fifth of what gzip reaches with zeros.
 const MAX_RATIO: u64 = 200;
-/// Of archives in archives.
+/// The deepest nesting of archives in archives.
 pub(super) const MAX_NESTING: usize = 3;
 
 /// Why a backup is not read.
@@ -68,7 +68,7 @@ pub struct OpenedBackup {
 
 #[derive(Debug)]
 struct Unpacked {
-    /// Sentences.
+    /// A note for the user, in whole sentences.
     note: String,
     bytes: u64,
     dirs: Vec<ClearTextDir>,
@@ -123,7 +123,7 @@ impl OpenedBackup {
         })
     }
 
-    /// For a backup that was brought into `dir`. `given` is what the user calls it.
+    /// Keeps `dir` alive with a backup that was brought into it. `given` is what the user calls the backup.
     pub fn keep_with(mut self, dir: ClearTextDir, given: &str) -> OpenedBackup {
         let unpacked =
             self.unpacked.get_or_insert(Unpacked { note: String::new(), bytes: 0, dirs: Vec::new() });

@@ -28,7 +28,7 @@ impl OpenedBackup {
         }
     }
 
-    /// Also adds a note on what was unpacked, and what was passed over.
+    /// Relabels the facts, and adds a note on what was unpacked, and what was passed over.
     pub fn relabel(&self, mut facts: FileFacts) -> FileFacts {
         let Some(unpacked) = &self.unpacked else { return facts };
         match &mut facts {

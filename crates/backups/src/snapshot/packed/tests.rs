@@ -44,7 +44,7 @@ fn zip_archive(name: &str, content: &[u8]) -> Vec<u8> {
     archive.finish().expect("finished").into_inner()
 }
 
-/// Also asserts that nothing is left, and that nothing was written elsewhere.
+/// Opens the bytes as a backup, and asserts that nothing is left, and that nothing was written elsewhere.
 #[track_caller]
 fn open_bytes<T>(bytes: &[u8], inspect: impl FnOnce(Result<OpenedBackup, OpenError>, &Path) -> T) -> T {
     let home = tempfile::tempdir().expect("a directory");

@@ -12,7 +12,7 @@ use std::path::{Component, Path, PathBuf};
 use zip::result::ZipError;
 
 pub(in crate::snapshot) const MAX_ENTRIES: usize = 10_000;
-/// Of compressions around one another.
+/// The most layers of compression around one another.
 const MAX_LAYERS: usize = 3;
 const MAX_PATH_PARTS: usize = 32;
 /// What precedes one entry of a tar archive: long names, attributes, a map of holes. The library keeps it in memory.
@@ -22,11 +22,11 @@ const READ_BYTES: usize = 128 << 10;
 /// Why a walk ended early.
 #[derive(Debug)]
 pub(in crate::snapshot) enum WalkError {
-    /// Of the packed file or its decoder.
+    /// An error of the packed file or its decoder.
     Input(io::Error),
-    /// Of the place where it is unpacked.
+    /// An error of the place where the file is unpacked.
     Output(io::Error),
-    /// A phrase.
+    /// The reason for the refusal, as a phrase.
     Refused(String),
     /// It unpacks to more than the budget.
     TooLarge,
@@ -82,7 +82,7 @@ pub(in crate::snapshot) struct Entry<'a> {
     /// Relative and without `..`; `None` for the only content of a compressed stream.
     pub(in crate::snapshot) path: Option<PathBuf>,
     pub(in crate::snapshot) kind: EntryKind,
-    /// As the archive states it.
+    /// The size that the archive states.
     pub(in crate::snapshot) size: Option<u64>,
     /// Seconds since 1970.
     pub(in crate::snapshot) modified: Option<u64>,
@@ -95,7 +95,7 @@ pub(in crate::snapshot) type Visitor<'v> = &'v mut dyn FnMut(Entry<'_>) -> Resul
 /// One pass over a packed file.
 pub(in crate::snapshot) struct Walk<'a> {
     budget: &'a Budget,
-    /// The outermost first.
+    /// The layers of packing, outermost first.
     pub(in crate::snapshot) layers: Vec<Packing>,
 }
 

@@ -21,7 +21,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 const SYNC_INTERVAL: Duration = Duration::from_millis(100);
-/// Also the distance between two reports of progress.
+/// The size of one write, and the distance between two reports of progress.
 const WRITE_BYTES: usize = 1 << 20;
 
 struct Meter<'a> {

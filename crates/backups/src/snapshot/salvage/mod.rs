@@ -38,9 +38,9 @@ pub struct SalvageRequest<'a> {
     /// Leaves out the entries that may never have had a majority.
     pub is_confirmed_only: bool,
     pub now: Timestamp,
-    /// For the server that applies a log of Consul.
+    /// Where to look for the server that applies a Consul log.
     pub search: ServerSearch<'a>,
-    /// This program.
+    /// The path of this program.
     pub quorate: &'a Path,
     pub progress: &'a dyn Fn(SalvageStep, u64),
 }

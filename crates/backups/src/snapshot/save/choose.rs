@@ -12,11 +12,11 @@ const MAX_ENTRIES_IN_FLIGHT: u64 = 100;
 #[derive(Debug, Clone, PartialEq)]
 pub struct SnapshotCandidate {
     pub label: String,
-    /// Hex id.
+    /// The member's id, in hex.
     pub id: String,
     pub endpoint: String,
     pub role: Role,
-    /// Its last applied entry: raft index, or zxid.
+    /// The member's last applied entry: raft index, or zxid.
     pub applied: u64,
     /// The position of its data: revision of etcd, raft index, or zxid.
     pub revision: u64,
@@ -34,7 +34,7 @@ pub struct MemberChoice {
     pub why: String,
 }
 
-/// Why there is none.
+/// The reason why no member can be chosen.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChooseError {
     /// No member answers. The reason of each, as `endpoint: trouble`.
